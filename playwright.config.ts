@@ -1,6 +1,6 @@
 import { defineConfig } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from './scripts/chromium.js'
-import { tryHeadlessShell } from './scripts/headless-shell.js'
+import { findHeadlessShell } from './scripts/headless-shell.js'
 import { freePort } from './scripts/port.js'
 
 /** Also what is marked `@more`, and all of it in the whole browser: see test/README.md. */
@@ -21,7 +21,7 @@ const executablePath = process.env['COMITY_TEST_BROWSER']
 function chooseBrowser(): string {
   const isChosen = Boolean(process.env['CHROMIUM_PATH'])
   process.env['CHROMIUM_PATH'] ||= ensureChromium().path
-  return (isAll || isChosen ? null : tryHeadlessShell()) ?? process.env['CHROMIUM_PATH']
+  return (isAll || isChosen ? null : findHeadlessShell()) ?? process.env['CHROMIUM_PATH']
 }
 
 export default defineConfig({

@@ -1,13 +1,8 @@
-/**
- * Finds the Firefox of the tests that want one beside Chromium, and installs Debian's where it can. Without one these tests are
- * skipped, and say so. Run by itself it prints which browser that is: `node scripts/run.mjs scripts/firefox.ts`.
- */
+/** Finds the Firefox of the tests that want one beside Chromium. Without one these tests are skipped, and say so. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import process from 'node:process'
-import { pathToFileURL } from 'node:url'
 import type { Browser } from './chromium.js'
-import { installPackages } from './debian.js'
 
 /** What a room over the loopback interface needs; a profile of a test has none of a user's proxies. */
 export const firefoxPreferences = {
@@ -25,22 +20,4 @@ export function findFirefox(): Browser | null {
     if (status === 0) return { path, version: stdout.trim() }
   }
   return null
-}
-
-/** The same, after trying to install one if need be. */
-export function tryFirefox(): Browser | null {
-  const found = findFirefox()
-  if (found || process.env['FIREFOX_PATH']) return found
-  return installPackages('Firefox', ['firefox-esr']) ? findFirefox() : null
-}
-
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const firefox = tryFirefox()
-  if (firefox) console.log(`${firefox.version} at ${firefox.path}`)
-  else {
-    console.warn(
-      '\n!!! NO FIREFOX: rooms of Chromium and Firefox are NOT TESTED in this run.\n' +
-        '!!! Install one (apt-get install firefox-esr) or set FIREFOX_PATH.\n',
-    )
-  }
 }

@@ -1,12 +1,7 @@
-/**
- * Finds the WebKit of the tests, Safari's engine as Debian builds it, and installs it where it can. Without it these tests are skipped, and say
- * so. Run by itself it prints which WebKit that is: `node scripts/run.mjs scripts/webkit.ts`.
- */
+/** Finds the WebKit of the tests, Safari's engine as Debian builds it. Without it these tests are skipped, and say so. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { installPackages } from './debian.js'
 import { root } from './tree.js'
 
 /** The driver, a display for a browser that has no headless mode, and what `webkit-browser.py` needs. */
@@ -30,20 +25,4 @@ export function findWebKit(): WebKit | null {
   const script = join(root, 'scripts/webkit-browser.py')
   const { status, stdout } = spawnSync(python, [script], { encoding: 'utf8', timeout: 30_000 })
   return status === 0 ? { version: stdout.trim(), driver, display, browser: [python, script] } : null
-}
-
-/** The same, after trying to install it if need be. */
-export function tryWebKit(): WebKit | null {
-  return findWebKit() ?? (installPackages('WebKit', webkitPackages) ? findWebKit() : null)
-}
-
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const webkit = tryWebKit()
-  if (webkit) console.log(`${webkit.version} at ${webkit.driver}`)
-  else {
-    console.warn(
-      "\n!!! NO WEBKIT: rooms in Safari's engine are NOT TESTED in this run.\n" +
-        `!!! Install it: apt-get install ${webkitPackages.join(' ')}\n`,
-    )
-  }
 }

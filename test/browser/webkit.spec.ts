@@ -24,7 +24,7 @@ const test = base.extend<Fixtures>({
 
 test.afterAll(async () => (await launched)?.close())
 
-test.skip(webkit === null, 'NO WEBKIT on this machine: node scripts/run.mjs scripts/webkit.ts says what to install')
+test.skip(webkit === null, 'NO WEBKIT on this machine: npm run browsers says what to install')
 
 /** Tabs of this browser in one room, all ready. */
 async function joinAll(room: string, tabs: readonly WebKitTab[]): Promise<void> {

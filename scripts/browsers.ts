@@ -1,0 +1,49 @@
+/**
+ * `npm run browsers`: installs the browsers that are missing, and prints which ones the tests will drive. Tests only
+ * look for browsers, so two of them never compete for the package manager. Fails without Chromium; tests that need
+ * Firefox or WebKit are skipped without them. With `--chromium` it leaves out the other engines.
+ */
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import process from 'node:process'
+import { findChromium, noChromium } from './chromium.js'
+import { canInstallPackages, installPackages } from './debian.js'
+import { findFirefox } from './firefox.js'
+import { findHeadlessShell } from './headless-shell.js'
+import { root } from './tree.js'
+import { findWebKit, webkitPackages } from './webkit.js'
+
+const isChromiumChosen = Boolean(process.env['CHROMIUM_PATH'])
+const chromium = isChromiumChosen ? findChromium() : ((await provide(findChromium, ['chromium'])) ?? download())
+if (chromium === null) {
+  console.error(noChromium())
+  process.exit(1)
+}
+console.log(`${chromium.version} at ${chromium.path}`)
+
+if (!process.argv.includes('--chromium')) {
+  if (!isChromiumChosen) await provide(findHeadlessShell, ['chromium-headless-shell'])
+
+  const firefox = process.env['FIREFOX_PATH'] ? findFirefox() : await provide(findFirefox, ['firefox-esr'])
+  if (firefox) console.log(`${firefox.version} at ${firefox.path}`)
+  else console.warn('NO FIREFOX: its tests are skipped. Install it (apt-get install firefox-esr) or set FIREFOX_PATH.')
+
+  const webkit = await provide(findWebKit, webkitPackages)
+  if (webkit) console.log(`${webkit.version} at ${webkit.driver}`)
+  else console.warn(`NO WEBKIT: its tests are skipped. On Debian: apt-get install ${webkitPackages.join(' ')}`)
+}
+
+/** What `find` returns, after installing the packages if it found nothing. */
+async function provide<T>(find: () => T | null, packages: readonly string[]): Promise<T | null> {
+  return find() ?? (canInstallPackages() && (await installPackages(packages)) ? find() : null)
+}
+
+/** Playwright's own Chromium, which needs no root. */
+function download(): ReturnType<typeof findChromium> {
+  const args = ['install', '--no-shell', 'chromium']
+  console.log(`playwright ${args.join(' ')}`)
+  const playwright = join(root, 'node_modules/@playwright/test/cli.js')
+  const { error } = spawnSync(process.execPath, [playwright, ...args], { stdio: ['ignore', 'inherit', 'inherit'] })
+  if (error) console.error(error.message)
+  return findChromium()
+}
