@@ -1,29 +1,26 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { digestOf, type Recording } from '../../test/released/recording.js'
 import type { Entry } from '../raft/entry.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from './machine.js'
 
-/**
- * What release 0.1.0 wrote: a log, which begins in version 1 and continues in version 2, with
- * snapshots taken on the way.
- */
-interface Released {
-  /** The time of each entry, from index 1 on, and its instruction in base64. */
-  readonly entries: readonly (readonly [time: number, data: string])[]
-  readonly snapshots: readonly { readonly index: number; readonly data: string }[]
-}
+describe.each([
+  // Begins in machine version 1 and continues in version 2.
+  ['0.1.0', 'machine.json'],
+  ['0.2.0', 'machine-0.2.0.json'],
+])('a room of release %s', (_release, name) => {
+  const file = new URL(`../../test/released/${name}`, import.meta.url)
+  const { entries, snapshots } = JSON.parse(readFileSync(file, 'utf8')) as Recording
+  const log = entries.map(([time, data], i): Entry => {
+    return { type: 'command', term: 1, index: i + 1, time, data: new Uint8Array(Buffer.from(data, 'base64')) }
+  })
 
-const file = new URL('../../test/released/machine.json', import.meta.url)
-const { entries, snapshots } = JSON.parse(readFileSync(file, 'utf8')) as Released
-const log = entries.map(([time, data], i): Entry => {
-  return { type: 'command', term: 1, index: i + 1, time, data: new Uint8Array(Buffer.from(data, 'base64')) }
-})
-
-describe('a room of release 0.1.0', () => {
   it('keeps its meaning: the log gives exactly the snapshots that the release wrote', () => {
     const state = createMachine()
     for (const entry of log) {
-      applyEntry(state, entry)
+      const applied = applyEntry(state, entry)
+      const digest = entries[entry.index - 1]?.[2]
+      if (digest) expect(digestOf(state, applied), `the result of entry ${entry.index}`).toBe(digest)
       const written = snapshots.find(({ index }) => index === entry.index)
       if (written) expect(Buffer.from(encodeMachine(state)).toString('base64')).toBe(written.data)
     }

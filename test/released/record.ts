@@ -1,0 +1,279 @@
+/**
+ * Records a release for `src/machine/released.test.ts`: `node scripts/run.mjs test/released/record.ts VERSION`.
+ * Add a story for each new command first. It prints the commands that the log lacks, and never overwrites a recording.
+ */
+import { writeFileSync } from 'node:fs'
+import process from 'node:process'
+import type { Ballots } from '../../src/machine/ballot/state.js'
+import type { Command, SessionId } from '../../src/machine/command.js'
+import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
+import { claimsOf, registered } from '../../src/machine/registry.js'
+import type { FenceCheck } from '../../src/machine/store/command.js'
+import { acquire, lock, permits, put, release, roomOf, swap, transaction } from '../../src/machine/test-script.js'
+import { encodeValue } from '../../src/shared/value.js'
+import { digestOf, type Recording } from './recording.js'
+
+const peers = ['ann', 'bob', 'cid', 'dan'] as const
+type Peer = (typeof peers)[number]
+type Options<T extends Command['type']> = Partial<Extract<Command, { type: T }>>
+
+/** Entries between two snapshots: few enough that each story has some with its requests open. */
+const snapshotEvery = 16
+/** The lease of every request, ms: a room's default. */
+const lease = 10_000
+
+const version = process.argv[2]
+if (!/^\d+\.\d+\.\d+$/.test(version ?? '')) throw new Error('usage: test/released/record.ts VERSION, such as 0.2.0')
+
+const { script, sessions } = roomOf(...peers)
+const lives: Record<Peer, number> = { ann: 1, bob: 1, cid: 1, dan: 1 }
+const unused = new Set(registered.flatMap(([, { commands }]) => Object.keys(commands)))
+
+/** Returns the command's number, which names its request. */
+function send(peer: Peer, command: Command): number {
+  script.time += 7
+  const { number, outcome } = script.send(sessions[peer], command)
+  if (!outcome) throw new Error(`${command.type} at index ${script.index} has no answer`)
+  unused.delete(command.type)
+  return number
+}
+
+function set(peer: Peer, key: string, options: Options<'store.set'> = {}): void {
+  send(peer, put(key, { value: encodeValue(script.index), ...options }))
+}
+
+function pass(ms: number): void {
+  script.time += ms
+  script.apply({ type: 'tick', term: script.term })
+}
+
+/** Ends the peer's session, and opens its next one. */
+function end(peer: Peer, how: 'closed' | 'expired' | 'replaced'): void {
+  if (how === 'closed') script.close(peer, lives[peer])
+  if (how === 'expired') script.expire(sessions[peer], 6 * lease)
+  sessions[peer] = script.open(peer, ++lives[peer])
+}
+
+function fenceOf(session: SessionId, request: number, name: string): FenceCheck {
+  const answer = claimsOf(script.state, session).find((claim) => claim.request === request)?.answer
+  if (!answer || !('token' in answer)) throw new Error(`request ${request} does not hold ${name}`)
+  return { name, token: answer.token }
+}
+
+function store(prefix: string): void {
+  const [plain, fenced, gone, mine] = [`${prefix}plain`, `${prefix}fenced`, `${prefix}gone`, `${prefix}mine`]
+  const held = send('ann', lock('doc'))
+  const fence = fenceOf(sessions.ann, held, 'doc')
+  for (const key of [plain, gone, 'shared']) set('bob', key)
+  set('ann', fenced, { fence })
+  set('bob', fenced)
+  set('ann', fenced, { fence })
+  set('cid', mine, { ephemeral: true })
+  set('dan', `${prefix}online`, { ephemeral: true })
+  for (const key of [gone, 'never']) send('bob', { type: 'store.delete', key, fence: null })
+  for (const peer of ['bob', 'cid'] as const) send(peer, swap(`${prefix}once`, { revision: 0 }, encodeValue(peer)))
+  const change = transaction({
+    compare: [{ key: plain, is: '>', revision: 0 }],
+    success: [
+      { type: 'set', key: `${prefix}moved`, value: encodeValue('moved'), fence: null, ephemeral: false },
+      { type: 'delete', key: plain, fence: null },
+    ],
+    failure: [{ type: 'get', key: fenced }],
+    fence,
+  })
+  send('ann', change)
+  send('ann', change)
+  send('ann', { type: 'store.delete', key: `${prefix}once`, fence })
+  send('ann', release(held))
+  set('ann', fenced, { fence })
+  send('ann', change)
+  for (const by of [5, -2, Number.MAX_SAFE_INTEGER]) send('bob', { type: 'counter.add', name: 'visits', by })
+  for (const expected of [0, 3]) send('cid', { type: 'counter.compareAndSet', name: 'visits', expected, next: 9 })
+  end('cid', 'closed')
+}
+
+function locks(): void {
+  const owner = { owner: 'o' }
+  const held = send('cid', lock('a'))
+  send('ann', acquire('b', owner))
+  const first = send('ann', acquire('a', owner))
+  send('bob', acquire(['a', 'b']))
+  send('ann', acquire('a', owner))
+  send('ann', release(first))
+  send('cid', release(held))
+  const reading = { request: send('dan', acquire('c', { mode: 'shared' })), name: 'c' }
+  send('dan', { type: 'lock.upgrade', ...reading })
+  send('dan', { type: 'lock.downgrade', ...reading })
+  send('cid', { type: 'lock.revoke', name: 'c', grace: 100 })
+  send('dan', { type: 'lock.acknowledge', ...reading, grace: 100 })
+  pass(100)
+  const taken = send('cid', permits('pool', 2))
+  for (const peer of ['bob', 'ann'] as const) send(peer, permits('pool', 2))
+  send('dan', { type: 'semaphore.resize', name: 'pool', permits: 3, to: 4 })
+  send('cid', { type: 'semaphore.release', request: taken })
+  end('ann', 'replaced')
+  end('bob', 'closed')
+}
+
+function barriers(): void {
+  const plain = { parties: 3, share: null, timeout: 1_000, stages: [] }
+  const wait = (peer: Peer, name: string, options: Options<'barrier.wait'> = {}): number =>
+    send(peer, { type: 'barrier.wait', name, ...plain, ...options })
+  for (const peer of peers) wait(peer, 'all', { parties: 4 })
+  for (const peer of peers) wait(peer, 'most', { parties: 4, share: 7_500 })
+  for (const peer of peers.slice(1)) wait(peer, 'thirds', { share: 6_667 })
+  send('ann', { type: 'barrier.release', request: wait('ann', 'given up') })
+  pass(1_000)
+  for (const bad of [{ parties: 0 }, { share: 0 }, { share: 10_001 }, { timeout: 0 }]) wait('ann', 'bad', bad)
+
+  for (const share of [null, 6_000]) {
+    const name = `rounds ${share}`
+    const join = (peer: Peer): number =>
+      send(peer, { type: 'barrier.join', name, ...plain, share, stages: ['plan', 'move'], lease })
+    const seats = { ann: join('ann'), bob: join('bob'), cid: join('cid'), dan: join('dan') }
+    const arrive = (peer: Peer, phase: number): number =>
+      send(peer, { type: 'barrier.arrive', request: seats[peer], phase })
+    const fence = fenceOf(sessions.ann, seats.ann, name)
+    set('ann', 'move', { fence })
+    wait('bob', name)
+    arrive('ann', 9)
+    for (const peer of peers) arrive(peer, 1)
+    set('ann', 'move', { fence })
+    send('bob', { type: 'barrier.release', request: arrive('bob', 2) })
+    arrive('ann', 2)
+    pass(1_000)
+    for (const peer of ['cid', 'ann', 'bob'] as const) arrive(peer, 2)
+    arrive('ann', 3)
+    end('dan', 'expired')
+    end('cid', 'closed')
+    for (const peer of ['bob', 'ann'] as const) send(peer, { type: 'barrier.release', request: seats[peer] })
+    arrive('ann', 3)
+  }
+}
+
+function elections(): void {
+  const name = 'host'
+  const stand = (peer: Peer, score: number, options: Options<'election.stand'> = {}): number =>
+    send(peer, { type: 'election.stand', name, stability: 1, score, attributes: encodeValue(peer), lease, ...options })
+  const first = stand('ann', 1)
+  const fence = fenceOf(sessions.ann, first, name)
+  stand('bob', 1.5)
+  stand('cid', 0)
+  for (const peer of ['dan', 'bob'] as const) send(peer, { type: 'election.rescore', name, score: 5 })
+  set('ann', 'led', { fence })
+  send('ann', { type: 'election.release', request: first })
+  set('ann', 'led', { fence })
+  for (const peerId of ['dan', 'cid']) send('ann', { type: 'election.anoint', name, peerId })
+  for (const options of [{ stability: -1 }, { lease: 0 }, {}]) stand('dan', 9, options)
+  stand('cid', 10)
+  end('bob', 'expired')
+  end('cid', 'closed')
+}
+
+function ballots(): void {
+  const key = 'rule/1'
+  const propose = (options: Options<'ballot.propose'> = {}): number => {
+    const value = encodeValue(script.index)
+    return send('dan', {
+      type: 'ballot.propose',
+      key,
+      value,
+      accept: 2 / 3,
+      parties: 1,
+      timeout: 500,
+      fence: null,
+      ...options,
+    })
+  }
+  const vote = (...votes: readonly ('accept' | 'reject' | 'abstain')[]): void => {
+    const [ballot = 1] = (script.state.parts.get('ballot') as Ballots).open.keys()
+    for (const [i, vote] of votes.entries())
+      send(peers[i] as Peer, { type: 'ballot.vote', ballot, vote, confidence: i / 2, rationale: i ? null : 'why' })
+  }
+  propose()
+  const responding = send('ann', { type: 'ballot.respond', prefix: '' })
+  for (const peer of ['bob', 'cid'] as const) send(peer, { type: 'ballot.respond', prefix: 'rule/' })
+  for (const bad of [{ accept: 0.5 }, { parties: 4 }, { timeout: 0 }]) propose(bad)
+  for (const votes of [
+    ['accept', 'reject', 'accept'],
+    ['reject', 'reject', 'accept', 'accept'],
+    ['abstain', 'accept'],
+    [],
+  ] as const) {
+    propose()
+    vote(...votes)
+    pass(500)
+  }
+  propose()
+  set('ann', key)
+  vote('accept', 'accept')
+  const held = send('dan', lock('rules'))
+  const fence = fenceOf(sessions.dan, held, 'rules')
+  propose({ fence })
+  vote('accept', 'accept')
+  propose({ fence })
+  send('dan', release(held))
+  vote('accept', 'accept')
+  send('dan', { type: 'ballot.release', request: propose() })
+  propose()
+  end('cid', 'expired')
+  vote('accept')
+  end('dan', 'closed')
+  send('ann', { type: 'ballot.release', request: responding })
+}
+
+function queues(): void {
+  const prefix = 'job/'
+  const take = (peer: Peer): number => send(peer, { type: 'queue.take', prefix, lease })
+  const retry = (key: string | null): number => send('dan', { type: 'queue.retry', prefix, key })
+  send('ann', { type: 'queue.take', prefix, lease: 0 })
+  set('dan', 'job/1')
+  // Five tries make a dead letter, and the sixth request waits.
+  for (let i = 0; i < 6; i++) send('ann', { type: 'queue.release', request: take('ann') })
+  retry('job/none')
+  retry('job/1')
+  // A page with many requests leaves; then several pages leave one after another.
+  for (let i = 0; i < 5; i++) take('bob')
+  end('bob', 'closed')
+  retry(null)
+  for (const peer of peers) take(peer)
+  end('ann', 'expired')
+  end('bob', 'replaced')
+  end('cid', 'closed')
+  end('dan', 'closed')
+  set('dan', 'job/2')
+  for (const request of [1, 2, 3, 4, 5].map(() => take('cid'))) send('cid', { type: 'queue.release', request })
+  const waiting = take('ann')
+  retry(null)
+  send('ann', { type: 'store.delete', key: 'job/1', fence: fenceOf(sessions.ann, waiting, 'job/1') })
+  for (const peer of ['ann', 'ann', 'bob', 'cid'] as const) take(peer)
+  for (const key of ['job/3', 'job/2']) set('dan', key)
+  set('dan', 'job/4', { ephemeral: true })
+  end('dan', 'closed')
+}
+
+store('before/')
+for (const story of [locks, barriers, elections, ballots, queues]) story()
+script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
+store('after/')
+script.apply({
+  type: 'yield',
+  to: { roomId: 'other', epoch: 0, forkId: '', foundation: null, partsAt: 1 },
+  lastCommand: null,
+})
+
+const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
+const state = createMachine()
+const snapshots: Recording['snapshots'][number][] = []
+const entries = script.entries.map((entry): Recording['entries'][number] => {
+  if (entry.type !== 'command') throw new Error('a recording has only commands')
+  const digest = digestOf(state, applyEntry(state, entry))
+  const { index, time, data } = entry
+  if (index % snapshotEvery === 0 || index === script.index)
+    snapshots.push({ index, data: base64(encodeMachine(state)) })
+  return [time, base64(data), digest]
+})
+writeFileSync(new URL(`machine-${version}.json`, import.meta.url), JSON.stringify({ entries, snapshots }), {
+  flag: 'wx',
+})
+console.log(`${entries.length} entries, ${snapshots.length} snapshots; not used: ${[...unused].join(', ') || 'none'}`)
