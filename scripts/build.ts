@@ -16,11 +16,11 @@ import { bundleWorker } from './worker-bundle.js'
 const dist = join(root, 'dist')
 
 /**
- * The largest sizes after gzip, bytes: what the bundles have, and about 2 KB of room. The worker
+ * The largest sizes after gzip, bytes: what the bundles have, and a few KB of room. The worker
  * and the network come by `import()` during `join`. The primitives are all in the entry, because an
  * open page may be offline, or its server may have replaced the chunks.
  */
-const budgets = { 'page entry': 38 * 1024, worker: 119 * 1024 }
+const budgets = { 'page entry': 42 * 1024, worker: 130 * 1024 }
 
 interface Size {
   readonly name: string

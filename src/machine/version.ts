@@ -12,7 +12,7 @@ import type { Command } from './command.js'
 import { traitsOf } from './registry.js'
 
 /** The highest version that this code can apply. */
-export const machineVersion = 3
+export const machineVersion = 4
 
 /** The machine version that a command needs. */
 export function versionNeeded(command: Command): number {
