@@ -38,7 +38,7 @@ export type {
 export type { LockObservation } from './client/locks/observation.js'
 export type { LockOptions, RevokeOptions, WaitOptions } from './client/locks/options.js'
 export type { LockEvent } from './client/locks/watch.js'
-export type { Observable, Subscription } from './client/observable.js'
+export { asStore, type Loadable, type Observable, type Subscription, type Unsubscribe } from './client/observable.js'
 export type { JoinOptions } from './client/options.js'
 export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presence/intents.js'
 export type { Presence } from './client/presence/presence.js'

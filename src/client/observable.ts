@@ -1,5 +1,6 @@
 import { whenAborted } from './aborted.js'
 import { endWithBlock } from './disposal.js'
+import { RoomLeftError } from './errors.js'
 
 /**
  * A subscription. It ends with `dispose()`, or at the end of the block that declared it with
@@ -9,15 +10,25 @@ export interface Subscription extends Disposable {
   dispose(): void
 }
 
+/**
+ * What `subscribe` returns. Calling it, `unsubscribe()` and `dispose()` all end the subscription,
+ * so it can be returned from an effect of React or Svelte.
+ */
+export interface Unsubscribe extends Subscription {
+  (): void
+  unsubscribe(): void
+}
+
 /** A value that can be read, subscribed to and iterated over. */
 export interface Observable<T> {
-  /** The present value. */
+  /** The present value. It is the same object until it changes. */
   readonly current: T
   /**
-   * Calls the listener with the present value, in a microtask, and then with each new one. Ends
-   * with `dispose()` of the result or with `signal`.
+   * Calls the listener with the present value, in a microtask, and then with each new one. Each
+   * call carries `current`: if a listener changes the value, later listeners skip the old one. Ends
+   * with a call of the result, or with `signal`.
    */
-  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Subscription
+  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe
   /**
    * Iterates over the present value and each new one. If values come faster than they are consumed,
    * only the latest is kept.
@@ -25,15 +36,45 @@ export interface Observable<T> {
   [Symbol.asyncIterator](): AsyncIterator<T>
 }
 
+/**
+ * An observable whose first value comes from the worker. Until then `current` is a placeholder,
+ * and subscribers and iterations wait.
+ */
+export interface Loadable<T> extends Observable<T> {
+  /**
+   * Resolves with the first value. Always the same promise. Rejects with `RoomLeftError`, or with
+   * the room's error, if the room ends before.
+   */
+  readonly loaded: Promise<void>
+  /** False while `current` is a placeholder. */
+  readonly isLoaded: boolean
+}
+
+/**
+ * How often in a row listeners may change the value that they are told of. A correction takes one
+ * round; without a bound, two listeners that disagree would hang the page.
+ */
+const roundsMax = 1_000
+
 /** An observable with a setter. */
 export class ObservableValue<T> implements Observable<T> {
   #current: T
   #ended = false
+  #isTelling = false
   readonly #listeners = new Set<(value: T) => void>()
+  /** The listeners that have not had the present value. */
+  readonly #due = new Set<(value: T) => void>()
   readonly #enders = new Set<() => void>()
+  /** While false, subscribers and iterations wait for the next `set`. */
+  protected hasValue = true
 
   constructor(initial: T) {
     this.#current = initial
+  }
+
+  /** Vue puts no proxy around an object with a tag. A proxy cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return 'Observable'
   }
 
   get current(): T {
@@ -45,10 +86,13 @@ export class ObservableValue<T> implements Observable<T> {
     return this.#listeners.size > 0
   }
 
+  /** Sets the value and calls the listeners, unless they have this very value already. */
   set(value: T): void {
-    if (this.#ended) return
+    if (this.#ended || (this.hasValue && Object.is(value, this.#current))) return
+    this.hasValue = true
     this.#current = value
-    for (const listener of [...this.#listeners]) tell(listener, value)
+    for (const listener of this.#listeners) this.#due.add(listener)
+    this.#tellDue()
   }
 
   /** Ends all subscriptions and iterations. */
@@ -59,34 +103,40 @@ export class ObservableValue<T> implements Observable<T> {
     this.#enders.clear()
   }
 
-  subscribe(listener: (value: T) => void, options: { signal?: AbortSignal } = {}): Subscription {
+  subscribe(listener: (value: T) => void, options: { signal?: AbortSignal } = {}): Unsubscribe {
     if (typeof listener !== 'function') throw new TypeError('listener: expected a function')
+    let isTold = false
     // A new function for each subscription, so that one listener can subscribe twice.
-    const own = (value: T) => listener(value)
+    const own = (value: T) => {
+      isTold = true
+      listener(value)
+    }
     let stop = () => {}
     const dispose = () => {
-      this.#listeners.delete(own)
+      this.#remove(own)
       stop()
     }
     if (!this.#ended && !options.signal?.aborted) {
-      this.#listeners.add(own)
       if (options.signal) stop = whenAborted(options.signal, dispose)
+      this.#add(own)
       queueMicrotask(() => {
-        if (this.#listeners.has(own)) tell(own, this.#current)
+        if (isTold || !this.hasValue || !this.#listeners.has(own)) return
+        this.#due.add(own)
+        this.#tellDue()
       })
     }
     return disposable(dispose)
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, void> {
-    let fresh = true
+    let fresh = this.hasValue
     let wake: () => void = () => {}
     const listener = () => {
       fresh = true
       wake()
     }
     const end = () => wake()
-    this.#listeners.add(listener)
+    this.#add(listener)
     this.#enders.add(end)
     try {
       while (true) {
@@ -100,9 +150,85 @@ export class ObservableValue<T> implements Observable<T> {
           })
       }
     } finally {
-      this.#listeners.delete(listener)
+      this.#remove(listener)
       this.#enders.delete(end)
     }
+  }
+
+  /** Called after a subscription or an iteration has begun or ended. */
+  protected subscribersChanged(): void {}
+
+  #add(listener: (value: T) => void): void {
+    this.#listeners.add(listener)
+    this.subscribersChanged()
+  }
+
+  #remove(listener: (value: T) => void): void {
+    this.#due.delete(listener)
+    if (this.#listeners.delete(listener)) this.subscribersChanged()
+  }
+
+  /** Calls never nest, so a listener that sets the value ends before it hears of the new one. */
+  #tellDue(): void {
+    if (this.#isTelling) return
+    this.#isTelling = true
+    for (let round = 0; this.#due.size > 0 && round < roundsMax; round++) {
+      for (const listener of [...this.#due]) if (this.#due.delete(listener)) tell(listener, this.#current)
+    }
+    this.#isTelling = false
+    if (this.#due.size > 0) report(new RangeError(`subscribers changed their own value ${roundsMax} times in a row`))
+  }
+}
+
+/** An observable that is loaded by its first `set`. */
+export class LoadableValue<T> extends ObservableValue<T> implements Loadable<T> {
+  #resolve!: () => void
+  #reject!: (error: unknown) => void
+  readonly loaded: Promise<void> = new Promise((resolve, reject) => {
+    this.#resolve = resolve
+    this.#reject = reject
+  })
+
+  constructor(placeholder: T) {
+    super(placeholder)
+    this.hasValue = false
+    // Most pages only subscribe, and never look at this promise.
+    this.loaded.catch(() => {})
+  }
+
+  get isLoaded(): boolean {
+    return this.hasValue
+  }
+
+  override set(value: T): void {
+    this.#resolve()
+    super.set(value)
+  }
+
+  /** If there was no value yet, `loaded` rejects with `error`. */
+  override end(error: unknown = new RoomLeftError()): void {
+    this.#reject(error)
+    super.end()
+  }
+}
+
+/**
+ * Makes a Svelte store of an observable: its `subscribe` calls `run` at once with `current`, and
+ * then with each change. Throws `TypeError` if `source` is not an observable.
+ */
+export function asStore<T>(source: Observable<T>): { subscribe(run: (value: T) => void): () => void } {
+  if (typeof source?.subscribe !== 'function') throw new TypeError('source: expected an observable')
+  return {
+    subscribe(run) {
+      const first = source.current
+      let isRepeat = (source as Partial<Loadable<T>>).isLoaded !== false
+      run(first)
+      return source.subscribe((value) => {
+        const isNew = !isRepeat || !Object.is(value, first)
+        isRepeat = false
+        if (isNew) run(value)
+      })
+    },
   }
 }
 
@@ -124,8 +250,9 @@ export function report(error: unknown): void {
     })
 }
 
-export function disposable(dispose: () => void): Subscription {
-  const object = { dispose }
-  endWithBlock(object, 'dispose', dispose)
-  return object as Subscription
+/** Makes the result of a `subscribe`. */
+export function disposable(dispose: () => void): Unsubscribe {
+  const end = Object.assign(() => dispose(), { dispose, unsubscribe: dispose })
+  endWithBlock(end, 'dispose', dispose)
+  return end as Unsubscribe
 }

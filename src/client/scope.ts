@@ -7,7 +7,8 @@ import type { AnswerTo } from '../machine/answers.js'
 import type { Command, Timing } from '../machine/command.js'
 import { checkSignal, checkWhenNoQuorum } from './arguments.js'
 import { RoomLeftError } from './errors.js'
-import { type Observable, ObservableValue } from './observable.js'
+import type { Loadable } from './observable.js'
+import { type Feed, Observation } from './observation.js'
 import type { RoomConnection } from './page/connection.js'
 import { ask, type WaitBounds, type WhenNoQuorum } from './wait.js'
 
@@ -80,19 +81,21 @@ export class Scope {
   }
 
   /**
-   * The observable of a key, the same object for all calls, so that a render function can ask again
-   * and again. `begin` feeds it and returns a function that ends this.
+   * The observable of a key, the same object while its watch lasts, so that a render function can
+   * ask again and again. `feed` is called for each watch. It must not read `current`, which would
+   * count as a use.
    */
-  observe<T>(key: string, initial: T, begin: (value: ObservableValue<T>) => () => void): Observable<T> {
-    return this.once(key, () => {
-      const value = new ObservableValue(initial)
-      const stop = this.#isLeft ? () => {} : begin(value)
-      this.whenLeft(() => {
+  observe<T>(key: string, placeholder: T, feed: Feed<T>): Loadable<T> {
+    const begin: Feed<T> = (value) => {
+      this.once(key, () => value)
+      const stop = feed(value)
+      return () => {
         stop()
-        value.end()
-      })
-      return value
-    })
+        // The next caller gets a new object, whose `loaded` waits for a fresh value.
+        if (!this.#isLeft && !this.connection.ended && this.#kept.get(key) === value) this.#kept.delete(key)
+      }
+    }
+    return this.once(key, () => new Observation(this, placeholder, begin))
   }
 
   /** The value of a key, made by `make` at the first call. */

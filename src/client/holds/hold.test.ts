@@ -124,8 +124,10 @@ describe('lock observation', () => {
     show(1)
     clock.pass(lease)
     hear()
-    expect(told).toEqual(['none', 'held', 'unsure', 'held'])
+    expect(told).toEqual(['held', 'unsure', 'held'])
     subscription.dispose()
+    // The watch outlasts its subscriber by this long.
+    clock.pass(5_000)
     hear()
     expect(clock.timers).toBe(0)
   })

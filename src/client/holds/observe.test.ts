@@ -16,10 +16,10 @@ it('shows one item of a primitive, as one object for all callers, until the page
   port.tell({ type: 'watched', id: 1, value: { type: 'part', view: 'something' } })
   scope.leave()
   port.tell({ type: 'watched', id: 1, value: { type: 'part', view: 'later' } })
-  expect(shown).toEqual(['nothing', 'something'])
+  expect(shown).toEqual(['something'])
   const before = port.notices.length
   expect(observe('b').current).toBe('nothing')
   for await (const value of observe('b')) shown.push(value)
-  expect(shown).toEqual(['nothing', 'something', 'nothing'])
+  expect(shown).toEqual(['something'])
   expect(port.notices).toHaveLength(before)
 })

@@ -1,4 +1,4 @@
-import type { Observable } from '../observable.js'
+import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
 
 /**
@@ -10,7 +10,7 @@ export function observePart<R, T>(
   primitive: string,
   name: string,
   show: (record: R | null) => T,
-): Observable<T> {
+): Loadable<T> {
   return scope.observe(`${primitive} ${name}`, show(null), (value) =>
     scope.connection.watch({ type: 'part', primitive, name }, (told) => {
       if (told.type === 'part') value.set(show(told.view as R | null))

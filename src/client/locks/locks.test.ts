@@ -584,6 +584,7 @@ describe('observe', () => {
     const seen: unknown[] = []
     for await (const { mine } of observed) seen.push(mine)
     for await (const { mine } of locks.observe('b')) seen.push(mine)
-    expect(seen).toEqual(['none', 'none'])
+    expect(seen).toEqual([])
+    await expect(observed.loaded).rejects.toMatchObject({ code: 'room-left' })
   })
 })

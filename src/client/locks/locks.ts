@@ -4,7 +4,7 @@
  */
 
 import { stolenError } from '../holds/request.js'
-import type { Observable } from '../observable.js'
+import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { infoOf, type LockManagerSnapshot, type WaitGraph, waitGraphOf } from './info.js'
 import type { HeldLock, Lock } from './lock.js'
@@ -102,7 +102,7 @@ export interface LockManager {
    * first call for a name shows a free lock until the worker has answered; then subscribers are
    * called.
    */
-  observe(name: string): Observable<LockObservation>
+  observe(name: string): Loadable<LockObservation>
   /**
    * Iterates over the events of all locks whose names begin with `prefix`. First come the locks
    * that are held, marked with `resync`, then each change in the order of the log, without gaps.
@@ -182,7 +182,7 @@ export class RoomLocks implements LockManager {
     await revoke(this.#scope, lockName, grace, whenNoQuorum)
   }
 
-  observe(name: string): Observable<LockObservation> {
+  observe(name: string): Loadable<LockObservation> {
     return observeLock(this.#scope, checkName(name))
   }
 

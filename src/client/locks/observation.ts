@@ -2,7 +2,7 @@
 import type { LockRecord } from '../../host/page/protocol.js'
 import type { Value } from '../../shared/value.js'
 import { type Certainty, watchState } from '../holds/hold.js'
-import type { Observable } from '../observable.js'
+import type { Loadable } from '../observable.js'
 import type { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'
 import { attributesOf } from './info.js'
@@ -34,7 +34,7 @@ interface Records {
 }
 
 /** Observes one lock for a user interface. */
-export function observeLock(scope: Scope, name: string): Observable<LockObservation> {
+export function observeLock(scope: Scope, name: string): Loadable<LockObservation> {
   const { connection } = scope
   return scope.observe(`lock ${name}`, freeLock, (value) => {
     let records: Records = { holders: [], waiters: [] }

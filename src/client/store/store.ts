@@ -2,7 +2,7 @@ import type { StoreRecord } from '../../host/page/protocol.js'
 import { decodeValue, type Storable, type Value } from '../../shared/value.js'
 import { checkSignal, checkWhenNoQuorum } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'
-import type { Observable } from '../observable.js'
+import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkConsistency, checkExpected, checkFence, checkKey, checkOptions, checkValue } from './arguments.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
@@ -149,7 +149,7 @@ export interface Store {
    * the latest value, but may miss some in between. After the back/forward cache the old value
    * stays until this peer is connected again.
    */
-  observe<T = Value>(key: string): Observable<Revised<T> | undefined>
+  observe<T = Value>(key: string): Loadable<Revised<T> | undefined>
 }
 
 export class RoomStore implements Store {
@@ -223,16 +223,18 @@ export class RoomStore implements Store {
     return watch
   }
 
-  observe<T = Value>(key: string): Observable<Revised<T> | undefined> {
+  observe<T = Value>(key: string): Loadable<Revised<T> | undefined> {
     const storeKey = checkKey(key)
-    return this.#scope.observe<Revised<T> | undefined>(`store ${storeKey}`, undefined, (value) =>
-      this.#scope.connection.watch({ type: 'store', key: storeKey }, (watched) => {
+    return this.#scope.observe<Revised<T> | undefined>(`store ${storeKey}`, undefined, (value) => {
+      let revision: number | undefined = -1
+      return this.#scope.connection.watch({ type: 'store', key: storeKey }, (watched) => {
         if (watched.type !== 'store') return
         const { record } = watched
-        if (record?.revision === value.current?.revision) return
+        if (record?.revision === revision) return
+        revision = record?.revision
         value.set(record ? { value: decodeValue(record.value) as T, revision: record.revision } : undefined)
-      }),
-    )
+      })
+    })
   }
 
   #checkRead(options: ReadOptions): Required<ReadOptions> {

@@ -1,6 +1,6 @@
 import { nameMax } from '../../replica/limits.js'
 import { checkMembers, checkText } from '../arguments.js'
-import type { Observable, Subscription } from '../observable.js'
+import type { Observable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkStrategy } from './conflict.js'
 import type { PageVariables } from './page-variables.js'
@@ -83,7 +83,7 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     return this.#variables.get(name) ?? this.#open(checkText(name, 'name', 'variableName', nameMax))
   }
 
-  subscribe(listener: (current: ReadonlyMap<string, T>) => void, options?: { signal?: AbortSignal }): Subscription {
+  subscribe(listener: (current: ReadonlyMap<string, T>) => void, options?: { signal?: AbortSignal }): Unsubscribe {
     return this.#value.subscribe(listener, options)
   }
 

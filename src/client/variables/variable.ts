@@ -1,7 +1,7 @@
 import type { ShownVersion } from '../../host/variables/messages.js'
 import { nameMax } from '../../replica/limits.js'
 import { checkMembers, checkText } from '../arguments.js'
-import type { Observable, Subscription } from '../observable.js'
+import type { Observable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { type Acks, checkAcks, whenAcknowledged } from './acknowledgements.js'
@@ -180,7 +180,7 @@ export class RoomVariable<T> extends EventTarget implements Variable<T> {
     await this.#set(null).saved
   }
 
-  subscribe(listener: (value: T | undefined) => void, options?: { signal?: AbortSignal }): Subscription {
+  subscribe(listener: (value: T | undefined) => void, options?: { signal?: AbortSignal }): Unsubscribe {
     return this.#value.subscribe(listener, options)
   }
 

@@ -1,4 +1,4 @@
-import { type Observable, ObservableValue, type Subscription } from '../observable.js'
+import { type Observable, ObservableValue, type Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 
 /**
@@ -24,7 +24,7 @@ export class WatchedValue<T> implements Observable<T> {
     return this.#read()
   }
 
-  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Subscription {
+  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe {
     this.#begin()
     return this.#value.subscribe(listener, options)
   }
