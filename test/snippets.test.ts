@@ -1,11 +1,12 @@
 /** What the documentation shows compiles, as a user would paste it: names that an example leaves to its reader are the only thing let pass. */
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { root } from '../scripts/tree.js'
+import { type Block, blocksOf, docPages } from './recipes/blocks.js'
 
 /** A name that the example does not declare, or a parameter of a function that it only stands for. */
 const leftToReader = ['TS2304', 'TS2552', 'TS18004', 'TS7006', 'TS7031']
@@ -15,22 +16,8 @@ declare const { locks, store }: Room
 declare const lock: Lock
 `
 
-interface Snippet {
-  /** File and line of the documentation. */
-  readonly at: string
-  readonly text: string
-}
-
-function snippetsOf(file: string): Snippet[] {
-  const text = readFileSync(join(root, file), 'utf8')
-  return [...text.matchAll(/^```ts\n(.*?)^```/gms)].map((match) => ({
-    at: `${file}:${text.slice(0, match.index).split('\n').length}`,
-    text: match[1] ?? '',
-  }))
-}
-
 /** Its imports, and the rest as the body of an asynchronous function, so that it may await and name things as it likes. */
-function moduleOf({ text }: Snippet): string {
+function moduleOf({ text }: Block): string {
   const isImport = (line: string) => /^import .* from '/.test(line)
   const lines = text.split('\n')
   const body = lines.filter((line) => !isImport(line))
@@ -50,8 +37,7 @@ async function complaintsOf(folder: string): Promise<string[]> {
 }
 
 it('every example of the documentation compiles', async () => {
-  const docs = readdirSync(join(root, 'docs')).filter((file) => file.endsWith('.md'))
-  const snippets = ['README.md', ...docs.map((file) => `docs/${file}`)].flatMap(snippetsOf)
+  const snippets = docPages().flatMap(blocksOf)
   expect(snippets.length).toBeGreaterThan(10)
   const folder = join(root, `node_modules/.cache/comity/snippets-${process.pid}`)
   mkdirSync(folder, { recursive: true })

@@ -1,0 +1,32 @@
+/** Finds the TypeScript blocks of the documentation. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../../scripts/tree.js'
+
+export interface Block {
+  /** File and line, such as `docs/locks.md:14`. */
+  readonly at: string
+  readonly text: string
+}
+
+/** The README and the pages of `docs/`, as paths from the root. */
+export function docPages(): string[] {
+  const docs = readdirSync(join(root, 'docs')).filter((file) => file.endsWith('.md'))
+  return ['README.md', ...docs.map((file) => `docs/${file}`)]
+}
+
+export function blocksOf(page: string): Block[] {
+  const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
+  return [...text.matchAll(/^ *```(?:ts|typescript)\n(.*?)^ *```/gms)].map((match) => ({
+    at: `${page}:${text.slice(0, match.index).split('\n').length}`,
+    text: match[1] ?? '',
+  }))
+}
+
+/** The block of a page that contains `quote`. Throws unless there is exactly one. */
+export function blockOf(page: string, quote: string): Block {
+  const [block, ...more] = blocksOf(page).filter(({ text }) => text.includes(quote))
+  if (!block) throw new Error(`no block of ${page} contains ${JSON.stringify(quote)}`)
+  if (more.length > 0) throw new Error(`${more.length + 1} blocks of ${page} contain ${JSON.stringify(quote)}`)
+  return block
+}

@@ -1,0 +1,131 @@
+/** Runs blocks of the documentation in simulated tabs. See README.md in this folder. */
+import { compileFunction } from 'node:vm'
+import { transformSync } from 'esbuild'
+import { expect, it } from 'vitest'
+import { checkJoin } from '../../src/client/options.js'
+import * as comity from '../../src/index.js'
+import type { Timer } from '../../src/shared/instant.js'
+import type { SimPage } from '../../src/simulation/page.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { Story, type Watched } from '../scenario/story.js'
+import { type Block, blockOf, blocksOf } from './blocks.js'
+
+export { blockOf } from './blocks.js'
+
+/** The names that a block leaves to its reader. A name also replaces an import or a global. */
+export type Given = Readonly<Record<string, unknown>>
+
+/** The places of the blocks that have run. */
+const ran = new Set<string>()
+
+/**
+ * Runs a block as the body of an async function, without a tab. Resolves with the expression
+ * `result`, which is evaluated after the last line and sees the block's own names. Imports come
+ * from `given`, or else from `comity`.
+ */
+export function evaluate<T = unknown>(block: Block, given: Given, result = 'undefined'): Promise<T> {
+  const names: Record<string, unknown> = { ...given }
+  const body = block.text.replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
+    for (const name of list.split(',').map((item) => item.trim())) {
+      if (isType || !name || name.startsWith('type ')) continue
+      names[name] ??= (comity as Given)[name]
+      if (names[name] === undefined) throw new Error(`${block.at} imports ${name}, which the test does not give`)
+    }
+    return ''
+  })
+  const source = `async function recipe() {\n${body}\nreturn (${result})\n}`
+  const { code } = transformSync(source, { loader: 'ts', target: 'es2022', sourcefile: block.at })
+  ran.add(block.at)
+  const run = compileFunction(`'use strict'\n${code}\nreturn recipe()`, Object.keys(names), { filename: block.at })
+  return run(...Object.values(names))
+}
+
+/** A story whose tabs run blocks of the documentation. */
+export class RecipeStory extends Story {
+  /** The arguments of each call that a block has made to `console`. */
+  readonly logged: unknown[][] = []
+
+  /** Starts a block in the tab's present page. It goes on while the story passes time. */
+  start<T = unknown>(tab: SimTab, block: Block, given: Given = {}, result?: string): Watched<T> {
+    return this.watch(evaluate<T>(block, { ...this.#globalsOf(tab.page), ...given }, result))
+  }
+
+  /** Runs a block to its end, for a virtual minute at most. Rejects with what the block throws. */
+  run<T = unknown>(tab: SimTab, block: Block, given: Given = {}, result?: string): Promise<T> {
+    return this.end(this.start<T>(tab, block, given, result))
+  }
+
+  /** Waits for the end of a block that was started. Rejects with what the block throws. */
+  async end<T>(started: Watched<T>, within = 60_000): Promise<T> {
+    await this.until(() => started.at !== null, within, 'the end of the block')
+    if (started.error !== undefined) throw started.error
+    return started.value as T
+  }
+
+  /** Reloads the tabs together, and waits until they are ready. Their blocks do not start again. */
+  async reload(...tabs: readonly SimTab[]): Promise<void> {
+    for (const tab of tabs) tab.reload()
+    await this.until(() => tabs.every(({ page }) => page.room.status === 'ready'), 30_000, 'the reloaded pages')
+  }
+
+  /** Calls `room.leave()` in the tab. Its page and its blocks go on running. */
+  leave(tab: SimTab): Promise<void> {
+    return this.settle(tab.page.room.leave())
+  }
+
+  #globalsOf({ room, thread }: SimPage): Given {
+    const log = (...parts: unknown[]) => void this.logged.push(parts)
+    const timeout = (ms: number) => {
+      const controller = new AbortController()
+      thread.clock.after(ms, () => controller.abort(new DOMException('signal timed out', 'TimeoutError')))
+      return controller.signal
+    }
+    return {
+      room,
+      locks: room.locks,
+      store: room.store,
+      join: async (name: unknown, options: unknown = {}) => {
+        if (checkJoin(name, options).until === 'ready') await room.ready
+        return room
+      },
+      console: { log, info: log, warn: log, error: log },
+      setTimeout: (run: () => void, ms = 0) => thread.clock.after(ms, run),
+      clearTimeout: (timer?: Timer) => timer?.cancel(),
+      AbortSignal: { timeout, any: (signals: AbortSignal[]) => AbortSignal.any(signals) },
+    }
+  }
+}
+
+/** A story with three ready tabs of one browser. */
+export async function threeTabs(seed: string): Promise<{ story: RecipeStory; a: SimTab; b: SimTab; c: SimTab }> {
+  const story = new RecipeStory(seed)
+  const [a, b, c] = (await story.open(3)) as [SimTab, SimTab, SimTab]
+  return { story, a, b, c }
+}
+
+/** What `failing` throws. */
+export const failure = new Error('the callback failed')
+
+/** A callback that throws `failure` at its first `times` calls, and calls `work` after that. */
+export function failing<A extends unknown[], R>(
+  times = Number.POSITIVE_INFINITY,
+  work?: (...parts: A) => R,
+): (...parts: A) => R | undefined {
+  let calls = 0
+  return (...parts) => {
+    if (calls++ < times) throw failure
+    return work?.(...parts)
+  }
+}
+
+/**
+ * The last test of a file: fails if the tests before it have not run each block of the page.
+ * `exceptions` has a quote of each block that cannot run, with the reason.
+ */
+export function itRunsEveryBlock(page: string, exceptions: Readonly<Record<string, string>> = {}): void {
+  it(`runs every block of ${page}`, () => {
+    const excused = Object.keys(exceptions).map((quote) => blockOf(page, quote).at)
+    const notRun = blocksOf(page).flatMap(({ at }) => (ran.has(at) ? [] : [at]))
+    expect(notRun.sort(), 'blocks that no test has run').toEqual(excused.sort())
+  })
+}
