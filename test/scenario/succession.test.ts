@@ -59,8 +59,6 @@ describe('[S4] a leader that holds a lock, when the browser announces that it wi
   ] as const)('hands over at once: %s', async (_title, tabsOfBrowsers) => {
     const { story, leader, others } = await room(`freeze ${_title}`, ...tabsOfBrowsers)
     await story.acquire(leader, 'its own')
-    // Until every follower has the entry of the grant.
-    await story.pass(500)
     const before = story.sim.leader?.host.status.term ?? 0
     const asked = elections(story)
     // The shortest possible warning: only one message has to leave in this time.
@@ -74,6 +72,23 @@ describe('[S4] a leader that holds a lock, when the browser announces that it wi
     await story.settle(other.page.room.store.set('key', 'written meanwhile'), 2 * lease)
     await story.pass(25_000)
     expect((await story.settle(leader.page.room.store.get('key')))?.value).toBe('written meanwhile')
+  })
+
+  it.each([
+    ['just after a commit, which one follower may lack', false, 150],
+    ['with an entry that no follower has acknowledged, so that an election is needed', true, 1_000],
+  ])('is followed in time %s', async (_title, isWriting, within) => {
+    const times: number[] = []
+    for (let seed = 1; seed <= 6; seed++) {
+      const { story, leader } = await room(`busy freeze ${seed}`, 1, 1, 1)
+      await story.acquire(leader, 'its own')
+      if (isWriting) story.watch(leader.page.room.store.set('key', 1))
+      const since = story.now
+      leader.freezeAnnounced(20_000, 1)
+      await story.until(() => isFollowed(story, leader))
+      times.push(story.now - since)
+    }
+    expect(Math.max(...times)).toBeLessThan(within)
   })
 
   it('is unsure of its lock in its first line after the freeze, and certain again or without it only after a quorum has answered', async () => {

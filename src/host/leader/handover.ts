@@ -59,14 +59,20 @@ const restful = 60_000
  */
 const retryAfter: Readonly<Record<Urgency, number>> = { now: 1_000, soon: 5_000, 'in time': restful }
 
-/** Returns null if no voter is clearly better than this leader. */
-export function betterLeader(leader: PossibleLeader, voters: readonly PossibleLeader[]): Move | null {
+/**
+ * Returns null if no voter is clearly better than this leader. `behind`: voters that have not
+ * acknowledged the whole log. A transfer waits for that, which a leader that freezes cannot.
+ */
+export function betterLeader(
+  leader: PossibleLeader,
+  voters: readonly PossibleLeader[],
+  behind: ReadonlySet<PeerId> = new Set(),
+): Move | null {
   const others = voters.filter(({ peerId, ready }) => ready && peerId !== leader.peerId).sort(byFitness)
-  if (leader.frozen)
-    return moveTo(
-      others.find(({ frozen }) => !frozen),
-      'now',
-    )
+  if (leader.frozen) {
+    const running = others.filter(({ frozen }) => !frozen)
+    return moveTo(running.find(({ peerId }) => !behind.has(peerId)) ?? running[0], 'now')
+  }
   const fit = others.filter(({ unfit, steady }) => !unfit && steady)
   if (leader.unfit) return moveTo(fit[0], 'soon')
   return moveTo(

@@ -275,7 +275,10 @@ export class Leadership {
       const candidate = candidates.get(peerId)
       return candidate ? [this.#possibleLeader(candidate)] : []
     })
-    const move = betterLeader(this.#possibleLeader(this.#candidates.self), voters)
+    const behind = new Set(
+      status.progress.flatMap(({ peerId, matchIndex }) => (matchIndex < raft.lastIndex ? [peerId] : [])),
+    )
+    const move = betterLeader(this.#possibleLeader(this.#candidates.self), voters, behind)
     const isCalm = status.configurationIndex <= status.commitIndex && raft.committedInTerm
     if (move && move.urgency !== 'now' && !isCalm) return
     if (move?.urgency === 'now' && this.#owesVote(move.to)) return

@@ -30,6 +30,10 @@ export class OwnLease {
   #askedAt: Instant | null = null
   #unanswered = false
   #latest: Instant | null = null
+  /** The last time of the page that was sent to a leader. */
+  #forwarded: Instant | null = null
+  /** A heartbeat of an idle room has passed without a new time of the page. */
+  #hasMissedBeat = false
   #echoes: Echo[] = []
   /** The session for which the page has had an echo. */
   #heardSession: SessionId | null = null
@@ -65,15 +69,18 @@ export class OwnLease {
     this.#unanswered = false
     this.#latest = sentAt
     // In an idle room the time is sent with the answer to the next heartbeat (M6).
-    if (!this.#context.isCalm) this.#forward()
+    if (!this.#context.isCalm || this.#hasMissedBeat) this.#forward()
+    this.#hasMissedBeat = false
   }
 
   /**
-   * A heartbeat of an idle room was sent or answered (M6). The page's latest time is sent with it.
+   * A heartbeat of an idle room was sent or answered (M6). The page's latest time is sent with it,
+   * unless the page is blocked: a time that was sent before would renew its lease for ever.
    */
   beat(): void {
     if (this.#session() === null) return
-    this.#forward()
+    this.#hasMissedBeat = this.#unanswered && this.#latest === this.#forwarded
+    if (!this.#hasMissedBeat) this.#forward()
     this.ask()
   }
 
@@ -132,6 +139,7 @@ export class OwnLease {
     const session = this.#session()
     const { leader } = this.#context.raft
     if (session === null || leader === null || !this.#latest) return
+    this.#forwarded = this.#latest
     const { monotonic, wall } = this.#latest
     this.#context.send(leader, { type: 'alive', session, monotonic, wall })
   }
