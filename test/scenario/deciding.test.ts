@@ -73,8 +73,6 @@ it('a ballot whose voters never answer is undecided after timing.ballot', async 
 
 it('a page that is blocked for its lease is no voter of new ballots until it runs again', async () => {
   const [story, a, b] = await three('blocked voter')
-  // Keeps the room awake. In an idle room the session of a blocked page does not expire.
-  await story.acquire(a, 'awake')
   for (const tab of [a, b]) await story.settle(tab.page.room.ballots.respond('', () => ({ vote: 'accept' })))
   const propose = () => story.settle(a.page.room.ballots.propose('plan', 1, { accept: 1, timeout: 2_000 }))
   b.block(long)
@@ -83,6 +81,47 @@ it('a page that is blocked for its lease is no voter of new ballots until it run
   b.wake()
   await story.pass(1_000)
   expect(await propose()).toMatchObject({ outcome: 'accepted', votes: { length: 2 } })
+})
+
+describe('[M6] in an idle room, the ephemeral key of a blocked page', () => {
+  it.each([
+    ['ends', 1.3, 'leader'],
+    ['ends', 1.3, 'follower'],
+    ['stays', 0.85, 'leader'],
+    ['stays', 0.85, 'follower'],
+  ])('%s after %f leases: %s', async (result, leases, role) => {
+    const [story, a, b, c] = await three(`idle ${role}`)
+    const tab = role === 'leader' ? a : b
+    await story.settle(tab.page.room.store.set('here', 1, { ephemeral: true }))
+    await story.pass(15_000)
+    tab.block(leases * defaultTiming.lease)
+    await story.pass(2 * defaultTiming.lease)
+    expect((await story.settle(c.page.room.store.get('here'))) ? 'stays' : 'ends').toBe(result)
+  })
+})
+
+it('leave() aborts the signal of every kind of hold, and a release does not', async () => {
+  const [story, a] = await three('leaving holder')
+  const { room } = a.page
+  await story.settle(jobs(a).push(1))
+  const released = await story.settle(room.locks.acquire('done'))
+  await story.settle(released.release())
+  const holds = await story.settle(
+    Promise.all([
+      room.locks.acquire('lock'),
+      room.semaphore('permits', { permits: 1 }).acquire(),
+      room.barrier('turn', { parties: 1 }).join(),
+      stand(a, 1),
+      jobs(a).take(),
+    ]),
+  )
+  for (const hold of holds) hold.signal.addEventListener('abort', () => void hold.release())
+  const left = room.leave()
+  expect(holds.map(({ state, signal }) => [state, signal.reason?.name, signal.reason?.reason])).toEqual(
+    ['Lock', 'Permit', 'Party', 'Leadership', 'Task'].map((kind) => ['released', `${kind}LostError`, 'left']),
+  )
+  expect(released.signal.aborted).toBe(false)
+  await story.settle(left)
 })
 
 describe('a queue', () => {

@@ -36,6 +36,16 @@ export interface HoldEvents extends EventTarget {
     listener: EventListenerOrEventListenerObject | null,
     options?: boolean | AddEventListenerOptions,
   ): void
+  removeEventListener(
+    type: 'statechange',
+    listener: (event: CustomEvent<{ readonly state: HoldState }>) => void,
+    options?: boolean | EventListenerOptions,
+  ): void
+  removeEventListener(
+    type: string,
+    listener: EventListenerOrEventListenerObject | null,
+    options?: boolean | EventListenerOptions,
+  ): void
 }
 
 /** A state as the clocks show it now. */
@@ -90,6 +100,7 @@ export function watchState<T extends string>(
 export abstract class StateTarget extends EventTarget implements HoldEvents {
   abstract readonly state: HoldState
   abstract readonly deadline: number
+  declare removeEventListener: HoldEvents['removeEventListener']
   readonly #connection: RoomConnection
   #watch: ReturnType<typeof watchState> | null = null
 
@@ -145,7 +156,7 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
   #over: Error | null = null
   #token: number
   #phase: 'mine' | 'lost' | 'released' = 'mine'
-  #released: Promise<void> | null = null
+  #released: Promise<void> = Promise.resolve()
   /**
    * When the hold ends even if its lease is renewed: the room's clock, ms. Null if there is no such
    * end.
@@ -192,18 +203,20 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
   }
 
   release(): Promise<void> {
-    if (this.#phase === 'lost') return Promise.resolve()
-    this.#released ??= this.#giveBack(
-      new DOMException(`${JSON.stringify(this.name)} was released`, 'InvalidStateError'),
-    )
+    if (this.#phase === 'mine')
+      this.#released = this.#giveBack(
+        new DOMException(`${JSON.stringify(this.name)} was released`, 'InvalidStateError'),
+      )
     return this.#released
   }
 
   /**
    * The page leaves the room. Releases the hold, and requests about it fail with `RoomLeftError`.
+   * `signal` aborts first, since the work under the hold has not asked for this end.
    */
   leave(): void {
-    this.#released ??= this.#giveBack(new RoomLeftError())
+    if (this.#phase !== 'mine') return
+    this.#released = this.#giveBack(new RoomLeftError(), this.errorOfLoss('left'))
     this.#released.catch(() => {})
   }
 
@@ -221,9 +234,9 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
    * Another page is to have the hold. Ends it here first, and then gives it back. What the listeners
    * of `signal` write under its token is sent before that, and so accepted.
    */
-  recall(): void {
+  recall(reason: Loss = 'revoked'): void {
     if (this.#phase !== 'mine') return
-    this.lose('revoked')
+    this.lose(reason)
     void this.#source.release().catch(() => {})
   }
 
@@ -269,9 +282,10 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
     return request
   }
 
-  #giveBack(why: Error): Promise<void> {
+  #giveBack(why: Error, abortWith?: E): Promise<void> {
     this.#phase = 'released'
     this.#end(null, why)
+    if (abortWith) this.#controller.abort(abortWith)
     const released = this.#source.release()
     this.changed()
     return released

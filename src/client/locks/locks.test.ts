@@ -355,7 +355,7 @@ describe('[S9] a wait that ends early', () => {
   it('leaving the room releases what is held', async () => {
     const { lock, handle } = await acquire()
     scope.leave()
-    expect([lock.state, lock.signal.aborted]).toEqual(['released', false])
+    expect([lock.state, lock.signal.aborted]).toEqual(['released', true])
     await quiet()
     expect(port.calls('release')).toEqual([{ type: 'release', handle }])
     await expect(locks.acquire('b')).rejects.toThrow(RoomLeftError)
