@@ -1,5 +1,5 @@
 /**
- * `npm start`: serves the demo's pages from the sources, and a signaling server beside them that a page may stop and start.
+ * `npm start`: builds the demo's pages and serves them, with a signaling server beside them that a page may stop and start.
  * The server knows nothing of the document and the game: their state is the peers' alone.
  *
  * $PORT: the first port to try (default 5173); the next ones follow while a port is taken.
@@ -13,12 +13,9 @@ import { createServer as createTcpServer, isIP, type Server as TcpServer } from 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
-import { fileURLToPath } from 'node:url'
-import { createServer as createViteServer, type Plugin, type ViteDevServer } from 'vite'
 import { createSignalingServer, type SignalingServer } from '../src/signaling/index.js'
-import { includeParts, pages } from './pages.js'
+import { type BuiltFiles, buildDemo } from './build.js'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
 const signalingPath = '/signal'
 /** While this page is opened for the first time, tabs that were open before are back. */
 const settleMs = 2_000
@@ -84,34 +81,6 @@ class SignalingSwitch {
   }
 }
 
-/** The page must not reload under a person who is typing, and has no socket but its own to show. */
-const withoutViteClient: Plugin = {
-  name: 'without-vite-client',
-  transformIndexHtml: {
-    order: 'post',
-    handler: (html) => html.replace(/<script type="module" src="\/@vite\/client"><\/script>/, ''),
-  },
-}
-
-function startVite(origins: readonly string[]): Promise<ViteDevServer> {
-  return createViteServer({
-    root,
-    configFile: `${root}/vite.config.ts`,
-    // Its own, so that a demo and a test run beside each other do not rewrite each other's dependencies.
-    cacheDir: `${root}/node_modules/.vite/demo`,
-    clearScreen: false,
-    logLevel: 'warn',
-    plugins: [includeParts, withoutViteClient],
-    server: {
-      middlewareMode: true,
-      hmr: false,
-      ws: false,
-      watch: null,
-      allowedHosts: origins.map((origin) => new URL(origin).hostname),
-    },
-  })
-}
-
 function answer(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, { 'content-type': 'application/json', 'cache-control': 'no-store' })
   response.end(`${JSON.stringify(body)}\n`)
@@ -135,11 +104,11 @@ function isOwn({ headers }: IncomingMessage, origins: readonly string[]): boolea
 
 interface Served {
   readonly signaling: SignalingSwitch
-  readonly vite: ViteDevServer
+  readonly files: BuiltFiles
   readonly origins: readonly string[]
 }
 
-function createListener({ signaling, vite, origins }: Served): RequestListener {
+function createListener({ signaling, files, origins }: Served): RequestListener {
   const steps = { '/signaling/stop': 'stop', '/signaling/start': 'start' } as const
   return (request, response) => {
     const { url = '/' } = request
@@ -159,9 +128,9 @@ function createListener({ signaling, vite, origins }: Served): RequestListener {
       // Reached only when no signaling server takes the upgrade.
       answer(response, signaling.running ? 426 : 503, { error: 'a WebSocket of the signaling server, while it runs' })
     } else {
-      const page = pages[pathname]
-      if (page !== undefined) request.url = page + url.slice(pathname.length)
-      vite.middlewares(request, response)
+      const file = files.get(pathname)
+      if (file) response.writeHead(200, { 'content-type': file.type, 'cache-control': 'no-cache' }).end(file.body)
+      else answer(response, 404, { error: 'the demo has no such page' })
     }
   }
 }
@@ -238,16 +207,13 @@ async function main(): Promise<void> {
   const host = process.env['HOST'] || undefined
   const first = readPort()
   const origins = readOrigins()
-  const vite = await startVite(origins)
+  const files = await buildDemo()
   const http = createServer()
   // Its own, and gone with it: when the demo is started again, the browsers of before may be closed.
   const folder = await mkdtemp(join(tmpdir(), 'comity-demo-'))
   const signaling = new SignalingSwitch(http, host === undefined ? origins : null, join(folder, 'rooms.json'))
-  http.on('request', createListener({ signaling, vite, origins }))
-  const { port, closeSecond } = await listenOnFree(http, first, host).catch(async (error: unknown) => {
-    await vite.close()
-    throw error
-  })
+  http.on('request', createListener({ signaling, files, origins }))
+  const { port, closeSecond } = await listenOnFree(http, first, host)
   await signaling.start()
 
   const stop = () => {
@@ -256,7 +222,7 @@ async function main(): Promise<void> {
     process.removeAllListeners('SIGTERM')
     closeSecond()
     http.close()
-    void Promise.allSettled([signaling.stop(), vite.close()]).then(() => {
+    void signaling.stop().finally(() => {
       http.closeAllConnections()
       return rm(folder, { recursive: true })
     })

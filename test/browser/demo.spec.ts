@@ -97,17 +97,18 @@ test('two browsers: when either is closed, the other has the paragraph, the text
   await expect(again.getByTestId('share-needs-https')).toBeVisible()
   await expect(again.getByTestId('share-code')).toBeHidden()
   await again.locator('#share-close').click()
-  expect(await scan(again, 'https://demo.example/#a-room')).toBe('https://demo.example/#a-room')
+  const secure = demo.replace('http:', 'https:')
+  expect(await scan(await context.newPage(), secure)).toBe(secure)
 })
 
-/** What the page's QR code of a link says, read from its pixels. */
+/** What the QR code says at an https address of the demo, read from its pixels. The test stands in for the proxy. */
 async function scan(page: Page, link: string): Promise<string> {
-  await page.evaluate(async (link) => {
-    // A variable, since only the demo's server knows this address.
-    const module = '/demo/frame/share.ts'
-    const { shareLink } = await import(module)
-    shareLink(link)
-  }, link)
+  await page.route(/^https:/, async (route) => {
+    await route.fulfill({ response: await route.fetch({ url: route.request().url().replace('https:', 'http:') }) })
+  })
+  await page.goto(link)
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+  await page.getByTestId('copy-link').click()
   const code = page.getByTestId('share-code')
   await expect(code).toBeVisible()
   const size = 400

@@ -1,8 +1,11 @@
 /** The demo's server and its pages, as a person gets them. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { test as base, expect, type Page } from '@playwright/test'
+import { type BrowserContext, test as base, expect, type Page } from '@playwright/test'
 import { freePort } from '../../scripts/port.js'
 
 export { expect } from '@playwright/test'
@@ -12,6 +15,8 @@ interface Fixtures {
   place: 'document' | 'game' | 'board'
   /** The address of the test's own room there. */
   demo: string
+  /** Starts a browser with the profile of that name, which stays on disk until the test ends. */
+  launch: (profile: string) => Promise<BrowserContext>
 }
 
 interface WorkerFixtures {
@@ -26,11 +31,29 @@ export const test = base.extend<Fixtures, WorkerFixtures>({
     await fetch(new URL('/signaling/start', server), { method: 'POST' })
     await use(`${server}${place}#${testId}`)
   },
-  server: [startServer, { scope: 'worker' }],
+  launch: async ({ playwright, launchOptions }, use) => {
+    const folder = await mkdtemp(join(tmpdir(), 'comity-profiles-'))
+    const started: BrowserContext[] = []
+    await use(async (profile) => {
+      const context = await playwright.chromium.launchPersistentContext(join(folder, profile), launchOptions)
+      started.push(context)
+      return context
+    })
+    for (const context of started) await context.close()
+    await rm(folder, { recursive: true, maxRetries: 3 })
+  },
+  server: [shareServer, { scope: 'worker' }],
 })
 
 // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the fixtures that are needed from the pattern.
-async function startServer({}, use: (url: string) => Promise<void>): Promise<void> {
+async function shareServer({}, use: (url: string) => Promise<void>): Promise<void> {
+  const { url, stop } = await startServer()
+  await use(url)
+  await stop()
+}
+
+/** Runs `npm start` on a free port. `stop` resolves when the process has ended, and may be called again. */
+export async function startServer(): Promise<{ url: string; stop(): Promise<void> }> {
   const cwd = fileURLToPath(new URL('../..', import.meta.url))
   const env: NodeJS.ProcessEnv = { ...process.env, PORT: String(await freePort()) }
   // The demo is served as a person gets it, not as the pages of the other tests are.
@@ -40,9 +63,12 @@ async function startServer({}, use: (url: string) => Promise<void>): Promise<voi
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-  await use(await printedUrl(server))
-  server.kill('SIGTERM')
-  await once(server, 'exit')
+  const exited = once(server, 'exit')
+  const stop = async () => {
+    server.kill('SIGTERM')
+    await exited
+  }
+  return { url: await printedUrl(server), stop }
 }
 
 async function printedUrl(server: ChildProcess): Promise<string> {

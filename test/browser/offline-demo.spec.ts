@@ -1,0 +1,54 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { enter, expect, startServer, test } from './demo.js'
+
+test('after one visit the demo opens with its server stopped, and takes the server’s page when one answers', async ({
+  launch,
+}) => {
+  const { url, stop } = await startServer()
+  try {
+    const browser = await launch('laptop')
+    const visit = await enter(await browser.newPage(), `${url}board#trip`)
+    await visit.getByTestId('add').fill('Milk')
+    await visit.getByTestId('add').press('Enter')
+    await expect(visit.getByTestId('text')).toHaveValue('Milk')
+    await visit.waitForFunction(() => navigator.serviceWorker.controller !== null)
+    await visit.getByTestId('leave').click()
+    await expect(visit.getByTestId('status')).toHaveText('left')
+    await browser.close()
+  } finally {
+    await stop()
+  }
+
+  const page = await (await launch('laptop')).newPage()
+  const failed = new Set<string>()
+  page.on('requestfailed', (request) => failed.add(new URL(request.url()).pathname))
+  await page.goto(`${url}board?links=webrtc#trip`)
+  await expect(page.getByTestId('text')).toHaveValue('Milk')
+  await page.getByTestId('add').fill('Bread')
+  await page.getByTestId('add').press('Enter')
+  await expect(page.getByTestId('item')).toHaveCount(2)
+  await expect(page.getByTestId('signaling-state')).toHaveText('gone')
+  expect([...failed]).toEqual(['/signaling'])
+  for (const unvisited of ['document', 'game']) {
+    await page.goto(`${url}?from=mail`)
+    await page.locator(`a[href="/${unvisited}"]`).click()
+    await expect(page.locator('#me .chip-name')).not.toBeEmpty()
+  }
+
+  let status = 502
+  const next = createServer((_request, response) => {
+    response.writeHead(status, { 'content-type': 'text/html' }).end('<title>From the server</title>')
+  })
+  await once(next.listen(Number(new URL(url).port), '127.0.0.1'), 'listening')
+  try {
+    await page.goto(`${url}board#trip`)
+    await expect(page.getByTestId('item')).toHaveCount(2)
+    status = 200
+    await page.reload()
+    await expect(page).toHaveTitle('From the server')
+  } finally {
+    next.close()
+    next.closeAllConnections()
+  }
+})
