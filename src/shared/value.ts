@@ -154,7 +154,7 @@ function writePlain(writer: CborWriter, value: object, path: string, inside: rea
 }
 
 function writeMap(writer: CborWriter, value: object, path: string, inside: readonly object[]): void {
-  const entries = [...Map.prototype.entries.call(value)]
+  const entries = [...new Map(contentOf<[unknown, unknown]>(value, path))]
   writer.head(major.tag, tag.map)
   writer.head(major.array, entries.length * 2)
   for (const [i, [key, item]] of entries.entries()) {
@@ -164,10 +164,18 @@ function writeMap(writer: CborWriter, value: object, path: string, inside: reado
 }
 
 function writeSet(writer: CborWriter, value: object, path: string, inside: readonly object[]): void {
-  const items = [...Set.prototype.values.call(value)]
+  const items = [...new Set(contentOf(value, path))]
   writer.head(major.tag, tag.set)
   writer.head(major.array, items.length)
   for (const [i, item] of items.entries()) write(writer, item, `${path}[set item ${i}]`, inside)
+}
+
+/**
+ * A Map or a Set is read by its own iterator. The built-in methods find a draft of Immer empty, and
+ * throw for a proxy of Vue.
+ */
+function contentOf<T>(value: object, path: string): Iterable<T> {
+  return Symbol.iterator in value ? (value as Iterable<T>) : refuse(path, 'a collection without an iterator')
 }
 
 function writeView(writer: CborWriter, view: ArrayBufferView, path: string, brand: string): void {
