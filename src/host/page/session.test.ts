@@ -6,7 +6,7 @@ import { findSessionOfPeer } from '../../machine/session/view.js'
 import { lock, release } from '../../machine/test-script.js'
 import type { Failure } from '../../shared/failure.js'
 import { TestContext } from '../test-context.js'
-import { OwnSession } from './session.js'
+import { OwnSession, waitingMax } from './session.js'
 
 let context: TestContext
 let session: OwnSession
@@ -190,21 +190,19 @@ describe('[S2] commands', () => {
     expect(numbers(context.taken())).toEqual([2])
   })
 
-  it('refuses a command above the limit, and does not count commands that release something', () => {
+  it('lets commands wait beyond those in flight, up to a bound that does not apply to a release', () => {
     opened()
     context.core.hasQuorum = true
     pendingMax = 2
-    session.submit(set('a'), { settle })
-    session.submit(release(1), { settle, exempt: true })
+    for (let i = 0; i < 2 + waitingMax; i++) session.submit(set('a'), { settle })
+    expect(numbers(context.taken())).toEqual([1, 2])
+    expect(results).toEqual([])
     session.submit(set('b'), { settle })
-    session.submit(set('c'), { settle })
     session.submit(release(2), { settle, exempt: true })
-    expect(results).toMatchObject([{ code: 'limit-exceeded', details: { limit: 'pendingProposals', value: 2 } }])
-    commit()
-    expect(kinds()).toHaveLength(5)
-    session.submit(set('d'), { settle })
-    commit()
-    expect(kinds().at(-1)).toBe('store.set')
+    expect(results).toMatchObject([
+      { code: 'limit-exceeded', details: { limit: 'pendingProposals', value: waitingMax } },
+    ])
+    expect(session.pending).toBe(3 + waitingMax)
   })
 
   it('names the missing quorum as the cause when commands wait for one', () => {
@@ -212,7 +210,7 @@ describe('[S2] commands', () => {
     context.core.configuration = { ...context.core.configuration, voters: ['me', 'ann', 'bob'] }
     Object.assign(context.peers, { isReachable: (peerId: string) => peerId === 'bob' })
     pendingMax = 1
-    session.submit(set('a'), { settle })
+    for (let i = 0; i <= waitingMax; i++) session.submit(set('a'), { settle })
     session.submit(set('b'), { settle })
     expect(results).toMatchObject([{ code: 'no-quorum', details: { missing: ['ann'] } }])
   })

@@ -16,6 +16,11 @@ import { sameIncarnation } from '../wire/frame.js'
 /** Most commands that are sent and unanswered. The machine keeps no more answers (S2). */
 const windowSize = 128
 /**
+ * Most commands that wait behind those in flight. It is four times the keys of a store, so only a
+ * loop that never awaits its writes gets here.
+ */
+export const waitingMax = 16_384
+/**
  * No further command is sent while the unanswered ones have this many bytes. They are sent again in
  * one frame, which must not hold up heartbeats for long, nor exceed what a leader accepts at once.
  */
@@ -35,6 +40,8 @@ const missingAfter = 1_500
 const nothing = new Uint8Array()
 
 interface Pending {
+  /** Rises with each submitted command. Commands are answered in this order. */
+  readonly order: number
   readonly command: Command
   /** Null until the command is numbered. */
   number: number | null
@@ -43,17 +50,13 @@ interface Pending {
    * numbered.
    */
   encoded: Uint8Array
-  /**
-   * The limit of pending commands does not apply, for example because the command releases
-   * something.
-   */
-  readonly exempt: boolean
   readonly numbered: (number: number) => void
   readonly wanted: () => boolean
   settle: (result: Outcome | Failure | null) => void
 }
 
 export interface SubmitOptions {
+  /** The command is accepted however many wait, for example because it releases something. */
   readonly exempt?: boolean
   /**
    * Called with the command's number, and again with a new number if the command moves to a later
@@ -73,7 +76,7 @@ export interface SubmitOptions {
 }
 
 export interface OwnSessionOptions {
-  /** Most commands that wait for their answers. The next one is refused. */
+  /** Most commands in flight, if that is less than the window. Further ones wait in order. */
   readonly pendingMax: () => number
   /** The page's initial state (`join`), encoded. */
   readonly state: Uint8Array | null
@@ -96,6 +99,7 @@ export class OwnSession {
   #id: SessionId | null = null
   #lastNumber = 0
   #answered = 0
+  #submitted = 0
   #waiting: Pending[] = []
   #sent: Pending[] = []
   #unsent = 0
@@ -131,11 +135,10 @@ export class OwnSession {
    * read that waits for it sees their effects.
    */
   whenAnswered(): () => boolean {
-    const before = [...this.#sent, ...this.#waiting]
-    let isAnswered = before.length === 0
+    const last = this.#submitted
     return () => {
-      isAnswered ||= before.every((pending) => !this.#sent.includes(pending) && !this.#waiting.includes(pending))
-      return isAnswered
+      const oldest = this.#sent[0] ?? this.#waiting[0]
+      return !oldest || oldest.order > last
     }
   }
 
@@ -152,17 +155,17 @@ export class OwnSession {
   }
 
   submit(command: Command, options: SubmitOptions): void {
-    const max = this.#options.pendingMax()
-    const limited = [...this.#waiting, ...this.#sent].filter((pending) => !pending.exempt).length
-    if (!options.exempt && limited >= max) {
-      options.settle(this.#limitFailure(limited, max))
+    const max = Math.max(waitingMax, this.#options.pendingMax())
+    if (!options.exempt && this.#waiting.length >= max) {
+      options.settle(this.#limitFailure(this.#waiting.length, max))
       return
     }
+    this.#submitted += 1
     this.#waiting.push({
       command,
+      order: this.#submitted,
       number: null,
       encoded: nothing,
-      exempt: options.exempt ?? false,
       numbered: options.numbered ?? (() => {}),
       wanted: options.wanted ?? (() => true),
       settle: options.settle,
@@ -177,7 +180,7 @@ export class OwnSession {
   #limitFailure(waiting: number, max: number): Failure {
     const { raft, peers, self } = this.#context
     if (raft.hasQuorum) {
-      const message = `${waiting} commands are waiting for their answers, and the limit pendingProposals is ${max}: wait for some of them first`
+      const message = `${waiting} commands are waiting to be sent, and the limit is ${max}: await some of them first`
       return { code: 'limit-exceeded', message, details: { limit: 'pendingProposals', value: max } }
     }
     const message = `the room has no quorum, and ${waiting} commands are already waiting for one: this command was not accepted`
@@ -332,7 +335,8 @@ export class OwnSession {
       return
     }
     let bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
-    while (this.#sent.length < windowSize && bytes < windowBytes) {
+    const inFlightMax = Math.min(windowSize, this.#options.pendingMax())
+    while (this.#sent.length < inFlightMax && bytes < windowBytes) {
       const next = this.#waiting.shift()
       if (!next) break
       if (this.#isRefused(next)) continue
