@@ -64,6 +64,8 @@ export function errorOf({ code, message, details = {} }: Failure): ComityError {
       const text = `the fence ${JSON.stringify(name)} is not held under token ${token}: nothing was written`
       return new StaleFenceError(token && current === null ? text : message, current as number | null, opOf(details))
     }
+    case 'internal':
+      return new ComityError(code, message, { cause: Object.assign(new Error(), details) })
     default:
       return new ComityError(code, message)
   }

@@ -3,6 +3,7 @@
  * of the page or a timer, and ends when the core has no more output.
  */
 import { defaultSettings } from '../machine/settings.js'
+import { internalFailure } from '../shared/failure.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import { failureIn } from './failure.js'
 import type { HostParts } from './parts.js'
@@ -84,7 +85,7 @@ export class Turns {
       input()
       then()
     } catch (error) {
-      shutdown.fail(failureIn(error) ?? { code: 'storage', message: `this peer stopped itself: ${describe(error)}` })
+      shutdown.fail(failureIn(error) ?? internalFailure(error))
     } finally {
       this.#isInTurn = false
     }
@@ -177,8 +178,4 @@ export class Turns {
     })
     this.#timer = { at, timer }
   }
-}
-
-function describe(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error)
 }

@@ -35,5 +35,16 @@ export const failureCodes = [
   'barrier-broken',
   'not-acknowledged',
   'ice-servers',
+  'internal',
 ] as const
 export type FailureCode = (typeof failureCodes)[number]
+
+/** The failure for an exception that no code expected. The page rebuilds it as the `cause`. */
+export function internalFailure(error: unknown): Failure {
+  const { name, message, stack } = error instanceof Error ? error : new Error(String(error))
+  return {
+    code: 'internal',
+    message: `this peer stopped itself: ${name}: ${message}`,
+    details: { name, message, stack },
+  }
+}

@@ -6,7 +6,7 @@ import type { Claimed } from '../../bridge/protocol.js'
 import type { Shared } from '../../host/history/losses.js'
 import type { MemberRecord, Successor } from '../../host/page/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
-import type { Failure } from '../../shared/failure.js'
+import { type Failure, internalFailure } from '../../shared/failure.js'
 import type { Value } from '../../shared/value.js'
 import { errorOf } from '../error-of.js'
 import { ComityError, RoomLeftError } from '../errors.js'
@@ -187,7 +187,7 @@ export class PagePeer implements SharedRoom {
       for (const tell of this.#peerChanged) tell()
     } catch (error) {
       if (this.#life !== life) return
-      this.#end(error instanceof ComityError ? error : errorOf({ code: 'storage', message: String(error) }))
+      this.#end(error instanceof ComityError ? error : errorOf(internalFailure(error)))
     }
   }
 
