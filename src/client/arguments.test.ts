@@ -54,7 +54,7 @@ describe('join', () => {
     ['TypeError', 'signaling', 'r', { signaling: 12 }],
     ['TypeError', 'signaling', 'r', { signaling: null }],
     ['TypeError', 'signaling', 'r', { signaling: 'not a url' }],
-    ['TypeError', 'signaling', 'r', { signaling: 'http://localhost' }],
+    ['TypeError', 'signaling', 'r', { signaling: 'ftp://localhost' }],
     ['TypeError', 'signaling', 'r', { signaling: ['ws://localhost', 12] }],
     ['TypeError', 'options.token', 'r', { token: 'secret' }],
     ['TypeError', 'options.token', 'r', { token: null }],

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { parseSignalingUrls, urlsMax } from './urls.js'
 
 describe('parseSignalingUrls', () => {
@@ -12,7 +12,19 @@ describe('parseSignalingUrls', () => {
     ])
   })
 
-  it.each(['', 'localhost:4444', 'http://localhost', '/signal', 'ws://', 'ws://a:99999', ['ws://a', '']])(
+  it('takes what `new WebSocket` takes', () => {
+    vi.stubGlobal('document', { baseURI: 'https://app.example/notes/1' })
+    onTestFinished(() => void vi.unstubAllGlobals())
+    expect(parseSignalingUrls(new URL('http://a.example:81'))).toEqual(['ws://a.example:81/'])
+    expect(parseSignalingUrls(['/signal', 'https://app.example/signal', 'signal?x', '//b.example'])).toEqual([
+      'wss://app.example/signal',
+      'wss://app.example/notes/signal?x',
+      'wss://b.example/',
+    ])
+    for (const wrong of ['', ' ', 'localhost:4444']) expect(() => parseSignalingUrls(wrong)).toThrow(/^signaling: /)
+  })
+
+  it.each(['', 'localhost:4444', 'ftp://localhost', '/signal', 'ws://', 'ws://a:99999', ['ws://a', '']])(
     'refuses %j',
     (url) => {
       expect(() => parseSignalingUrls(url)).toThrow(TypeError)

@@ -6,32 +6,32 @@ export const urlsMax = 8
 
 /**
  * The signaling URLs of `join`'s options, normalised and without duplicates. An empty list if there
- * are none. Throws TypeError for a value that is not a ws or wss URL, and RangeError for more than
+ * are none. Takes what `new WebSocket` takes: http and https become ws and wss, and a relative URL
+ * is resolved against the page. Throws TypeError for anything else, and RangeError for more than
  * `urlsMax`.
  */
-export function parseSignalingUrls(input: string | readonly string[] | undefined): string[] {
+export function parseSignalingUrls(input: string | URL | readonly (string | URL)[] | undefined): string[] {
   if (input === undefined) return []
-  if (typeof input !== 'string' && !Array.isArray(input)) {
-    throw new TypeError(`signaling: expected a URL or a list of URLs, got ${typeof input}`)
-  }
-  const urls = new Set((typeof input === 'string' ? [input] : input).map(parseUrl))
+  const urls = new Set((Array.isArray(input) ? input : [input]).map(parseUrl))
   if (urls.size > urlsMax) throw new RangeError(`signaling: expected at most ${urlsMax} URLs, got ${urls.size}`)
   return [...urls]
 }
 
 function parseUrl(input: unknown): string {
   const url = parse(input)
-  if (!url || (url.protocol !== 'ws:' && url.protocol !== 'wss:')) {
-    throw new TypeError(`signaling: expected a ws: or wss: URL, got ${JSON.stringify(input)}`)
+  if (!url || !/^(ws|http)s?:$/.test(url.protocol)) {
+    throw new TypeError(`signaling: expected a ws:, wss:, http: or https: URL, or a path, got ${JSON.stringify(input)}`)
   }
   // WebSocket refuses a URL with a fragment, and a fragment is never sent.
   url.hash = ''
-  return url.href
+  return url.href.replace(/^http/, 'ws')
 }
 
 function parse(input: unknown): URL | null {
+  const text = typeof input === 'string' ? input : (input as URL | null)?.href
   try {
-    return typeof input === 'string' ? new URL(input) : null
+    // An empty string is a setting that was left out, not the address of the page.
+    return text?.trim() ? new URL(text, globalThis.document?.baseURI) : null
   } catch {
     return null
   }
