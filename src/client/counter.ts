@@ -34,6 +34,10 @@ export class RoomCounter implements Counter {
     this.name = checkText(name, 'name', 'counterName', counterNameMax)
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Counter'
+  }
+
   async add(n: number = 1): Promise<number> {
     const by = checkInteger(n, 'n')
     const { type, value } = await this.#scope.write({ type: 'counter.add', name: this.name, by })

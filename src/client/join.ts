@@ -1,4 +1,4 @@
-import type { Value } from '../shared/value.js'
+import type { Storable, Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
 import { errorOf } from './error-of.js'
 import { type ComityError, OptionsMismatchError } from './errors.js'
@@ -35,9 +35,9 @@ const shared = new Map<string, Shared>()
  *
  * This module can be imported on a server; only the call needs a page.
  */
-export async function join<P extends Value = Value, S = Value>(
+export async function join<P = Value, S = Value>(
   room: string,
-  options: JoinOptions<P> = {},
+  options: JoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
 ): Promise<Room<P, S>> {
   const joining = checkJoin(room, options)
   joining.signal?.throwIfAborted()
@@ -54,7 +54,7 @@ export async function join<P extends Value = Value, S = Value>(
   }
 }
 
-function shareWith(joining: Joining, options: JoinOptions): Shared {
+function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Shared {
   const known = shared.get(joining.room)
   if (known && !known.peer.leaving) {
     if (!known.peer.isIdle) {
@@ -97,7 +97,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
 }
 
 /** Only options that the second `join` names can contradict the first. */
-function refuseContradiction(first: Joining, second: Joining, given: JoinOptions): void {
+function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOptions, 'state'>): void {
   if (given.signaling !== undefined && first.urls.join() !== second.urls.join())
     throw new OptionsMismatchError('signaling')
   if (given.links !== undefined && first.links !== second.links) throw new OptionsMismatchError('links')
@@ -109,7 +109,7 @@ function refuseContradiction(first: Joining, second: Joining, given: JoinOptions
 async function untilJoined(
   peer: PagePeer,
   opened: Promise<void>,
-  handle: Pick<RoomHandle<Value>, 'ready' | 'leader' | 'members'>,
+  handle: Pick<RoomHandle<unknown>, 'ready' | 'leader' | 'members'>,
   joining: Joining,
 ): Promise<void> {
   await opened

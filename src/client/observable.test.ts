@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { ObservableValue } from './observable.js'
+import { asStore, LoadableValue, ObservableValue } from './observable.js'
 import { quiet } from './test-port.js'
 
 afterEach(() => vi.unstubAllGlobals())
@@ -16,14 +16,13 @@ describe('subscribe', () => {
     expect([seen, value.current]).toEqual([[1, 2, 3], 3])
   })
 
-  it('calls the listener twice with a value that is set before the first call', async () => {
+  it('calls the listener once with a value that is set before the first call', async () => {
     const value = new ObservableValue(1)
     const seen: number[] = []
     value.subscribe((one) => seen.push(one))
     value.set(2)
     await quiet()
-    expect(seen.at(-1)).toBe(2)
-    expect(seen).not.toContain(1)
+    expect(seen).toEqual([2])
   })
 
   it('does not call the listener after its disposal, even in the microtask of the first call', async () => {
@@ -109,6 +108,40 @@ describe('subscribe', () => {
     expect(seen.at(-1)).toBe('first 9')
   })
 
+  it.each([0, 1, 2])('ends all listeners on `current` when listener %i corrects the value', async (corrector) => {
+    const value = new ObservableValue(0)
+    const last: number[] = []
+    for (const i of [0, 1, 2])
+      value.subscribe((one) => {
+        if (i === corrector && one > 100) value.set(100)
+        last[i] = one
+      })
+    await quiet()
+    value.set(150)
+    expect(last).toEqual([100, 100, 100])
+  })
+
+  it('reports a listener that changes the value for ever', async () => {
+    const reportError = vi.fn()
+    vi.stubGlobal('reportError', reportError)
+    const value = new ObservableValue(0)
+    value.subscribe((one) => value.set(one + 1))
+    await quiet()
+    expect(reportError.mock.calls).toEqual([[expect.any(RangeError)]])
+  })
+
+  it('does not call a listener that an earlier one has ended', () => {
+    const value = new ObservableValue(0)
+    const listener = vi.fn()
+    value.subscribe(() => {
+      second()
+      third.unsubscribe()
+    })
+    const [second, third] = [value.subscribe(listener), value.subscribe(listener)]
+    value.set(1)
+    expect(listener).not.toHaveBeenCalled()
+  })
+
   it.each([undefined, null, 'text', {}])('refuses a wrong listener: %s', (listener) => {
     expect(() => new ObservableValue(1).subscribe(listener as never)).toThrow(/^listener: expected a function/)
   })
@@ -173,4 +206,22 @@ describe('iteration', () => {
       { done: true, value: undefined },
     ])
   })
+})
+
+it('asStore calls at once, and then once for each change', async () => {
+  const value = new LoadableValue(0)
+  const [early, late] = [vi.fn(), vi.fn()]
+  asStore(value).subscribe(early)
+  expect(early.mock.calls).toEqual([[0]])
+  value.set(1)
+  const stop = asStore(value).subscribe(late)
+  await quiet()
+  value.set(2)
+  stop()
+  value.set(3)
+  expect([early.mock.calls.flat(), late.mock.calls.flat()]).toEqual([
+    [0, 1, 2, 3],
+    [1, 2],
+  ])
+  expect(() => asStore(null as never)).toThrow(/^source: /)
 })

@@ -5,12 +5,12 @@ import { parseSignalingUrls } from '../signaling/urls.js'
 import { checkMembers, checkSignal } from './arguments.js'
 import { LimitExceededError } from './errors.js'
 
-export interface JoinOptions<P extends Value = Value> {
+export interface JoinOptions<P = Value> {
   /**
-   * URLs of signaling servers (ws or wss). Default: none, so that only tabs of this browser join,
-   * without a server.
+   * URLs of signaling servers as `new WebSocket` takes them: ws, wss, http, https, or relative to
+   * the page. Default: none, so that only tabs of this browser join, without a server.
    */
-  signaling?: string | string[]
+  signaling?: string | URL | readonly (string | URL)[]
   /** Returns the token for a signaling server that requires one. Called for each connection. */
   token?: () => string | Promise<string>
   /**
@@ -39,8 +39,11 @@ export interface JoinOptions<P extends Value = Value> {
   storage?: 'indexeddb' | 'memory'
   /** `voter` (the default) can become a voter. `learner` never does. */
   role?: 'voter' | 'learner'
-  /** Data about this peer that the others see in `members`, such as a user's name. */
-  state?: P
+  /**
+   * Data about this peer that the others see in `members`, such as a user's name. Ignored while the
+   * page has another handle on the room; use `presence` for what changes.
+   */
+  state?: P | undefined
   /**
    * When `join` resolves. `ready` (the default): when the room can be used. `local`: as soon as
    * this tab has its identity, for offline work.
@@ -136,7 +139,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   timing: true,
   limits: true,
 }
-/** Unknown options that were already reported. Each is reported once for a page. */
+/** The warnings that were given. Each is given once for a page. */
 const warned = new Set<string>()
 
 /**
@@ -153,9 +156,10 @@ export function checkJoin(room: unknown, options: unknown): Joining {
   for (const key of notYet)
     if (given[key] !== undefined) throw new TypeError(`options.${key} is not supported by this version`)
   warnOfUnknown(given)
+  warnOfLookalike(room)
   return {
     room,
-    urls: parseSignalingUrls(given['signaling'] as string | string[] | undefined),
+    urls: parseSignalingUrls(given['signaling'] as JoinOptions['signaling']),
     token: functionOf(given, 'token') as Joining['token'],
     links: oneOf(given, 'links', ['auto', 'webrtc']),
     iceServers: iceServersOf(given['iceServers']),
@@ -175,10 +179,24 @@ export function checkJoin(room: unknown, options: unknown): Joining {
 /** An unknown option is no error, since applications may pass on an object that has more in it. */
 function warnOfUnknown(given: Readonly<Record<string, unknown>>): void {
   for (const key of Object.keys(given)) {
-    if (Object.hasOwn(optionNames, key) || warned.has(key)) continue
-    warned.add(key)
-    console.warn(`comity: join() ignores options.${key}. Its options are ${Object.keys(optionNames).join(', ')}.`)
+    if (Object.hasOwn(optionNames, key)) continue
+    warnOnce(`join() ignores options.${key}. Its options are ${Object.keys(optionNames).join(', ')}.`)
   }
+}
+
+/** The name is not changed, since rooms that are stored under it would be out of reach. */
+function warnOfLookalike(room: string): void {
+  const usual = room.trim().normalize()
+  if (usual === room) return
+  const fault = room.trim() === room ? 'is not in Unicode NFC' : 'has outer spaces'
+  warnOnce(
+    `the room name ${JSON.stringify(room)} ${fault}, so it is another room than ${JSON.stringify(usual)}. Use name.trim().normalize().`,
+  )
+}
+
+function warnOnce(message: string): void {
+  if (!warned.has(message)) console.warn(`comity: ${message}`)
+  warned.add(message)
 }
 
 /** The first choice is the default. */

@@ -14,6 +14,7 @@ import { type Election, type ElectionOptions, RoomElection } from './election.js
 import { errorOf } from './error-of.js'
 import { type ComityError, RoomLeftError } from './errors.js'
 import { type LockManager, RoomLocks } from './locks/locks.js'
+import { memberLister } from './members.js'
 import { type Observable, ObservableValue } from './observable.js'
 import type { RoomConnection } from './page/connection.js'
 import { type Intents, RoomIntents } from './presence/intents.js'
@@ -23,6 +24,7 @@ import type { Member, Metrics, Room, RoomReset, RoomStatus, Settings } from './r
 import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
 import { RoomStore, type Store } from './store/store.js'
+import { memoize } from './unchanged.js'
 import { RoomVariableMap, type VariableMap } from './variables/map.js'
 import type { PageVariables } from './variables/page-variables.js'
 import { RoomVariable, type Variable, type VariableOptions } from './variables/variable.js'
@@ -49,9 +51,12 @@ export interface SharedRoom {
   release(handle: RoomHandle<Value>): Promise<void>
 }
 
-export class RoomHandle<P extends Value, S = Value> extends EventTarget implements Room<P, S> {
+export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> {
   readonly #shared: SharedRoom
   readonly #members: ObservableValue<readonly Member<P>[]>
+  readonly #list = memberLister<P>()
+  readonly #missing = memoize((missing: readonly string[]) => missing)
+  readonly #settings = memoize((settings: Settings) => settings)
   readonly #scope: Scope
   readonly #locks: RoomLocks
   readonly #store: RoomStore
@@ -67,7 +72,7 @@ export class RoomHandle<P extends Value, S = Value> extends EventTarget implemen
   constructor(shared: SharedRoom, whenNoQuorum: 'wait' | 'reject') {
     super()
     this.#shared = shared
-    this.#members = new ObservableValue(this.#list(shared.members))
+    this.#members = new ObservableValue(this.#list(shared.members, shared.peerId))
     const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming }
     this.#scope = new Scope(shared.connection, defaults)
     this.#locks = new RoomLocks(this.#scope)
@@ -121,7 +126,7 @@ export class RoomHandle<P extends Value, S = Value> extends EventTarget implemen
   }
 
   get missing(): readonly string[] {
-    return this.status === 'no-quorum' ? (this.#shared.connection.status?.missing ?? []) : []
+    return this.#missing(this.status === 'no-quorum' ? (this.#shared.connection.status?.missing ?? []) : [])
   }
 
   get error(): ComityError | null {
@@ -132,7 +137,7 @@ export class RoomHandle<P extends Value, S = Value> extends EventTarget implemen
   get settings(): Settings {
     const { durability, partition, timing, limits } = this.#shared.settings
     const { storage, isPersisted: persisted } = this.#shared
-    return { durability, partition, timing, limits, storage, persisted }
+    return this.#settings({ durability, partition, timing, limits, storage, persisted })
   }
 
   get leader(): string | null {
@@ -259,15 +264,7 @@ export class RoomHandle<P extends Value, S = Value> extends EventTarget implemen
   }
 
   #showMembers(records: readonly MemberRecord[]): void {
-    this.#members.set(this.#list(records))
+    this.#members.set(this.#list(records, this.peerId))
     this.dispatchEvent(new CustomEvent('memberschange', { detail: this.#members.current }))
-  }
-
-  #list(records: readonly MemberRecord[]): readonly Member<P>[] {
-    return records.map(({ state, ...record }) => ({
-      ...record,
-      self: record.peerId === this.#shared.peerId,
-      state: state ? (decodeValue(state) as P) : undefined,
-    }))
   }
 }

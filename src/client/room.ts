@@ -32,7 +32,7 @@ import type { Variable, VariableOptions } from './variables/variable.js'
 export type RoomStatus = 'joining' | 'ready' | 'no-quorum' | 'suspended' | 'failed' | 'left'
 
 /** A peer that belongs to the room. */
-export interface Member<P extends Value = Value> {
+export interface Member<P = Value> {
   readonly peerId: string
   /** True for this page's own peer. */
   readonly self: boolean
@@ -80,7 +80,7 @@ export type Metrics = HostMetrics & {
   readonly semaphores: LockMetrics
 }
 
-export interface RoomEventMap {
+export interface RoomEventMap<P = Value> {
   /**
    * `missing` has the voters that this peer cannot reach while there is no quorum. The event fires
    * again when that list changes.
@@ -88,7 +88,7 @@ export interface RoomEventMap {
   statuschange: CustomEvent<{ readonly status: RoomStatus; readonly missing: readonly string[] }>
   /** Also fires when the same leader begins a new term. */
   leaderchange: CustomEvent<{ readonly leader: string | null; readonly term: number }>
-  memberschange: CustomEvent<readonly Member[]>
+  memberschange: CustomEvent<readonly Member<P>[]>
   /**
    * This page's peer has a new id, because the room was merged or the peer took over that of a
    * closed tab.
@@ -143,7 +143,7 @@ export interface RoomReset {
  *
  * `P` is the type of the `state` given to `join`, and `S` that of the states in `presence`.
  */
-export interface Room<P extends Value = Value, S = Value> extends EventTarget, AsyncDisposable {
+export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable {
   readonly name: string
   /**
    * The id of this peer. It identifies a tab and not a person, and a new tab can take over the id
@@ -255,12 +255,22 @@ export interface Room<P extends Value = Value, S = Value> extends EventTarget, A
   leave(): Promise<void>
   addEventListener<K extends keyof RoomEventMap>(
     type: K,
-    listener: (event: RoomEventMap[K]) => void,
+    listener: (event: RoomEventMap<P>[K]) => void,
     options?: boolean | AddEventListenerOptions,
   ): void
   addEventListener(
     type: string,
     listener: EventListenerOrEventListenerObject | null,
     options?: boolean | AddEventListenerOptions,
+  ): void
+  removeEventListener<K extends keyof RoomEventMap>(
+    type: K,
+    listener: (event: RoomEventMap<P>[K]) => void,
+    options?: boolean | EventListenerOptions,
+  ): void
+  removeEventListener(
+    type: string,
+    listener: EventListenerOrEventListenerObject | null,
+    options?: boolean | EventListenerOptions,
   ): void
 }

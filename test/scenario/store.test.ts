@@ -165,7 +165,8 @@ describe('what is observed', () => {
     reader.page.show()
     await story.until(() => seen.includes('meanwhile'))
     await story.pass(2_000)
-    expect(new Set(seen)).toEqual(new Set(['meanwhile', story.peerOf(writer)]))
+    expect(seen).toEqual(['meanwhile'])
+    expect(reader.page.room.locks.observe('doc').current.holder).toBe(story.peerOf(writer))
   })
 })
 

@@ -50,6 +50,26 @@ interface Clickable {
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
 function same<A, B>(_proof: Same<A, B>): void {}
 
+export async function interfacesAsStateAndAttributes<V extends Value>(person: Person, value: V): Promise<void> {
+  const room = await join('room', { state: person })
+  same<typeof room, Room<Person>>(true)
+  const listener = ({ detail }: CustomEvent<readonly Member<Person>[]>) => detail[0]?.state?.since
+  room.addEventListener('memberschange', listener)
+  room.removeEventListener('memberschange', listener)
+  await join<V>('room', { state: value })
+  await room.locks.acquire('a', { attributes: value })
+  await room.locks.request('a', { attributes: person }, (lock) => lock.token)
+  await room.locks.requestAll(['a'], { attributes: person }, ([lock]) => lock.token)
+  // @ts-expect-error: a function cannot be stored
+  await join('room', { state: { person, greet() {} } })
+  // @ts-expect-error: a function cannot be stored
+  await room.locks.acquire('a', { attributes: { person, greet() {} } })
+  const { presence } = await join<Value, Person>('room')
+  presence.update({ name: 'Ann' })
+  // @ts-expect-error: not a member of the state
+  presence.update({ age: 3 })
+}
+
 export async function joining(): Promise<void> {
   const plain = await join('room')
   same<typeof plain, Room<Value>>(true)

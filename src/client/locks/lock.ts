@@ -36,8 +36,8 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    */
   readonly state: HoldState
   /**
-   * Aborts with a `LockLostError` when the lock is lost, up to one task later than `state`. Does
-   * not abort after a release.
+   * Aborts with a `LockLostError` when the lock is lost, up to one task later than `state`. Also
+   * aborts at `room.leave()`, with the reason `left`, but not after its own release.
    */
   readonly signal: AbortSignal
   /**

@@ -3,6 +3,7 @@
  * (https://w3c.github.io/web-locks/).
  */
 
+import type { Storable, Value } from '../../shared/value.js'
 import { stolenError } from '../holds/request.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
@@ -25,6 +26,9 @@ import {
 import { revoke } from './revocation.js'
 import { type LockEvent, LockWatch } from './watch.js'
 
+/** Options whose `attributes` can be stored. */
+type Options<A> = LockOptions<A> & { attributes?: Value | NoInfer<Storable<A>> | undefined }
+
 /** Called with the lock. Called with null only if `ifAvailable` was set and the lock was taken. */
 export type LockGrantedCallback<T> = (lock: Lock | null) => T | PromiseLike<T>
 /** Called with the locks, in the order of their names. */
@@ -46,12 +50,12 @@ export interface LockManager {
    * is lost.
    */
   request<T>(name: string, callback: (lock: Lock) => T | PromiseLike<T>): Promise<T>
-  request<T>(
+  request<T, A = Value>(
     name: string,
-    options: LockOptions & { ifAvailable?: false },
+    options: Options<A> & { ifAvailable?: false },
     callback: (lock: Lock) => T | PromiseLike<T>,
   ): Promise<T>
-  request<T>(name: string, options: LockOptions, callback: LockGrantedCallback<T>): Promise<T>
+  request<T, A = Value>(name: string, options: Options<A>, callback: LockGrantedCallback<T>): Promise<T>
   /**
    * Lists all locks and waiting requests of the room. Linearizable: it misses nothing that was
    * agreed before the call.
@@ -62,8 +66,8 @@ export interface LockManager {
    * resolves with null if the lock is taken. `signal` can be combined with `ifAvailable` and
    * `steal`, other than in `request`.
    */
-  acquire(name: string, options: LockOptions & { ifAvailable: true }): Promise<Lock | null>
-  acquire(name: string, options?: LockOptions): Promise<Lock>
+  acquire<A = Value>(name: string, options: Options<A> & { ifAvailable: true }): Promise<Lock | null>
+  acquire<A = Value>(name: string, options?: Options<A>): Promise<Lock>
   /**
    * Requests up to 64 locks at once. All are granted together, so requests cannot deadlock by their
    * order.
@@ -76,18 +80,22 @@ export interface LockManager {
     names: N,
     callback: (locks: LocksOf<N>) => T | PromiseLike<T>,
   ): Promise<T>
-  requestAll<T, const N extends readonly string[]>(
+  requestAll<T, const N extends readonly string[], A = Value>(
     names: N,
-    options: LockOptions & { ifAvailable?: false },
+    options: Options<A> & { ifAvailable?: false },
     callback: (locks: LocksOf<N>) => T | PromiseLike<T>,
   ): Promise<T>
   requestAll<T>(names: Iterable<string>, callback: LocksGrantedCallback<T>): Promise<T>
-  requestAll<T>(
+  requestAll<T, A = Value>(
     names: Iterable<string>,
-    options: LockOptions & { ifAvailable?: false },
+    options: Options<A> & { ifAvailable?: false },
     callback: LocksGrantedCallback<T>,
   ): Promise<T>
-  requestAll<T>(names: Iterable<string>, options: LockOptions, callback: AvailableLocksCallback<T>): Promise<T>
+  requestAll<T, A = Value>(
+    names: Iterable<string>,
+    options: Options<A>,
+    callback: AvailableLocksCallback<T>,
+  ): Promise<T>
   /**
    * Asks all holders to give the lock back, and takes it from them after the grace period. Holders
    * learn of it by `lock.revoking`.
@@ -151,8 +159,8 @@ export class RoomLocks implements LockManager {
     return this.#run<T>(lockNames, given, (locks) => granted(locks && [...locks]))
   }
 
-  acquire(name: string, options: LockOptions & { ifAvailable: true }): Promise<Lock | null>
-  acquire(name: string, options?: LockOptions): Promise<Lock>
+  acquire<A = Value>(name: string, options: Options<A> & { ifAvailable: true }): Promise<Lock | null>
+  acquire<A = Value>(name: string, options?: Options<A>): Promise<Lock>
   async acquire(name: string, options?: LockOptions): Promise<Lock | null> {
     const lockName = checkName(name)
     const given = checkOptions(options)

@@ -5,6 +5,7 @@ import { type Certainty, watchState } from '../holds/hold.js'
 import type { Loadable } from '../observable.js'
 import type { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'
+import { memoize } from '../unchanged.js'
 import { attributesOf } from './info.js'
 import type { LockMode } from './lock.js'
 
@@ -39,7 +40,8 @@ export function observeLock(scope: Scope, name: string): Loadable<LockObservatio
   return scope.observe(`lock ${name}`, freeLock, (value) => {
     let records: Records = { holders: [], waiters: [] }
     const mine = () => mineOf(connection, records)
-    const show = () => value.set(observationOf(records, mine))
+    const shown = memoize((now: { records: Records; state: string }) => observationOf(now.records, mine))
+    const show = () => value.set(shown({ records, state: mine().state }))
     const look = () => ({ ...mine(), ...(!value.isWatched && { deadline: null }) })
     const state = watchState(connection, look, show)
     const stopWatch = connection.watch({ type: 'lock', name }, (watched) => {

@@ -16,7 +16,7 @@ import { LimitExceededError } from '../errors.js'
 /** The command that a lock request sends to the room. */
 export type LockRequestCommand = Extract<LockCommand, { type: 'lock.request' | 'lock.acquire' }>
 
-export interface LockOptions {
+export interface LockOptions<A = Value> {
   /** `exclusive` (the default) or `shared`, as in Web Locks. */
   mode?: LockMode
   /** Grants the lock now or not at all, as in Web Locks. */
@@ -65,7 +65,7 @@ export interface LockOptions {
    */
   lockDelay?: number
   /** Any value to show to other pages in `LockInfo`, such as a user's name. */
-  attributes?: Value
+  attributes?: A | undefined
   /** What the request does while the room has no quorum. Default: the option given to `join`. */
   whenNoQuorum?: 'wait' | 'reject'
 }

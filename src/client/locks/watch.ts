@@ -73,6 +73,10 @@ export class LockWatch implements AsyncIterableIterator<LockEvent, undefined> {
     if (connection.ended) this.end(connection.ended.code === 'room-left' ? undefined : connection.ended)
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'LockWatch'
+  }
+
   [Symbol.asyncIterator](): this {
     return this
   }

@@ -5,6 +5,7 @@
 import type { HostPort } from '../../bridge/protocol.js'
 import type { Declaration, HostEvent } from '../../host/page/protocol.js'
 import type { Clock } from '../../shared/instant.js'
+import { isSameRecord } from '../unchanged.js'
 
 type Topic = Declaration['topic']
 
@@ -63,7 +64,11 @@ export class Declarations {
    */
   declare(topic: Topic, body: Uint8Array | null, by: object): void {
     this.#number += 1
-    const own = { by, declaration: { topic, number: this.#number, body }, madeAt: this.#now }
+    const own = {
+      by,
+      declaration: { topic, number: this.#number, body: body && reuse(topic, this.own(topic), body) },
+      madeAt: this.#now,
+    }
     this.#own.set(topic, own)
     this.#tellHost(own)
     this.#changed([topic])
@@ -131,7 +136,7 @@ export class Declarations {
     }
     this.#others.set(peerId, known)
     for (const { topic, body, age } of declarations)
-      if (body) known.set(topic, { body, madeAt: this.#now - age })
+      if (body) known.set(topic, { body: reuse(topic, known.get(topic)?.body, body), madeAt: this.#now - age })
       else known.delete(topic)
     this.#changed(declarations.map(({ topic }) => topic))
   }
@@ -155,4 +160,9 @@ export class Declarations {
   #changed(topics: readonly Topic[]): void {
     for (const { topic, changed } of [...this.#listeners]) if (topics.includes(topic)) changed()
   }
+}
+
+/** An equal state keeps its bytes, and so its decoded object. Equal intents can differ in time. */
+function reuse(topic: Topic, before: Uint8Array | null | undefined, body: Uint8Array): Uint8Array {
+  return topic === 'state' && before && isSameRecord(before, body) ? before : body
 }

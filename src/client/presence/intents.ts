@@ -123,6 +123,10 @@ class OwnIntent implements Intent {
     this.#show()
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Intent'
+  }
+
   declare [Symbol.dispose]: () => void
 
   get peerId(): string {

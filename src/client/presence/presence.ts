@@ -2,6 +2,7 @@ import { decodeValue, encodeValue, type Storable } from '../../shared/value.js'
 import { LimitExceededError } from '../errors.js'
 import { type Observable, ObservableValue } from '../observable.js'
 import type { Scope } from '../scope.js'
+import { keepMap } from '../unchanged.js'
 import type { Declarations } from './declarations.js'
 
 /**
@@ -25,6 +26,11 @@ export interface Presence<S> extends Observable<ReadonlyMap<string, S>> {
    * KiB encoded, and `RoomLeftError`.
    */
   declare(state: (S & Storable<S>) | undefined): void
+  /**
+   * Merges `part` into this page's state, one level deep. Without a state, `part` becomes the
+   * state. Throws as `declare` does, and `TypeError` if either is not a plain object.
+   */
+  update(part: Partial<S & Storable<S>>): void
 }
 
 /** The present peer id of a page. It changes when the room merges with another one. */
@@ -47,7 +53,7 @@ export class RoomPresence<S> extends ObservableValue<ReadonlyMap<string, S>> imp
     const states = () => statesOf<S>(declarations, identity.peerId)
     super(states())
     this.#scope = scope
-    const show = () => this.set(states())
+    const show = () => this.set(keepMap(this.current, states()))
     const stop = [declarations.listen('state', show), identity.onpeerchange(show)]
     scope.whenLeft(() => {
       for (const end of stop) end()
@@ -65,6 +71,19 @@ export class RoomPresence<S> extends ObservableValue<ReadonlyMap<string, S>> imp
     this.#scope.check()
     this.#scope.connection.declarations.declare('state', bytes, this.#scope)
   }
+
+  update(part: Partial<S & Storable<S>>): void {
+    const own = this.#scope.connection.declarations.own('state')
+    const state = own ? plainObjectOf(own, 'the declared state') : {}
+    this.declare({ ...state, ...plainObjectOf(encodeValue(part, 'part'), 'part') } as S & Storable<S>)
+  }
+}
+
+function plainObjectOf(bytes: Uint8Array, name: string): object {
+  const value = decodeValue(bytes)
+  const kind = Object.prototype.toString.call(value).slice(8, -1)
+  if (kind !== 'Object') throw new TypeError(`${name}: expected a plain object, got ${kind}`)
+  return value as object
 }
 
 function statesOf<S>(declarations: Declarations, self: string): ReadonlyMap<string, S> {

@@ -22,7 +22,7 @@ export interface Permit extends HoldEvents, AsyncDisposable {
   readonly state: HoldState
   /**
    * Aborts with a `PermitLostError` when the permits are lost, up to one task later than `state`.
-   * Does not abort after a release.
+   * Also aborts at `room.leave()`, with the reason `left`, but not after their own release.
    */
   readonly signal: AbortSignal
   /**

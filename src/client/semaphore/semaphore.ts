@@ -100,6 +100,10 @@ export class RoomSemaphore implements Semaphore {
     this.#permits = checkInteger(permits, 'options.permits', 1, permitsMax)
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Semaphore'
+  }
+
   acquire(count: number | undefined, options: AcquireOptions & { ifAvailable: true }): Promise<Permit | null>
   acquire(count?: number, options?: AcquireOptions): Promise<Permit>
   async acquire(count: number = 1, options?: AcquireOptions): Promise<Permit | null> {

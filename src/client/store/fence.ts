@@ -100,6 +100,10 @@ class TokenFence implements ResourceFence {
     if (state !== undefined) this.#restore(state)
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'ResourceFence'
+  }
+
   admit(first: FenceClaim | string, second?: number): void {
     const { room, name, token } = claimOf(first, second)
     this.#refuseStale(room, name, token)

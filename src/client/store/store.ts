@@ -5,6 +5,7 @@ import type { Lock } from '../locks/lock.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkConsistency, checkExpected, checkFence, checkKey, checkOptions, checkValue } from './arguments.js'
+import { observeKey, observePrefix } from './observe.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
 import { type Change, checkFrom, StoreWatch, type WatchOptions } from './watch.js'
 
@@ -150,6 +151,12 @@ export interface Store {
    * stays until this peer is connected again.
    */
   observe<T = Value>(key: string): Loadable<Revised<T> | undefined>
+  /**
+   * Observes all keys that begin with `prefix`, as `observe` does one. The map has the whole keys,
+   * sorted, and never shows half a transaction. An unchanged entry stays the same object. Throws
+   * `TypeError` or `LimitExceededError` for a wrong prefix.
+   */
+  observeAll<T = Value>(prefix: string): Loadable<ReadonlyMap<string, Revised<T>>>
 }
 
 export class RoomStore implements Store {
@@ -157,6 +164,10 @@ export class RoomStore implements Store {
 
   constructor(scope: Scope) {
     this.#scope = scope
+  }
+
+  get [Symbol.toStringTag](): string {
+    return 'Store'
   }
 
   async get<T = Value>(key: string, options: ReadOptions = {}): Promise<Revised<T> | undefined> {
@@ -224,17 +235,11 @@ export class RoomStore implements Store {
   }
 
   observe<T = Value>(key: string): Loadable<Revised<T> | undefined> {
-    const storeKey = checkKey(key)
-    return this.#scope.observe<Revised<T> | undefined>(`store ${storeKey}`, undefined, (value) => {
-      let revision: number | undefined = -1
-      return this.#scope.connection.watch({ type: 'store', key: storeKey }, (watched) => {
-        if (watched.type !== 'store') return
-        const { record } = watched
-        if (record?.revision === revision) return
-        revision = record?.revision
-        value.set(record ? { value: decodeValue(record.value) as T, revision: record.revision } : undefined)
-      })
-    })
+    return observeKey(this.#scope, checkKey(key))
+  }
+
+  observeAll<T = Value>(prefix: string): Loadable<ReadonlyMap<string, Revised<T>>> {
+    return observePrefix(this.#scope, checkKey(prefix, 'prefix'))
   }
 
   #checkRead(options: ReadOptions): Required<ReadOptions> {

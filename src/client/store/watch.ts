@@ -128,6 +128,10 @@ export class StoreWatch<T> implements AsyncIterableIterator<Change<T>, undefined
     else if (connection.ended) this.#ended(connection.ended)
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'StoreWatch'
+  }
+
   [Symbol.asyncIterator](): this {
     return this
   }

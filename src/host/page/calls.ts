@@ -97,6 +97,8 @@ export class PageSide {
     switch (call.type) {
       case 'write':
         this.#session.submit(call.command, {
+          // `task.done()` is such a deletion. If it were refused, finished work would run again.
+          exempt: call.command.type === 'store.delete' && call.command.fence !== null,
           settle: (result) => result && answerTo<'write'>(reply)(replyOf(result)),
         })
         break
@@ -231,7 +233,7 @@ export class PageSide {
   settle(): void {
     this.#reads.serve()
     this.#lease.deliver()
-    this.#watches.flush()
+    this.#watches.flush(this.#status.hasRoom)
     this.#storeWatches.flush()
     this.#status.flush()
     this.#testament.flush()

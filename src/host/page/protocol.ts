@@ -145,6 +145,7 @@ export type Notice =
         /** Every grant and every end of a lock with this prefix, in order and without a gap. */
         | { readonly type: 'locks'; readonly prefix: string }
         | { readonly type: 'store'; readonly key: string; readonly current?: true }
+        | { readonly type: 'entries'; readonly prefix: string; readonly current?: true }
         /** The state of a primitive (`machine/define.ts`) under a name. */
         | { readonly type: 'part'; readonly primitive: string; readonly name: string; readonly current?: true }
         /** Changes of the store, from a position on. Null: from now on. */
@@ -209,6 +210,12 @@ export type HostEvent =
          */
         | { readonly type: 'locks'; readonly events: readonly LockEventRecord[]; readonly resync: boolean }
         | { readonly type: 'store'; readonly record: StoreRecord | null }
+        /** The keys of a prefix that have changed, or all of them. Null: the key was deleted. */
+        | {
+            readonly type: 'entries'
+            readonly isAll: boolean
+            readonly records: readonly (readonly [string, EntryRecord | null])[]
+          }
         /** As the primitive's `view` gives it. */
         | { readonly type: 'part'; readonly view: unknown }
         | ChangesRecord

@@ -36,6 +36,11 @@ export class RoomStatus {
     this.#quorumSeenAt = context.now
   }
 
+  /** True if this peer has caught up with the room, or has a copy of it and no quorum to ask. */
+  get hasRoom(): boolean {
+    return this.#context.machine.settings !== null && this.#phase() !== 'joining'
+  }
+
   happened(entry: Entry, events: readonly MachineEvent[]): void {
     if (entry.type === 'configuration') this.#membersDirty = true
     for (const { type } of events) if (type === 'session.opened' || type === 'session.ended') this.#membersDirty = true

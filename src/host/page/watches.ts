@@ -1,10 +1,11 @@
 import { observeLock } from '../../machine/lock/view.js'
+import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'
 import { changesView, viewOf } from '../../machine/registry.js'
-import { readStore } from '../../machine/store/view.js'
+import { listStore, readStore } from '../../machine/store/view.js'
 import type { HostContext } from '../context.js'
 import { LockWatch } from './lock-events.js'
-import type { HostEvent, LockHandle, LockRecord, Notice, WatchId } from './protocol.js'
+import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from './protocol.js'
 
 /** What the page can observe, except for changes of the store (`StoreWatches`). */
 type WatchTarget = Exclude<Extract<Notice, { type: 'watch' }>['what'], { type: 'changes' }>
@@ -20,6 +21,8 @@ export class Watches {
   readonly #record: (view: LockView) => LockRecord
   readonly #watches = new Map<WatchId, StateTarget>()
   readonly #dirty = new Set<WatchId>()
+  /** For watches of `entries`: the keys that changed since the last message. None: send all. */
+  readonly #changedKeys = new Map<WatchId, Set<string>>()
   readonly #lockWatches = new Map<WatchId, LockWatch>()
   /**
    * Calls `run` once this machine has applied everything that the room had agreed on at the time of
@@ -64,6 +67,7 @@ export class Watches {
     this.#lockWatches.delete(id)
     this.#watches.delete(id)
     this.#dirty.delete(id)
+    this.#changedKeys.delete(id)
   }
 
   happened({ events, lockEvents = [] }: Pick<Applied, 'events' | 'lockEvents'>): void {
@@ -71,39 +75,58 @@ export class Watches {
       lockWatch.happened(lockEvents, this.#context.machine.clusterTime)
     if (this.#watches.size === 0) return
     for (const event of events) {
-      for (const [id, what] of this.#watches) if (concerns(event, what)) this.#dirty.add(id)
+      for (const [id, what] of this.#watches) {
+        if (!concerns(event, what)) continue
+        this.#dirty.add(id)
+        if (event.type === 'store.changed') this.#changedKeys.get(id)?.add(event.key)
+      }
     }
   }
 
   /** A snapshot has replaced the machine, so everything may differ. */
   reconcile(): void {
+    this.#changedKeys.clear()
     for (const id of this.#watches.keys()) this.#dirty.add(id)
     for (const lockWatch of this.#lockWatches.values()) lockWatch.reconcile(this.#context.machine)
   }
 
-  flush(): void {
+  /** States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. */
+  flush(hasRoom = true): void {
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
+    if (!hasRoom) return
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
-      if (what) this.#context.emit({ type: 'watched', id, value: this.#view(what) })
+      if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
     }
     this.#dirty.clear()
   }
 
-  #view(what: StateTarget): Extract<HostEvent, { type: 'watched' }>['value'] {
+  #view(id: WatchId, what: StateTarget): Extract<HostEvent, { type: 'watched' }>['value'] {
     const { machine } = this.#context
     if (what.type === 'store') return { type: 'store', record: readStore(machine, what.key) ?? null }
+    if (what.type === 'entries') {
+      const changed = this.#changedKeys.get(id)
+      this.#changedKeys.set(id, new Set())
+      const keys = changed ? [...changed] : listStore(machine, what.prefix).map(({ key }) => key)
+      return { type: 'entries', isAll: !changed, records: keys.map((key) => [key, entryOf(machine, key)]) }
+    }
     if (what.type === 'part') return { type: 'part', view: viewOf(machine, what.primitive, what.name) }
     const { holders, waiters } = observeLock(machine, what.name)
     return { type: 'lock', holders: holders.map(this.#record), waiters: waiters.map(this.#record) }
   }
 }
 
+function entryOf({ store }: MachineState, key: string): EntryRecord | null {
+  const item = store.items.get(key)
+  return item ? { key, value: item.value, revision: item.revision, ephemeral: item.session !== null } : null
+}
+
 function concerns(event: MachineEvent, what: StateTarget): boolean {
   if (what.type === 'lock') return event.type === 'lock.changed' && event.name === what.name
   if (what.type === 'store') return event.type === 'store.changed' && event.key === what.key
+  if (what.type === 'entries') return event.type === 'store.changed' && event.key.startsWith(what.prefix)
   return changesView(event, what.primitive, what.name)
 }
 
