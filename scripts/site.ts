@@ -19,8 +19,18 @@ const workerSource: Plugin = {
   },
 }
 
-/** Bundles these scripts, each with its own file in that folder. */
-export async function buildSite(folder: string, entryPoints: readonly string[]): Promise<void> {
+/** Gives pages the build in that folder for `src/index.ts`. */
+function builtLibrary(dist: string): Plugin {
+  return {
+    name: 'built-library',
+    setup({ onResolve }) {
+      onResolve({ filter: /\/src\/index\.js$/ }, () => ({ path: join(dist, 'index.js') }))
+    },
+  }
+}
+
+/** Bundles these scripts, each with its own file in that folder. `dist`: a build of the library to use in place of its sources. */
+export async function buildSite(folder: string, entryPoints: readonly string[], dist?: string): Promise<void> {
   await build({
     absWorkingDir: root,
     entryPoints: [...entryPoints],
@@ -32,7 +42,7 @@ export async function buildSite(folder: string, entryPoints: readonly string[]):
     platform: 'browser',
     target: 'es2022',
     logLevel: 'error',
-    plugins: [workerSource],
+    plugins: [dist === undefined ? workerSource : builtLibrary(dist)],
   })
 }
 

@@ -1,6 +1,7 @@
 /**
  * Serves the pages of the browser tests, and the library as `/src/index.ts`: `node scripts/run.mjs test/browser/serve.ts PORT`. Each script is
  * bundled when it is first asked for, since a development server sends each new browser more than a hundred modules, and a test opens up to ten.
+ * Below `/released/VERSION` the same pages run the build of that release.
  */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -10,14 +11,15 @@ import { setTimeout } from 'node:timers/promises'
 import { buildSite } from '../../scripts/site.js'
 import { root } from '../../scripts/tree.js'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
+import { buildRelease, releaseNames } from '../released/builds.js'
 
 /** By address: the bundle of each script that was asked for, and the chunks that belong to it. */
 const scripts = new Map<string, Promise<Buffer | undefined>>()
 
-async function bundle(path: string): Promise<Buffer | undefined> {
+async function bundle(path: string, file: string, dist?: string): Promise<Buffer | undefined> {
   const folder = await mkdtemp(join(root, 'node_modules/.cache/comity/page-'))
   try {
-    await buildSite(folder, [path.slice(1)])
+    await buildSite(folder, [file.slice(1)], dist)
     for (const name of await readdir(folder)) {
       const content = readFile(join(folder, name))
       await content
@@ -29,15 +31,19 @@ async function bundle(path: string): Promise<Buffer | undefined> {
   }
 }
 
-async function bundleWorkerFile(): Promise<Buffer> {
+async function bundleWorkerFile(dist?: string): Promise<Buffer> {
+  if (dist !== undefined) return readFile(join(dist, 'worker.js'))
   return Buffer.from((await bundleWorker({ minify: true })).code)
 }
 
 async function answer(path: string): Promise<{ type: string; body: string | Buffer } | undefined> {
-  if (/^\/test\/browser\/.*\.html$/.test(path)) return { type: 'text/html', body: await readFile(join(root, path)) }
+  const release = releaseNames.find((name) => path.startsWith(`/released/${name}/`))
+  const file = release ? path.slice(`/released/${release}`.length) : path
+  const dist = release && (await buildRelease(release))
+  if (/^\/test\/browser\/.*\.html$/.test(file)) return { type: 'text/html', body: await readFile(join(root, file)) }
   // As a file: where a page may start no worker from a Blob, the library looks for it beside its own.
-  if (path.endsWith('/worker.js') && !scripts.has(path)) scripts.set(path, bundleWorkerFile())
-  if (/^\/(test\/browser|src)\/.*\.ts$/.test(path) && !scripts.has(path)) scripts.set(path, bundle(path))
+  if (path.endsWith('/worker.js') && !scripts.has(path)) scripts.set(path, bundleWorkerFile(dist))
+  if (/^\/(test\/browser|src)\/.*\.ts$/.test(file) && !scripts.has(path)) scripts.set(path, bundle(path, file, dist))
   const body = await scripts.get(path)
   return body && { type: 'text/javascript', body }
 }

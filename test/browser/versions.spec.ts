@@ -2,15 +2,17 @@
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { machineVersion } from '../../src/machine/version.js'
-import { expect, type Tab, test, unless, until } from './kit.js'
+import { releaseNames, releases } from '../released/builds.js'
+import { expect, type Tab, test, unless } from './kit.js'
+import { loadBuild } from './released.js'
 
-/** The worker as another version would build it: the same code, with other abilities. */
+/** The worker of a version that was never released: the same code, with other abilities. */
 async function workerOf(abilities: string): Promise<string> {
   let isReplaced = false
   const otherAbilities: Plugin = {
     name: 'other-abilities',
     setup: ({ onLoad }) =>
-      onLoad({ filter: /\/src\/host\/wire\/abilities\.ts$/ }, () => {
+      onLoad({ filter: /[\\/]wire[\\/]abilities\.ts$/ }, () => {
         isReplaced = true
         return { contents: abilities, loader: 'ts' }
       }),
@@ -23,17 +25,15 @@ async function workerOf(abilities: string): Promise<string> {
 const imports = `
   import { machineVersion, versionNeeded } from '../../machine/version.js'
   import { protocol } from './versions.js'
-  const [today] = protocol
+  const [oldest, today] = [protocol[0], protocol.at(-1)]
 `
-/** Before the machine had a second version. */
-const older = `${imports} export const productAbilities = { protocol, canApply: 1, versionNeeded }`
 /** The next one: it speaks one version more, and can apply one more. */
 const newer = `${imports} export const productAbilities = {
   protocol: [...protocol, { ...today, version: today.version + 1 }], canApply: machineVersion + 1, versionNeeded,
 }`
 /** From before anything that is spoken today. */
 const ancient = `${imports} export const productAbilities = {
-  protocol: [{ ...today, version: today.version - 1 }], canApply: 1, versionNeeded,
+  protocol: [{ ...oldest, version: oldest.version - 1 }], canApply: 1, versionNeeded,
 }`
 
 async function install(tab: Tab, abilities: string): Promise<void> {
@@ -59,20 +59,37 @@ async function work(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
+    test('tabs of all releases and of today share a room, whose machine rises as the older ones leave', async ({
+      meet,
+    }) => {
+      const meadow = await meet(meeting)
+      const tabs: Tab[] = []
+      for (const release of releaseNames) tabs.push(await meadow.open((tab) => loadBuild(tab, release)))
+      tabs.push(await meadow.open(), await meadow.open())
+      for (const version of [...releaseNames.map((name) => releases[name].machineVersion), machineVersion]) {
+        for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
+        await work(tabs)
+        await tabs.shift()?.close()
+      }
+    })
+
     test(
-      'a tab of an older version and tabs of today share a room, whose machine rises when it has left',
+      'a tab of a release joins a room that was founded today, or is refused if its machine is too old',
       unless(meeting === 'three browsers'),
       async ({ meet }) => {
         const meadow = await meet(meeting)
-        const old = await meadow.open((tab) => install(tab, older))
-        const tabs = [old, await meadow.open(), await meadow.open()]
+        const tabs = [await meadow.open()]
+        for (const release of releaseNames) {
+          const tab = await meadow
+            .open((tab) => loadBuild(tab, release))
+            .catch((error: Error) => {
+              if (!error.message.startsWith('join: IncompatiblePeerError')) throw error
+              return null
+            })
+          expect(tab === null, `${release} is refused`).toBe(releases[release].machineVersion < machineVersion)
+          if (tab) tabs.push(tab)
+        }
         await work(tabs)
-        for (const tab of tabs) expect(await machineOf(tab)).toBe(1)
-        const young = tabs.slice(1)
-        await old.close()
-        for (const tab of young)
-          await until('the machine raised', async () => (await machineOf(tab)) === machineVersion)
-        await work(young)
       },
     )
 
@@ -86,6 +103,38 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         for (const tab of tabs) expect(await machineOf(tab)).toBe(machineVersion)
       },
     )
+  })
+}
+
+for (const release of releaseNames) {
+  test(`[F5] a page of ${release} reloads with today's code, and has its identity and data`, async ({ meet }) => {
+    const meadow = await meet('one browser')
+    const tab = await meadow.open((tab) => loadBuild(tab, release))
+    const { peerId } = tab
+    const hasVariables = release !== '0.1.0'
+    expect(await machineOf(tab)).toBe(releases[release].machineVersion)
+    const before = await tab.page.evaluate(async (hasVariables) => {
+      const { room } = window.kit
+      const fence = await room.locks.acquire('doc')
+      await room.store.set('kept', 'by the release', { fence })
+      await room.counter('visits').add(3)
+      if (hasVariables) await room.variable('title', { initial: '' }).set('a title')
+      return fence.token
+    }, hasVariables)
+
+    await loadBuild(tab, 'present')
+    expect(await tab.join(meadow.room)).toBe(peerId)
+    expect(await tab.get('kept')).toBe('by the release')
+    const { token, ...rest } = await tab.page.evaluate(async () => {
+      const { room } = window.kit
+      const title = room.variable('title', { initial: '' })
+      await title.loaded
+      const { token } = await room.locks.acquire('doc')
+      return { token, visits: await room.counter('visits').add(1), title: title.current }
+    })
+    expect(rest).toEqual({ visits: 4, title: hasVariables ? 'a title' : '' })
+    expect(token).toBeGreaterThan(before)
+    await expect.poll(() => machineOf(tab)).toBe(machineVersion)
   })
 }
 

@@ -1,0 +1,49 @@
+/** Builds earlier releases from the repository's history, each with its own build script and the packages that are installed now. */
+import { execFile, spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { cp, mkdtemp, realpath, rename, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import process from 'node:process'
+import { promisify } from 'node:util'
+import { root } from '../../scripts/tree.js'
+
+/** By commit, since a clone may lack the tags. `machineVersion`: the highest one that the release can apply. */
+export const releases = {
+  '0.1.0': { commit: 'd51882b6041db68de37746f6750a97c58701c2ec', machineVersion: 2 },
+  '0.2.0': { commit: '5cc2781965f695c9ffab6730bb877e680b831ce3', machineVersion: 3 },
+} as const
+
+export type Release = keyof typeof releases
+
+export const releaseNames = Object.keys(releases) as readonly Release[]
+
+/** False in a shallow clone, in an archive of the sources, and without git. */
+export function isInHistory(release: Release): boolean {
+  return spawnSync('git', ['cat-file', '-e', releases[release].commit], { cwd: root }).status === 0
+}
+
+/** Resolves with the path of the release's `dist` folder, which is cached until the next `npm ci`. */
+export async function buildRelease(release: Release): Promise<string> {
+  const { commit } = releases[release]
+  const dist = join(root, 'node_modules/.cache/comity/released', commit)
+  if (existsSync(dist)) return dist
+  // Outside node_modules, where the compiler would take the sources for a library.
+  const folder = await realpath(await mkdtemp(join(tmpdir(), 'comity-release-')))
+  const partial = `${dist}.${process.pid}`
+  const run = promisify(execFile)
+  try {
+    // An index of its own leaves that of the checkout alone.
+    const options = { cwd: root, env: { ...process.env, GIT_INDEX_FILE: join(folder, 'index') } }
+    await run('git', ['read-tree', commit], options)
+    await run('git', ['checkout-index', '--all', `--prefix=${folder}/`], options)
+    await symlink(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction')
+    await run(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: folder })
+    await cp(join(folder, 'dist'), partial, { recursive: true })
+    // Another run of the tests may have been quicker.
+    if (!existsSync(dist)) await rename(partial, dist)
+    return dist
+  } finally {
+    for (const path of [folder, partial]) await rm(path, { recursive: true, force: true })
+  }
+}
