@@ -10,6 +10,7 @@ import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import { mayLoadInPage } from './layers.js'
+import { licensesOf } from './licenses.js'
 import { root } from './tree.js'
 import { bundleWorker } from './worker-bundle.js'
 
@@ -69,10 +70,13 @@ async function writeWorker(): Promise<string> {
   const ofPage = inputs.find((input) => /\/node_modules\/simple-peer\/|\/src\/client\//.test(input))
   if (ofPage !== undefined) fail(`the worker holds ${ofPage}, which needs a page`)
   mkdirSync(join(dist, 'bridge'), { recursive: true })
-  writeFileSync(join(dist, 'worker.js'), code)
+  const heading = 'worker.js and bridge/worker-source.js contain code of the packages below.\n\n'
+  writeFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
+  const notice = '/*! Comity, MIT licence. Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */\n'
+  writeFileSync(join(dist, 'worker.js'), notice + code)
   // A script to start, not a module to import from: nothing is exported.
   writeFileSync(join(dist, 'worker.d.ts'), 'export {}\n')
-  writeFileSync(join(dist, 'bridge/worker-source.js'), `export default ${JSON.stringify(code)}\n`)
+  writeFileSync(join(dist, 'bridge/worker-source.js'), `${notice}export default ${JSON.stringify(code)}\n`)
   writeFileSync(join(dist, 'bridge/worker-source.d.ts'), 'declare const source: string\nexport default source\n')
   return code
 }

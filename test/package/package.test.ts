@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium } from '@playwright/test'
+import { build } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -58,6 +59,30 @@ describe('the tarball', () => {
     expect({ types, default: main }).toEqual(exports['.'])
     const entries = Object.entries<{ types: string }>(exports).filter(([path]) => !/^\.$|\.json$/.test(path))
     expect(typesVersions['*']).toEqual(Object.fromEntries(entries.map(([path, file]) => [path.slice(2), [file.types]])))
+  })
+
+  it('has the licence texts of the packages in the worker', () => {
+    const shipped = consumer.read('node_modules/comity/dist/THIRD-PARTY-LICENSES.txt')
+    for (const file of ['@noble/ciphers/LICENSE', 'comlink/LICENSE', 'idb/LICENSE', 'valibot/LICENSE.md'])
+      expect(shipped).toContain(readFileSync(join(root, 'node_modules', file), 'utf8').trim())
+  })
+
+  it('depends on exactly the packages that its entry points load, each by a range', async () => {
+    const { exports, bin, dependencies } = JSON.parse(consumer.read('node_modules/comity/package.json'))
+    const { metafile } = await build({
+      absWorkingDir: join(consumer.folder, 'node_modules/comity'),
+      entryPoints: [bin.comity, ...Object.values<{ default?: string }>(exports).flatMap((one) => one.default ?? [])],
+      outdir: 'unused',
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      packages: 'external',
+    })
+    const imports = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path))
+    const loaded = imports.filter((path) => !path.startsWith('node:')).map((path) => /^(@.+?\/)?[^/]+/.exec(path)?.[0])
+    expect(new Set(Object.keys(dependencies))).toEqual(new Set(loaded))
+    for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
   })
 
   it('is made from a lock file that names no registry', () => {
@@ -146,7 +171,7 @@ describe('in Node', () => {
   })
 
   it('has the command of the signaling server', async () => {
-    const { status, text } = await consumer.try('npx', '--no-install', 'comity', 'signal', '--help')
+    const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', 'signal', '--help')
     expect(status, text).toBe(0)
     expect(text).toContain('--port')
   })
