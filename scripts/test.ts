@@ -1,12 +1,13 @@
 /**
  * `npm test`: every check in order, stopping at the first step that fails. The last line sums up what the test runners
- * reported: `N passed, N failed`. A step that fails without a report (types, lint, build) counts as one failure.
+ * reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts as one failure.
  * `npm run test:all` gives `--all`: the random tests run in full, and browser tests in every combination.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
+import { npmCommand } from './processes.js'
 import { root } from './tree.js'
 
 interface Step {
@@ -22,6 +23,7 @@ interface Step {
 interface Count {
   readonly passed: number
   readonly failed: number
+  readonly skipped: number
 }
 
 const isThorough = process.argv.includes('--all')
@@ -31,6 +33,7 @@ const packaged = join(reports, 'package.json')
 const browser = join(reports, 'browser.json')
 
 const steps: readonly Step[] = [
+  { name: 'browsers', script: 'browsers' },
   { name: 'types', script: 'types' },
   { name: 'lint', script: 'lint' },
   { name: 'unit and simulation tests', script: 'test:unit', args: vitestReport(unit), report: unit },
@@ -49,26 +52,30 @@ rmSync(reports, { recursive: true, force: true })
 mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
+let skipped = 0
 for (const step of steps) {
   const ok = run(step)
   const count = step.report === undefined ? null : readReport(step.report)
   passed += count?.passed ?? 0
   failed += ok ? (count?.failed ?? 0) : Math.max(1, count?.failed ?? 0)
+  skipped += count?.skipped ?? 0
   if (ok) continue
   console.log(`\n${step.name}: failed (npm run ${step.script})`)
   process.exitCode = 1
   break
 }
-console.log(`\n${passed} passed, ${failed} failed`)
+console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
 
 function run({ name, script, args = [], env = {} }: Step): boolean {
   console.log(`\n── ${name} ──`)
   const started = performance.now()
-  const { status } = spawnSync('npm', ['run', '--silent', script, ...(args.length > 0 ? ['--', ...args] : [])], {
+  const command = npmCommand(['run', '--silent', script, '--', ...args])
+  const { status, error } = spawnSync(...command, {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...(isThorough && { COMITY_TEST: 'all' }), ...env },
   })
+  if (error) console.error(`npm did not start: ${error.message}`)
   console.log(`── ${name}: ${status === 0 ? 'ok' : 'failed'}, ${((performance.now() - started) / 1000).toFixed(1)} s`)
   return status === 0
 }
@@ -83,10 +90,14 @@ function readReport(file: string): Count | null {
   const report = JSON.parse(readFileSync(file, 'utf8')) as {
     numPassedTests?: number
     numFailedTests?: number
-    stats?: { expected: number; unexpected: number; flaky: number }
+    numPendingTests?: number
+    numTodoTests?: number
+    stats?: { expected: number; unexpected: number; flaky: number; skipped: number }
   }
   if (report.stats !== undefined) {
-    return { passed: report.stats.expected, failed: report.stats.unexpected + report.stats.flaky }
+    const { expected, unexpected, flaky, skipped } = report.stats
+    return { passed: expected, failed: unexpected + flaky, skipped }
   }
-  return { passed: report.numPassedTests ?? 0, failed: report.numFailedTests ?? 0 }
+  const { numPassedTests = 0, numFailedTests = 0, numPendingTests = 0, numTodoTests = 0 } = report
+  return { passed: numPassedTests, failed: numFailedTests, skipped: numPendingTests + numTodoTests }
 }

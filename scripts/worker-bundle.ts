@@ -5,7 +5,7 @@
  */
 import { join, resolve } from 'node:path'
 import { type BuildResult, type Plugin as BundlePlugin, build } from 'esbuild'
-import { minifySync, type Plugin } from 'vite'
+import { minifySync, normalizePath, type Plugin } from 'vite'
 import { root } from './tree.js'
 
 /** The oldest browsers that run the worker. */
@@ -16,7 +16,10 @@ export interface WorkerBundleOptions {
   readonly plugins?: BundlePlugin[]
 }
 
-/** Bundles the worker. The result runs as a module and as a classic worker alike: it imports and exports nothing. */
+/**
+ * Bundles the worker. The result runs as a module and as a classic worker alike: it imports and exports nothing.
+ * `inputs` are absolute paths with `/` on every system, as Vite's are.
+ */
 export async function bundleWorker(options: WorkerBundleOptions): Promise<{ code: string; inputs: string[] }> {
   const result: BuildResult<{ write: false; metafile: true }> = await build({
     absWorkingDir: root,
@@ -36,7 +39,7 @@ export async function bundleWorker(options: WorkerBundleOptions): Promise<{ code
   const [file] = result.outputFiles
   if (file === undefined) throw new Error('esbuild gave no output for src/bridge/worker.ts')
   const code = options.minify ? minifyAgain(file.text) : file.text
-  return { code, inputs: Object.keys(result.metafile.inputs).map((path) => resolve(root, path)) }
+  return { code, inputs: Object.keys(result.metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
 }
 
 /** Vite's minifier (oxc) makes esbuild's output about 4 KB smaller after gzip. */
@@ -48,9 +51,9 @@ function minifyAgain(script: string): string {
   return code
 }
 
-const sourceFile = join(root, 'src/bridge/worker-source.js')
+const sourceFile = normalizePath(join(root, 'src/bridge/worker-source.js'))
 /** What `new Worker(new URL('../worker.js', import.meta.url))` in `src/bridge/` names: a file of `dist/` alone. */
-const workerFile = join(root, 'src/worker.js')
+const workerFile = normalizePath(join(root, 'src/worker.js'))
 
 /** Serves both forms of the worker from the sources, and reloads the page when one of them changes. */
 export function comityWorkerSource(): Plugin {
@@ -65,7 +68,8 @@ export function comityWorkerSource(): Plugin {
     resolveId(source, importer) {
       const [path = '', query] = source.split('?')
       const suffix = query === undefined ? '' : `?${query}`
-      if (path.endsWith('/worker-source.js') && importer?.startsWith(join(root, 'src'))) return sourceFile + suffix
+      if (path.endsWith('/worker-source.js') && importer?.startsWith(normalizePath(join(root, 'src'))))
+        return sourceFile + suffix
       if (path === workerFile || path === '/src/worker.js') return workerFile + suffix
       return null
     },

@@ -41,7 +41,8 @@ describe('scripts/run.mjs', () => {
     expect(stderr).toContain('program.ts:1:')
   })
 
-  it('lets the program hear signals', async () => {
+  // Windows ends a process without telling it.
+  it.skipIf(process.platform === 'win32')('lets the program hear signals', async () => {
     const file = program(
       'setInterval(() => 0, 1000)\nprocess.on("SIGTERM", () => process.exit(7))\nconsole.log("up")\n',
     )

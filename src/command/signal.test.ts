@@ -17,8 +17,11 @@ afterAll(() => program.remove())
 const run = (environment: Record<string, string>, args: readonly string[] = []) =>
   program.run(['signal', ...args], environment)
 
+/** For tests that stop the server by a signal. Windows ends a process without telling it. */
+const withSignals = it.skipIf(process.platform === 'win32')
+
 describe('comity signal', () => {
-  it.each(['SIGINT', 'SIGTERM'] as const)(
+  withSignals.each(['SIGINT', 'SIGTERM'] as const)(
     'prints one line, serves, and ends on %s with clients connected',
     async (signal) => {
       const cli = run({ PORT: '0', HOST: '127.0.0.1' })
@@ -51,7 +54,7 @@ describe('comity signal', () => {
     expect(cli.output.stderr).toMatch(/^comity signal: .*65535, got .*\n$/)
   })
 
-  it('takes flags before the environment, and prints one line for each origin that it refuses', async () => {
+  withSignals('takes flags before the environment, and prints one line for each origin that it refuses', async () => {
     const args = ['--port', '0', '--host=127.0.0.1', '--path', '/signal', '--origin', 'https://app.example.org']
     const limits = ['--trust-proxy', '1', '--limit', 'connectionsPerAddress=1']
     const cli = run({ PORT: 'none', ORIGINS: 'https://old.example' }, [...args, ...limits])
@@ -72,7 +75,7 @@ describe('comity signal', () => {
     )
   })
 
-  it('[N1] stores the ids of its rooms in a file', async () => {
+  withSignals('[N1] stores the ids of its rooms in a file', async () => {
     const args = ['--port', '0', '--host', '127.0.0.1', '--state', join(program.folder, 'rooms.json')]
     for (const roomId of [null, 'id']) {
       const cli = run({}, args)
@@ -86,7 +89,7 @@ describe('comity signal', () => {
     }
   })
 
-  it('[N1] knows its rooms after a restart at the same port, without an option', async () => {
+  withSignals('[N1] knows its rooms after a restart at the same port, without an option', async () => {
     const free = await bench.server()
     await free.close()
     for (const roomId of [null, 'id']) {

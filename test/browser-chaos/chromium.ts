@@ -8,6 +8,7 @@ import process from 'node:process'
 import { type BrowserContext, chromium } from '@playwright/test'
 import { within } from '../../bench/waiting.js'
 import { chromiumArgs } from '../../scripts/chromium.js'
+import { killGroup } from '../../scripts/processes.js'
 
 const startWithin = 30_000
 /** The running browsers. Each has its own process group, and would outlive this process. */
@@ -69,13 +70,4 @@ function listening(child: ChildProcess): Promise<string> {
       if (endpoint) resolve(endpoint)
     })
   })
-}
-
-function killGroup({ pid }: ChildProcess): void {
-  if (pid === undefined) return
-  try {
-    process.kill(-pid, 'SIGKILL')
-  } catch {
-    // It has ended by itself.
-  }
 }

@@ -70,6 +70,7 @@ for (const moment of ['the others miss it', 'ICE gives it up'] as const) {
     `a peer suspended until ${moment} goes on when it wakes, in less than twice the time that a new tab takes`,
     unless(moment === 'the others miss it'),
     async ({ meet }) => {
+      test.skip(process.platform === 'win32', 'Windows has no SIGSTOP to suspend a process')
       test.setTimeout(120_000)
       const meadow = await meet('three browsers')
       const [a, b] = [await meadow.open(), await meadow.open()]

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { root } from '../../scripts/tree.js'
 import { run } from './project.js'
 
@@ -16,5 +17,5 @@ export async function commitWorkingTree(folder: string): Promise<string> {
   await git('add', '--all')
   const author = ['-c', 'user.name=Comity', '-c', 'user.email=comity@localhost', '-c', 'commit.gpgsign=false']
   await git(...author, 'commit', '--quiet', '--message', 'The working tree')
-  return `git+file://${repository}`
+  return `git+${pathToFileURL(repository).href}`
 }

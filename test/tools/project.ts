@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
 import process from 'node:process'
 import { freePort } from '../../scripts/port.js'
+import { npmCommand } from '../../scripts/processes.js'
 import { root } from '../../scripts/tree.js'
 
 export interface Output {
@@ -22,7 +23,26 @@ const serverWithin = 60_000
 
 /** A program that this repository has installed, such as the newest Vite. */
 export function ours(name: string): string {
-  return join(root, 'node_modules/.bin', name)
+  return programOf(root, name)
+}
+
+/** The file behind `node_modules/.bin/NAME`. On Windows that is a batch file, which needs a shell. */
+function programOf(folder: string, name: string): string {
+  const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { bin?: Record<string, string> }>
+  }
+  for (const [path, { bin }] of Object.entries(packages)) {
+    const file = bin?.[name]
+    if (file !== undefined && path.lastIndexOf('node_modules/') === 0) return join(folder, path, file)
+  }
+  throw new Error(`no package in ${folder} has the program ${name}`)
+}
+
+/** Starts npm and the scripts of packages through Node, since Windows does not read `#!` lines. */
+function commandOf(program: string, args: readonly string[]): [program: string, args: string[]] {
+  if (program === 'npm') return npmCommand(args)
+  const isScript = program.includes('node_modules') && /^#!.*node/.test(readFileSync(program, 'latin1'))
+  return isScript ? [process.execPath, [program, ...args]] : [program, [...args]]
 }
 
 export class Project {
@@ -38,7 +58,7 @@ export class Project {
 
   /** `npm install` of packages, tarballs or git URLs. */
   async install(...packages: readonly string[]): Promise<void> {
-    const options = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+    const options = ['--package-lock', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
     await this.run('npm', 'install', ...packages, ...options)
   }
 
@@ -54,7 +74,7 @@ export class Project {
 
   /** A program that the project has installed. */
   own(name: string): string {
-    return join(this.folder, 'node_modules/.bin', name)
+    return programOf(this.folder, name)
   }
 
   /** Runs a program in the project. Throws with what it said if it fails. */
@@ -75,7 +95,8 @@ export class Project {
   async viteDev(vite: string): Promise<string> {
     const port = await freePort()
     // `--force`: another version may have left its prepared dependencies in this folder.
-    const child = spawn(vite, ['--host', '127.0.0.1', '--port', String(port), '--strictPort', '--force'], {
+    const args = ['--host', '127.0.0.1', '--port', String(port), '--strictPort', '--force']
+    const child = spawn(...commandOf(vite, args), {
       cwd: this.folder,
       env: plainEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -124,8 +145,8 @@ const contentTypes: Readonly<Record<string, string>> = {
 export function run(cwd: string, command: string, args: readonly string[]): Promise<Output> {
   const options = { cwd, env: plainEnvironment(), timeout: programWithin, maxBuffer: Number.POSITIVE_INFINITY }
   return new Promise((resolve) => {
-    const child = execFile(command, args, options, (error, stdout, stderr) => {
-      const notStarted = error !== null && child.exitCode === null ? error.message : ''
+    const child = execFile(...commandOf(command, args), options, (error, stdout, stderr) => {
+      const notStarted = error !== null && typeof error.code !== 'number' ? error.message : ''
       resolve({ status: child.exitCode, stdout, text: `${stdout}${stderr}${notStarted}` })
     })
     child.stdin?.end()
@@ -143,6 +164,7 @@ async function answering(url: string, child: ChildProcess): Promise<void> {
   let text = ''
   child.stdout?.on('data', (chunk: Buffer) => (text += chunk.toString()))
   child.stderr?.on('data', (chunk: Buffer) => (text += chunk.toString()))
+  child.on('error', (error) => (text += error.message))
   const until = performance.now() + serverWithin
   while (performance.now() < until && child.exitCode === null) {
     const response = await fetch(url).catch(() => null)
