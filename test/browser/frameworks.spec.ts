@@ -1,0 +1,45 @@
+import { join } from 'node:path'
+import { build } from 'esbuild'
+import { compile } from 'svelte/compiler'
+import { root } from '../../scripts/tree.js'
+import { expect, test } from './kit.js'
+
+const svelte = `<script>
+  import { SvelteSet } from 'svelte/reactivity'
+  const { room, asStore } = $props()
+  const source = room.store.observe('title')
+  const title = asStore(source)
+  let found = $state()
+  $effect(() => source.subscribe((now) => { found = now }))
+  const draft = $state({ tags: new SvelteSet(['a']) })
+  room.store.set('draft', draft)
+</script>{$title?.value} {$source?.value} {found?.value}`
+
+const main = `
+  import { mount, unmount } from 'svelte'
+  import { mountReact, mountVue } from './frameworks.js'
+  const { room, comity: { asStore } } = window.kit
+  const target = () => document.body.appendChild(document.createElement('output'))
+  const component = mount(Title, { target: target(), props: { room, asStore } })
+  const ends = [() => unmount(component), mountReact(room, target()), mountVue(room, target())]
+  window.unmountAll = () => Promise.all(ends.map((end) => end()))`
+
+test('components of Svelte, React and Vue follow a key, and unsubscribe when they unmount', async ({ meet }) => {
+  const tab = await (await meet('one browser')).open()
+  const { page } = tab
+  const errors: string[] = []
+  page.on('pageerror', ({ message }) => errors.push(message))
+  const contents = compile(svelte, { name: 'Title' }).js.code + main
+  const { outputFiles } = await build({ stdin: { contents, resolveDir: join(root, 'test/browser/pages') }, bundle: true, write: false })
+  await tab.set('title', 'a')
+  await page.addScriptTag({ content: outputFiles[0]?.text ?? '' })
+  await expect(page.locator('output')).toHaveText(['a a a', 'a a', 'a'])
+  await tab.set('title', 'b')
+  await expect(page.locator('output')).toHaveText(['b b b', 'b b', 'b'])
+  expect(await page.evaluate(`kit.room.store.get('draft').then(({ value }) => [...value.tags])`)).toEqual(['a'])
+  const watched = `[kit.room.store.observe('title').isWatched, kit.room.store.observeAll('ti').isWatched]`
+  expect(await page.evaluate(watched)).toEqual([true, true])
+  await page.evaluate('unmountAll()')
+  expect(await page.evaluate(watched)).toEqual([false, false])
+  expect(errors).toEqual([])
+})

@@ -1,0 +1,38 @@
+import { expect, it, vi } from 'vitest'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { endings, Work } from './endings.js'
+import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
+
+const block = (quote: string) => blockOf('docs/presence.md', quote)
+
+it.each(['reload', 'leave'] as const)('a cursor moves, and goes with a %s', async (ending) => {
+  const { story, a, b } = await threeTabs('cursors')
+  const open = async (tab: SimTab) => {
+    const drawn: unknown[][] = []
+    const document = { onpointermove(_event: { pageX: number; pageY: number }) {} }
+    const drawCursor = (...parts: unknown[]) => drawn.push(parts)
+    await story.run(tab, block('drawCursor'), { document, drawCursor, clearCursors: () => drawn.splice(0) })
+    return { drawn, move: () => document.onpointermove({ pageX: 3, pageY: 4 }) }
+  }
+  const [ann, bob] = [await open(a), await open(b)]
+  ann.move()
+  await story.pass(500)
+  expect(bob.drawn).toEqual([[a.page.peerId, 'Ann', 3, 4]])
+  await story[ending](a)
+  if (ending === 'leave') ann.move()
+  await story.pass(500)
+  expect(bob.drawn).toEqual([])
+})
+
+it.each(endings)('the other page is warned of an intent until %s', async (ending) => {
+  const { story, a, b } = await threeTabs(ending)
+  const [work, warn] = [new Work(), vi.fn()]
+  const started = story.start(a, block('announce'), { rewrite: work.run, warn: () => {} })
+  story.start(b, block('announce'), { rewrite: new Work().run, warn })
+  await story.pass(1_500)
+  expect(warn).toHaveBeenLastCalledWith(['Ann rewrites it'])
+  await work.end(story, a, started, ending)
+  expect(warn).toHaveBeenLastCalledWith([])
+})
+
+itRunsEveryBlock('docs/presence.md')

@@ -1,0 +1,47 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+
+const block = (quote: string) => blockOf('docs/room.md', quote)
+
+it('joins with valid options, as the same peer after a reload', async () => {
+  const { story, a } = await threeTabs('joining')
+  const { peerId } = a.page
+  a.reload()
+  expect(await story.run(a, block('other members see it'), {}, '[room.status, room.peerId]')).toEqual(['ready', peerId])
+})
+
+it('loads the stored title after a reload, and goes on after a failing subscriber', async () => {
+  const reportError = vi.fn()
+  vi.stubGlobal('reportError', reportError)
+  onTestFinished(() => void vi.unstubAllGlobals())
+  const { story, a, b } = await threeTabs('title')
+  await story.settle(a.page.room.store.set('title', 'first'))
+  b.reload()
+  const shown = vi.fn()
+  expect(await story.run(b, block('isUntitled'), { show: failing(1, shown) }, 'isUntitled')).toBe(false)
+  await story.settle(a.page.room.store.set('title', 'second'))
+  await story.pass(500)
+  expect([reportError.mock.calls, shown.mock.calls]).toEqual([[[failure]], [['second']]])
+  const unloaded = story.start(a, block('isUntitled'), { show: shown })
+  await story.leave(a)
+  await expect(story.end(unloaded)).rejects.toMatchObject({ code: 'room-left' })
+})
+
+it('hears of a lost quorum, a recovery and leave()', async () => {
+  const story = new RecipeStory('events', { registrar: true })
+  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  const [showStatus, keepForThePerson, report] = [vi.fn(), vi.fn(), vi.fn()]
+  await story.run(a, block('showStatus'), { showStatus, keepForThePerson, report })
+  b.crash()
+  c.crash()
+  await story.pass(12_000)
+  expect(showStatus).toHaveBeenLastCalledWith('no-quorum', expect.arrayContaining([b.page.peerId, c.page.peerId]))
+  await story.settle(a.page.room.recover({ acceptDataLoss: true }))
+  await story.leave(a)
+  expect(keepForThePerson.mock.calls).toMatchObject([['forked', { store: [] }]])
+  expect(showStatus).toHaveBeenLastCalledWith('left', [])
+  expect(report).not.toHaveBeenCalled()
+})
+
+itRunsEveryBlock('docs/room.md')

@@ -1,0 +1,32 @@
+import { expect, it, vi } from 'vitest'
+import { endings, Work } from './endings.js'
+import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
+
+const block = (quote: string) => blockOf('docs/semaphore-counter.md', quote)
+
+it.each(endings)('a fourth download waits, and begins after %s', async (ending) => {
+  const { story, a, b } = await threeTabs(ending)
+  const work = new Work()
+  const fetchSomething = vi.fn((_options: { signal: AbortSignal }) => work.run())
+  const started = story.start(a, block('downloads'), { fetchSomething })
+  await story.until(() => work.isBegun)
+  const others = [new Work(), new Work(), new Work()]
+  for (const { run } of others) story.start(b, block('downloads'), { fetchSomething: run })
+  await story.pass(500)
+  expect(others.map(({ isBegun }) => isBegun)).toEqual([true, true, false])
+  await work.end(story, a, started, ending)
+  expect(others[2]?.isBegun).toBe(true)
+  expect(fetchSomething.mock.lastCall?.[0].signal.aborted).toBe(ending === 'a reload' || ending === 'leave()')
+})
+
+it('the counter outlives a reload, and counts nothing after leave()', async () => {
+  const { story, a, b, c } = await threeTabs('counter')
+  await story.settle(a.page.room.counter('visits').add(4))
+  await story.reload(a, b, c)
+  expect(await story.run(a, block('visits'), {}, 'mine')).toBe(5)
+  await story.leave(a)
+  await expect(story.run(a, block('visits'))).rejects.toMatchObject({ code: 'room-left' })
+  expect(await story.settle(b.page.room.counter('visits').get())).toBe(0)
+})
+
+itRunsEveryBlock('docs/semaphore-counter.md')

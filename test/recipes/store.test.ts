@@ -1,0 +1,89 @@
+import { expect, it, vi } from 'vitest'
+import type { WatchPosition } from '../../src/index.js'
+import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
+
+const block = (quote: string) => blockOf('docs/store.md', quote)
+
+it('reads sorted entries after a reload, and rejects after leave()', async () => {
+  const { story, a, b, c } = await threeTabs('reading')
+  for (const n of [2, 1]) await story.settle(a.page.room.store.set(`doc/${n}`, n))
+  await story.reload(a, b, c)
+  const show = vi.fn()
+  expect(await story.run(b, block('const stale'), { show }, '[found.value, stale.value]')).toEqual([1, 1])
+  expect(show.mock.calls).toEqual([['doc/1', 1], ['doc/2', 2]])
+  await story.leave(b)
+  await expect(story.run(b, block('const stale'), { show })).rejects.toMatchObject({ code: 'room-left' })
+})
+
+it.each(['reload', 'leave'] as const)('each write takes effect, and the ephemeral key ends with a %s', async (ending) => {
+  const { story, a, b } = await threeTabs('writing')
+  const values: unknown[] = []
+  story.watch((async () => {
+    for await (const { value } of b.page.room.store.watch()) values.push(value)
+  })())
+  await story.run(a, block('here/ann'), { lock: await story.acquire(a, 'doc'), text: 'text', next: 'next' })
+  await story.pass(500)
+  expect(values).toEqual([{ title: 'Draft', tags: new Set(['new']) }, true, 'next', 'text', undefined])
+  await story[ending](a)
+  await story.pass(500)
+  expect(await story.settle(b.page.room.store.entries())).toEqual([])
+})
+
+it('the transfer loses no deposit that came after its reads', async () => {
+  const { story, a, b } = await threeTabs('transfer')
+  const { store } = b.page.room
+  const start = { 'account/ann': 10, 'account/bob': 10, state: 'open', offer: true, audit: true }
+  await story.settle(store.transact({ then: Object.entries(start).map(([set, value]) => ({ set, value })) }))
+  const read = async () => {
+    const [ann, bob] = await story.settle(store.entries('account/'))
+    return { ann, bob }
+  }
+  const before = await read()
+  await story.settle(store.set('account/bob', 110))
+  expect(await story.run(a, block('transact'), before, 'succeeded')).toBe(false)
+  expect(story.logged).toMatchObject([['account/ann', { value: 10 }], ['account/bob', { value: 110 }]])
+  expect(await story.run(a, block('transact'), await read(), 'succeeded')).toBe(true)
+  await story.reload(a)
+  expect(await story.run(a, block('transact'), await read(), 'succeeded')).toBe(false)
+  expect(await read()).toMatchObject({ ann: { value: 5 }, bob: { value: 115 } })
+})
+
+it('the watch mirrors old and new keys through a reload and a failed save, and ends with leave()', async () => {
+  const { story, a, b } = await threeTabs('watching')
+  const { store } = a.page.room
+  let saved: { documents: object; position?: WatchPosition } = { documents: {} }
+  const keep = (documents: Map<string, unknown>, position: WatchPosition) => {
+    saved = { documents: Object.fromEntries(documents), position }
+  }
+  const start = (save: typeof keep) => story.start(b, block('savedPosition'), { documents: new Map(Object.entries(saved.documents)), savedPosition: saved.position, save })
+  await story.settle(Promise.all([store.set('doc/1', 1), store.set('doc/2', 2)]))
+  start(keep)
+  await story.pass(500)
+  expect(saved.documents).toEqual({ 'doc/1': 1, 'doc/2': 2 })
+  await story.reload(b)
+  await story.settle(store.transact({ then: [{ delete: 'doc/1' }, { set: 'doc/3', value: 3 }] }))
+  await expect(story.end(start(failing()))).rejects.toBe(failure)
+  const started = start(keep)
+  await story.pass(500)
+  await story.leave(b)
+  await story.end(started)
+  expect(saved.documents).toEqual({ 'doc/2': 2, 'doc/3': 3 })
+})
+
+it('shows stored keys first after a reload, and nothing after leave()', async () => {
+  const { story, a, b } = await threeTabs('showing')
+  const { store } = a.page.room
+  await story.settle(Promise.all([store.set('title', 'Minutes'), store.set('doc/2', '')]))
+  b.reload()
+  const [showTitle, showList] = [vi.fn(), vi.fn()]
+  await story.run(b, block('observeAll'), { showTitle, showList })
+  await story.settle(b.page.room.ready)
+  await story.settle(store.set('doc/1', ''))
+  await story.pass(500)
+  await story.leave(b)
+  await story.settle(store.set('title', 'Later'))
+  expect(showTitle.mock.calls).toEqual([['Minutes']])
+  expect(showList.mock.calls).toEqual([[['doc/2']], [['doc/1', 'doc/2']]])
+})
+
+itRunsEveryBlock('docs/store.md')
