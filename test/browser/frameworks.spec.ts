@@ -30,7 +30,11 @@ test('components of Svelte, React and Vue follow a key, and unsubscribe when the
   const errors: string[] = []
   page.on('pageerror', ({ message }) => errors.push(message))
   const contents = compile(svelte, { name: 'Title' }).js.code + main
-  const { outputFiles } = await build({ stdin: { contents, resolveDir: join(root, 'test/browser/pages') }, bundle: true, write: false })
+  const { outputFiles } = await build({
+    stdin: { contents, resolveDir: join(root, 'test/browser/pages') },
+    bundle: true,
+    write: false,
+  })
   await tab.set('title', 'a')
   await page.addScriptTag({ content: outputFiles[0]?.text ?? '' })
   await expect(page.locator('output')).toHaveText(['a a a', 'a a', 'a'])

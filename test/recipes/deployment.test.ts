@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkJoin, type Joining } from '../../src/client/options.js'
 import { IceServers } from '../../src/client/page/ice-servers.js'
+import type { Room } from '../../src/index.js'
 import type { SignalingServer, SignalingServerOptions } from '../../src/signaling/server.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
-import { blockOf, evaluate, failing, itRunsEveryBlock } from './harness.js'
+import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/deployment.md', quote)
 
@@ -15,7 +16,8 @@ it('the server admits by token, also after `mayEnter` has failed', async () => {
   onTestFinished(() => bench.dispose().finally(() => rmSync(folder, { recursive: true })))
   const given = {
     // The real server, on a free port of loopback and with a file of this test.
-    createSignalingServer: (options: SignalingServerOptions) => bench.server({ ...options, port: 0, stateFile: join(folder, 'rooms.json') }),
+    createSignalingServer: (options: SignalingServerOptions) =>
+      bench.server({ ...options, port: 0, stateFile: join(folder, 'rooms.json') }),
     mayEnter: failing(1, (token: string, room: string) => token === `for ${room}`),
   }
   const { url } = await evaluate<SignalingServer>(block('mayEnter'), given, 'server')
@@ -32,7 +34,10 @@ it('the server admits by token, also after `mayEnter` has failed', async () => {
 // The simulator has no ICE, so these two end at the servers that a new connection would get.
 it('passes on the fixed STUN and TURN servers', async () => {
   const { iceServers } = await evaluate<Joining>(block('stun:stun'), { join: checkJoin }, 'room')
-  expect(new IceServers(() => iceServers, failing()).get()).toMatchObject([{ urls: 'stun:stun.example.org' }, { username: 'app' }])
+  expect(new IceServers(() => iceServers, failing()).get()).toMatchObject([
+    { urls: 'stun:stun.example.org' },
+    { username: 'app' },
+  ])
 })
 
 it('reports a failed request for credentials, and asks again', async () => {
@@ -44,6 +49,15 @@ it('reports a failed request for credentials, and asks again', async () => {
   const ice = new IceServers(() => iceServers, failed)
   expect([await ice.get(), await ice.get()]).toEqual([[], servers])
   expect(failed.mock.calls).toMatchObject([[{ message: expect.stringContaining('no TURN credentials: 503') }]])
+})
+
+it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
+  const { story, a } = await threeTabs('offline start')
+  a.reload()
+  const navigator = { serviceWorker: { register: () => Promise.reject(failure) } }
+  const room = await story.run<Room>(a, block('serviceWorker'), { navigator }, 'room')
+  expect([room.status, story.logged]).toEqual(['joining', [[failure]]])
+  await story.settle(room.ready)
 })
 
 itRunsEveryBlock('docs/deployment.md')

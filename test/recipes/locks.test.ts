@@ -37,7 +37,10 @@ it('joins, and gives the result of the callback', async () => {
   const { story, a } = await threeTabs('plain')
   const locks = await story.run(a, block('const { locks } = room'), {}, 'locks')
   const edit = vi.fn(() => 'edited')
-  expect(await story.run(a, block('steal: true'), { locks, edit, read: nothing }, '[text, held]')).toEqual(['edited', []])
+  expect(await story.run(a, block('steal: true'), { locks, edit, read: nothing }, '[text, held]')).toEqual([
+    'edited',
+    [],
+  ])
   expect(edit).toHaveBeenCalledTimes(4)
 })
 
@@ -55,7 +58,8 @@ it.each(['stolen', 'left'])('a handle stops the editing for the reason %s', asyn
 it('the token rises over a reload, and the old one writes nothing', async () => {
   const { story, a } = await threeTabs('token')
   const sent: number[] = []
-  const fetch = (_url: string, { headers }: { headers: Record<string, string> }) => sent.push(Number(headers['x-token']))
+  const fetch = (_url: string, { headers }: { headers: Record<string, string> }) =>
+    sent.push(Number(headers['x-token']))
   const save = (lock: Pick<Lock, 'name' | 'token'>) => story.run(a, block('x-token'), { lock, fetch, text: 'text' })
   const old = await story.acquire(a, 'paragraph-3')
   await save(old)
@@ -82,7 +86,10 @@ it('gives up after the time-out, and overtakes by priority', async () => {
   expect(print).toHaveReturnedWith(null)
 })
 
-it.each([['editor-1', 'doc'], ['requestAll', 'account-9']])('the block with %s waits for %s, until its page leaves or the holder reloads', async (quote, name) => {
+it.each([
+  ['editor-1', 'doc'],
+  ['requestAll', 'account-9'],
+])('the block with %s waits for %s, until its page leaves or the holder reloads', async (quote, name) => {
   const { story, a, b, c } = await threeTabs(quote)
   await story.acquire(a, name)
   const [leaving, staying] = [story.start(b, block(quote)), story.start(c, block(quote))]
@@ -98,7 +105,9 @@ it.each([['editor-1', 'doc'], ['requestAll', 'account-9']])('the block with %s w
 it('of two readers that upgrade, one rebuilds and the other is refused', async () => {
   const { story, a, b } = await threeTabs('two upgrades')
   const rebuild = vi.fn()
-  const both = [a, b].map((tab) => story.start(tab, block('lock.upgrade'), { read: () => tab.page.thread.sleep(500), isStale: () => true, rebuild }))
+  const both = [a, b].map((tab) =>
+    story.start(tab, block('lock.upgrade'), { read: () => tab.page.thread.sleep(500), isStale: () => true, rebuild }),
+  )
   await story.until(() => both.every(({ at }) => at !== null))
   expect(both.flatMap(({ error }) => error ?? [])).toMatchObject([{ code: 'deadlock' }])
   expect(rebuild).toHaveBeenCalledOnce()
@@ -107,7 +116,9 @@ it('of two readers that upgrade, one rebuilds and the other is refused', async (
 it('asks a lock back from its holder, and never from the asking page', async () => {
   const { story, a, b } = await threeTabs('revoke')
   let finish = nothing
-  const editing = new Promise<void>((resolve) => { finish = resolve })
+  const editing = new Promise<void>((resolve) => {
+    finish = resolve
+  })
   const holder = story.start(a, block('lock.revoking'), { edit: () => editing, saveAndFinish: finish })
   await story.pass(500)
   const states: string[] = []

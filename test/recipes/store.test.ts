@@ -10,24 +10,32 @@ it('reads sorted entries after a reload, and rejects after leave()', async () =>
   await story.reload(a, b, c)
   const show = vi.fn()
   expect(await story.run(b, block('const stale'), { show }, '[found.value, stale.value]')).toEqual([1, 1])
-  expect(show.mock.calls).toEqual([['doc/1', 1], ['doc/2', 2]])
+  expect(show.mock.calls).toEqual([
+    ['doc/1', 1],
+    ['doc/2', 2],
+  ])
   await story.leave(b)
   await expect(story.run(b, block('const stale'), { show })).rejects.toMatchObject({ code: 'room-left' })
 })
 
-it.each(['reload', 'leave'] as const)('each write takes effect, and the ephemeral key ends with a %s', async (ending) => {
-  const { story, a, b } = await threeTabs('writing')
-  const values: unknown[] = []
-  story.watch((async () => {
-    for await (const { value } of b.page.room.store.watch()) values.push(value)
-  })())
-  await story.run(a, block('here/ann'), { lock: await story.acquire(a, 'doc'), text: 'text', next: 'next' })
-  await story.pass(500)
-  expect(values).toEqual([{ title: 'Draft', tags: new Set(['new']) }, true, 'next', 'text', undefined])
-  await story[ending](a)
-  await story.pass(500)
-  expect(await story.settle(b.page.room.store.entries())).toEqual([])
-})
+it.each(['reload', 'leave'] as const)(
+  'each write takes effect, and the ephemeral key ends with a %s',
+  async (ending) => {
+    const { story, a, b } = await threeTabs('writing')
+    const values: unknown[] = []
+    story.watch(
+      (async () => {
+        for await (const { value } of b.page.room.store.watch()) values.push(value)
+      })(),
+    )
+    await story.run(a, block('here/ann'), { lock: await story.acquire(a, 'doc'), text: 'text', next: 'next' })
+    await story.pass(500)
+    expect(values).toEqual([{ title: 'Draft', tags: new Set(['new']) }, true, 'next', 'text', undefined])
+    await story[ending](a)
+    await story.pass(500)
+    expect(await story.settle(b.page.room.store.entries())).toEqual([])
+  },
+)
 
 it('the transfer loses no deposit that came after its reads', async () => {
   const { story, a, b } = await threeTabs('transfer')
@@ -41,7 +49,10 @@ it('the transfer loses no deposit that came after its reads', async () => {
   const before = await read()
   await story.settle(store.set('account/bob', 110))
   expect(await story.run(a, block('transact'), before, 'succeeded')).toBe(false)
-  expect(story.logged).toMatchObject([['account/ann', { value: 10 }], ['account/bob', { value: 110 }]])
+  expect(story.logged).toMatchObject([
+    ['account/ann', { value: 10 }],
+    ['account/bob', { value: 110 }],
+  ])
   expect(await story.run(a, block('transact'), await read(), 'succeeded')).toBe(true)
   await story.reload(a)
   expect(await story.run(a, block('transact'), await read(), 'succeeded')).toBe(false)
@@ -55,7 +66,12 @@ it('the watch mirrors old and new keys through a reload and a failed save, and e
   const keep = (documents: Map<string, unknown>, position: WatchPosition) => {
     saved = { documents: Object.fromEntries(documents), position }
   }
-  const start = (save: typeof keep) => story.start(b, block('savedPosition'), { documents: new Map(Object.entries(saved.documents)), savedPosition: saved.position, save })
+  const start = (save: typeof keep) =>
+    story.start(b, block('savedPosition'), {
+      documents: new Map(Object.entries(saved.documents)),
+      savedPosition: saved.position,
+      save,
+    })
   await story.settle(Promise.all([store.set('doc/1', 1), store.set('doc/2', 2)]))
   start(keep)
   await story.pass(500)

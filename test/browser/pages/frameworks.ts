@@ -11,7 +11,10 @@ export function mountReact(room: Room, target: Element): () => void {
     const [found, setFound] = useState<Revised<string>>()
     useEffect(() => source.subscribe(setFound), [source])
     const all = room.store.observeAll<string>('ti')
-    const entries = useSyncExternalStore((changed) => all.subscribe(changed), () => all.current)
+    const entries = useSyncExternalStore(
+      (changed) => all.subscribe(changed),
+      () => all.current,
+    )
     return `${found?.value} ${entries.get('title')?.value}`
   }
   const root = createRoot(target)
@@ -26,7 +29,11 @@ export function mountVue(room: Room, target: Element): () => void {
       const store = ref(room.store)
       const source = ref(store.value.observe<string>('title'))
       const title = ref<string>()
-      onUnmounted(source.value.subscribe((found) => { title.value = found?.value }))
+      onUnmounted(
+        source.value.subscribe((found) => {
+          title.value = found?.value
+        }),
+      )
       return () => title.value
     },
   })
