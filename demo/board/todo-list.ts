@@ -137,6 +137,8 @@ export class TodoList {
   }
 
   #keep(saving: Promise<unknown>): void {
+    // Subscribers are called after this task.
+    this.#items = null
     const settled = saving.then(
       () => this.#events.settled(null),
       (error: unknown) => this.#events.settled(error),

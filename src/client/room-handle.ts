@@ -25,9 +25,9 @@ import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
 import { RoomStore, type Store } from './store/store.js'
 import { memoize } from './unchanged.js'
-import { RoomVariableMap, type VariableMap } from './variables/map.js'
+import { openVariableMap, type VariableMap } from './variables/map.js'
 import type { PageVariables } from './variables/page-variables.js'
-import { RoomVariable, type Variable, type VariableOptions } from './variables/variable.js'
+import { openVariable, type Variable, type VariableOptions } from './variables/variable.js'
 
 /** The peer that all handles of a page share. */
 export interface SharedRoom {
@@ -196,12 +196,14 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return new RoomCalendar<A>(this.#scope, this.#shared, prefix, options)
   }
 
+  variable<T = Value>(name: string, options: VariableOptions<T> & { initial: T }): Variable<T, T>
+  variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T>
   variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T> {
-    return new RoomVariable<T>(this.#scope, this.#shared.variables, name, options)
+    return openVariable<T>(this.#scope, this.#shared.variables, name, options)
   }
 
   variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T> {
-    return new RoomVariableMap<T>(this.#scope, this.#shared.variables, prefix, options)
+    return openVariableMap<T>(this.#scope, this.#shared.variables, prefix, options)
   }
 
   async metrics(): Promise<Metrics> {

@@ -213,6 +213,8 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * or a network. It is saved in this browser, and peers that are connected come to the same value.
    * Throws on wrong arguments, and sends nothing.
    */
+  variable<T = Value>(name: string, options: VariableOptions<T> & { initial: T }): Variable<T, T>
+  /** Returns the variable of this name. Without `initial`, `current` is undefined until it is set. */
   variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T>
   /**
    * Returns all variables whose names begin with `prefix`, including those that other peers add,

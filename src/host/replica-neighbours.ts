@@ -10,6 +10,7 @@ export function neighboursForVariables({ options, peers, relay, shutdown }: Host
   return {
     self: options.self.peerId,
     all: () => (shutdown.isStopped ? [] : peers.replicas.all()),
+    hears: (peerId) => peers.replicas.hears(peerId),
     send: (to, lane, body) => peers.replicas.send(to, lane, body),
     buffered: (to) => peers.buffered(to, 'control') + peers.buffered(to, 'bulk'),
     isLinked: (peerId, other) => relay.isLinkedTo(peerId, other),

@@ -10,12 +10,17 @@ export type Dot = string
 /** One `set` or `delete` of one variable. */
 export interface Update {
   readonly name: string
-  /** When it was made, ms since 1970. Later than every version that it replaces. */
+  /** When it was made, ms since 1970. Decides between versions in conflict. */
   readonly at: number
   /** The encoded value; null: the variable was deleted. */
   readonly value: Uint8Array | null
   /** The versions that its page knew, which it replaces. */
   readonly over: readonly Dot[]
+  /**
+   * The page had not read the variable, so `over` lacks what its browser had saved (`unread.ts`).
+   * Never sent to another peer.
+   */
+  readonly isUnread?: boolean
 }
 
 /** Everything that a page has set in one task. A replica applies all of it or nothing. */

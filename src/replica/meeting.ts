@@ -1,4 +1,4 @@
-import type { Batch, Dot } from './batch.js'
+import type { Author, Batch, Dot } from './batch.js'
 import {
   apply,
   hasSeen,
@@ -10,6 +10,7 @@ import {
   stateFor,
   type Version,
 } from './replica.js'
+import { replaceUnread } from './unread.js'
 
 /** The result of merging a peer's replica with its browser's disk. */
 export interface Meeting {
@@ -34,7 +35,14 @@ export function meet(mine: Replica, there: State, left: readonly Batch[]): Meeti
   }
   // If the disk has seen the batch, the worker has saved it after all. The updates before it are
   // there: a page leaves everything that its worker has not confirmed.
-  for (const batch of left) if (!hasSeenBatch(next, batch)) apply(next, batch)
+  for (const batch of inOrder(left)) {
+    if (hasSeenBatch(next, batch)) continue
+    // A leftover may be found late, and must not replace what was set after it.
+    apply(
+      next,
+      replaceUnread(batch, versionsOf(next, mine), (update, version) => version.at <= update.at),
+    )
+  }
   join(next, stateFor(mine, next.clock))
   const missing = [...next.versions].flatMap(([dot, version]) => (version || hasSeen(mine.clock, dot) ? [] : [dot]))
   return { next, print: printOf(next), missing }
@@ -48,4 +56,17 @@ export function stateOfDisk(next: State, read: ReadonlyMap<Dot, Version>): State
     ...next,
     versions: new Map([...next.versions].map(([dot, version]) => [dot, version ?? read.get(dot) ?? null])),
   }
+}
+
+/** The versions on the disk, as far as their content is at hand. */
+function* versionsOf(disk: State, mine: Replica): Generator<[Dot, Version | undefined]> {
+  for (const [dot, version] of disk.versions) yield [dot, version ?? mine.versions.get(dot)]
+}
+
+/** Browsers list leftovers in any order. Sorts them by page load, and by number within each. */
+function inOrder(left: readonly Batch[]): Batch[] {
+  const began = new Map<Author, number>()
+  const batches = [...left].sort((a, b) => a.number - b.number)
+  for (const { author, updates } of batches) if (!began.has(author)) began.set(author, updates[0]?.at ?? 0)
+  return batches.sort((a, b) => (began.get(a.author) ?? 0) - (began.get(b.author) ?? 0))
 }

@@ -123,13 +123,14 @@ function writeBatch(writer: ByteWriter, { author, number, after, updates }: Batc
   writeCount(writer, authors.length)
   for (const one of authors) writeText(writer, one)
   writeCount(writer, number)
-  writeDots(writer, after, authors)
+  const places = placesOf(authors)
+  writeDots(writer, after, places)
   writeCount(writer, updates.length)
   for (const { name, at, value, over } of updates) {
     writeText(writer, name)
     writeCount(writer, at)
     writeValue(writer, value)
-    writeDots(writer, over, authors)
+    writeDots(writer, over, places)
   }
 }
 
@@ -152,15 +153,15 @@ function readBatch(reader: ByteReader): Batch {
 }
 
 function writeState(writer: ByteWriter, { clock, tips, versions }: State): void {
-  const authors = [...clock.keys()]
+  const places = placesOf([...clock.keys()])
   writeCount(writer, clock.size)
   for (const [author, { number, at }] of clock) {
     writeText(writer, author)
     writeCount(writer, number)
     writeCount(writer, at)
   }
-  writeDots(writer, [...tips], authors)
-  writeDots(writer, [...versions.keys()], authors)
+  writeDots(writer, [...tips], places)
+  writeDots(writer, [...versions.keys()], places)
   for (const version of versions.values()) {
     writeValue(writer, version?.value ?? null)
     if (!version) continue
@@ -197,9 +198,12 @@ function readAuthor(reader: ByteReader): Author {
   return readText(reader, authorMax)
 }
 
-/** Writes each author as its position in this list. */
-function writeDots(writer: ByteWriter, dots: readonly Dot[], authors: readonly Author[]): void {
-  const places = new Map(authors.map((author, place) => [author, place]))
+function placesOf(authors: readonly Author[]): ReadonlyMap<Author, number> {
+  return new Map(authors.map((author, place) => [author, place]))
+}
+
+/** Writes each author as its position in the message's list. */
+function writeDots(writer: ByteWriter, dots: readonly Dot[], places: ReadonlyMap<Author, number>): void {
   writeCount(writer, dots.length)
   for (const dot of dots) {
     writeCount(writer, places.get(authorOf(dot)) ?? refuse('an author that is not listed'))

@@ -27,7 +27,9 @@ test('tabs of a browser see what each other sets, and one that is opened when al
   await b.evaluate(() => {
     const told: unknown[] = []
     Object.assign(window, { told })
-    window.kit.room.variable('title', { initial: 'none' }).subscribe((title) => told.push(title))
+    const variable = window.kit.room.variable('title', { initial: 'none' })
+    variable.subscribe((title) => told.push(title))
+    return variable.loaded
   })
   expect(await set(a, 'title', 'first')).toMatchObject({ ok: true })
   const told = () => b.evaluate(() => (window as unknown as { told: unknown[] }).told)
@@ -75,6 +77,48 @@ test('what is set in the task that ends the page is seen in a tab that stays, an
   await stays.close()
   await setAndGo(last, 4)
   expect(await get(await enter(context, 'ending'), 'last')).toBe(4)
+})
+
+test('with a full localStorage, a write in `pagehide` replaces the saved value unread', async ({ context }) => {
+  const page = await enter(context, 'full')
+  await set(page, 'draft', 'old')
+  await page.evaluate(() => {
+    for (let size = 2 ** 22, i = 0; size >= 1; i++) {
+      try {
+        localStorage.setItem(`${i}`, 'x'.repeat(size))
+      } catch {
+        size /= 2
+      }
+    }
+  })
+  await page.close()
+  const closing = await enter(context, 'full')
+  await closing.evaluate(() => addEventListener('pagehide', () => void window.kit.room.variable('draft').set('last')))
+  await closing.reload()
+  const next = await enter(context, 'full')
+  expect(await get(next, 'draft')).toBe('last')
+  expect(await next.evaluate(() => window.kit.room.variable('draft').versions.length)).toBe(1)
+})
+
+test('a key typed in a field reaches subscribers within its event', async ({ context }) => {
+  const page = await enter(context, 'typing')
+  await page.evaluate(async () => {
+    const items = window.kit.room.variables<string>('item/')
+    const input = document.body.appendChild(document.createElement('input'))
+    let rendered = ''
+    items.subscribe((current) => {
+      rendered = current.get('a') ?? ''
+    })
+    // As React does with a controlled field.
+    input.oninput = () => {
+      void items.get('a').set(input.value)
+      if (input.value !== rendered) input.value = rendered
+    }
+    await items.loaded
+    input.focus()
+  })
+  for (const key of ['a', 'd', 'ArrowLeft', 'b', 'c']) await page.keyboard.press(key)
+  expect(await get(page, 'item/a')).toBe('abcd')
 })
 
 test('two browsers that were edited offline are equal within a second of their link, though one has closed all tabs', async ({

@@ -524,8 +524,9 @@ export async function intending({ intents }: Room): Promise<void> {
 
 export async function variables(room: Room): Promise<void> {
   const title = room.variable('title', { initial: '' })
-  same<typeof title, Variable<string>>(true)
-  same<typeof title.current, string | undefined>(true)
+  same<typeof title, Variable<string, string>>(true)
+  title satisfies Variable<string>
+  same<typeof title.current, string>(true)
   const team = room.variable<Team>('team', { conflict: 'last-writer-wins' })
   const { version } = await team.set({
     lead: { name: 'Ann', since: new Date() },

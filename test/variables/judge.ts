@@ -25,6 +25,10 @@ export class Judge {
   readonly #left = new Map<Browser, Set<Dot>>()
   /** What pages set over something that the disk, or their next worker, had not seen: that may stand beside it until the next `set`. */
   #holes = 0
+  /** Updates of unread variables that their browser's disk does not have yet. */
+  readonly #unread = new Map<Dot, { readonly name: string; readonly tab: Tab }>()
+  /** Versions that a browser had while one of its pages wrote their variable unread. */
+  readonly #mayGo = new Set<Dot>()
 
   constructor(room: Room, isStrict: boolean) {
     this.#room = room
@@ -38,7 +42,7 @@ export class Judge {
   made(tab: Tab, batch: Batch): void {
     const numbers = this.#batches.get(batch.author) ?? new Map<number, Batch>()
     this.#batches.set(batch.author, numbers)
-    for (const [i, { name, value, over }] of batch.updates.entries()) {
+    for (const [i, { name, value, over, isUnread }] of batch.updates.entries()) {
       const dot = dotOf(batch.author, batch.number + i)
       const text = value && new TextDecoder().decode(value)
       const before = this.#made.get(dot)
@@ -48,6 +52,7 @@ export class Judge {
       if (before) continue
       this.#made.set(dot, { name, value: text, over })
       for (const old of over) this.#replaced.set(old, [...(this.#replaced.get(old) ?? []), dot])
+      if (isUnread) this.#unread.set(dot, { name, tab })
       numbers.set(batch.number + i, batch)
       tab.page.own.push(dot)
       this.#room.world.note(`${tab.id} sets ${name} as ${dot} over [${over}]`)
@@ -57,6 +62,7 @@ export class Judge {
   /** The worker of its page takes it in: it has seen this much. */
   took(tab: Tab, batch: Batch): void {
     const { clock } = tab.replica
+    this.#noteUnread(tab.browser, clock)
     this.#seenBy.set(batch, new Map([...clock].map(([author, { number }]) => [author, number])))
     const isKnown = (dot: Dot) => hasSeen(clock, dot) || hasSeen(tab.browser.stored.clock, dot)
     // Its last worker had seen it, and nothing of it is on the disk.
@@ -84,6 +90,7 @@ export class Judge {
 
   /** A disk never forgets what was on it. */
   stored(browser: Browser, next: StoredReplica): void {
+    this.#noteUnread(browser, next.clock)
     if (!this.#isStrict) return
     for (const [author, { number }] of browser.stored.clock)
       if ((next.clock.get(author)?.number ?? 0) < number)
@@ -91,9 +98,19 @@ export class Judge {
     this.#checkWhole(browser.id, next)
   }
 
+  #noteUnread(browser: Browser, clock: StoredReplica['clock']): void {
+    for (const [dot, { name, tab }] of this.#unread) {
+      if (tab.browser !== browser) continue
+      if (hasSeen(browser.stored.clock, dot)) this.#unread.delete(dot)
+      else
+        for (const [old, made] of this.#made)
+          if (old !== dot && made.name === name && hasSeen(clock, old)) this.#mayGo.add(old)
+    }
+  }
+
   /** A page never loses sight of what it has set, unless it was replaced. */
   heard({ id, page }: Tab): void {
-    page.own = page.own.filter((dot) => !this.#replaced.has(dot))
+    page.own = page.own.filter((dot) => !this.#replaced.has(dot) && !this.#mayGo.has(dot))
     for (const dot of page.own) {
       const { name = '', value = null } = this.#made.get(dot) ?? {}
       if (value === null || page.variables.versions(name).some((version) => version.dot === dot)) continue
@@ -135,7 +152,8 @@ export class Judge {
       known.filter(([dot, { value }]) => value !== null && !replaced.has(dot)).map(([dot]) => dot),
     )
     for (const dot of expected)
-      if (!versions.has(dot)) this.#report('lost', `nothing has replaced ${dot}, and it is gone`)
+      if (!versions.has(dot) && !this.#mayGo.has(dot))
+        this.#report('lost', `nothing has replaced ${dot}, and it is gone`)
     for (const [browser, left] of this.#left)
       for (const dot of left) if (!hasSeen(clock, dot)) this.#report('left', `${dot}, left on ${browser.id}, is lost`)
     this.#checkCounts(known)

@@ -77,7 +77,11 @@ function setSome({ page, room }: Tab): void {
   if (!prng.chance(0.3)) return
   page.counted += 1
   const counts = mergeCounts(variables.versions('clicks').map(({ value }) => decoder.decode(value)))
-  variables.set('clicks', text.encode(JSON.stringify({ ...counts, [page.id]: page.counted })))
+  variables.set(
+    'clicks',
+    text.encode(JSON.stringify({ ...counts, [page.id]: page.counted })),
+    variables.versions('clicks'),
+  )
 }
 
 /** Every browser is there again and every link holds, until all replicas and disks are equal. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { printOf } from '../../src/replica/replica.js'
 import { isThorough } from '../thorough.js'
 import { runVariables } from './run.js'
-import { Browser, type Options, Room, Tab } from './world.js'
+import { Browser, type Options, Page, Room, Tab } from './world.js'
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1)
 
@@ -60,3 +60,50 @@ it('a peer comes while many set something: the ends of a link compare themselves
   // Four seconds of updates, and one in which they arrive; each end of a link asks by itself.
   expect(room.sent.get('state')).toBeLessThan(room.links.length * 2 * 5)
 })
+
+const textsOf = ({ page }: Tab) => page.variables.versions('x').map(({ value }) => new TextDecoder().decode(value))
+
+it.each([30_000, 86_400_000])(
+  'the later edit wins between right clocks, after a write from %i ms ahead',
+  async (ahead) => {
+    const room = new Room('clocks', { latency: 5 })
+    const [wrong, a, b] = [ahead, 0, 0].map((ms) => new Tab(new Browser(room), new Page(room, ms))) as [Tab, Tab, Tab]
+    for (const tab of [a, b]) room.connect(wrong, tab)
+    await set(wrong, 'x', 'ahead')
+    await room.world.run(3_000)
+    expect([a, b].map(textsOf)).toEqual([['ahead'], ['ahead']])
+    wrong.end(true)
+    for (const text of ['a', 'an', 'ann']) await set(a, 'x', text)
+    await room.world.run(100)
+    await set(b, 'x', 'bob')
+    room.connect(a, b)
+    await room.world.run(3_000)
+    for (const tab of [a, b]) expect(textsOf(tab)).toEqual(['bob', 'ann'])
+  },
+)
+
+it.each([0, 1, 2])(
+  "an unread variable loses this browser's value and keeps another's, after %i pages that close at once",
+  async (closing) => {
+    const room = new Room('unread', { latency: 0.01 })
+    const browser = new Browser(room)
+    const open = (at = browser) => new Tab(at, new Page(room, 0))
+    const [first, far] = [open(), open(new Browser(room))]
+    await set(first, 'x', 'saved')
+    await set(far, 'x', 'far')
+    await room.world.run(1_000)
+    first.end(true)
+    for (let i = 1; i <= closing; i++) {
+      const brief = open()
+      await set(brief, 'x', `new ${i}`)
+      brief.end(true)
+      await room.world.run(100)
+    }
+    browser.left = [...browser.left].reverse()
+    const last = open()
+    if (closing === 0) await set(last, 'x', 'new 0')
+    room.connect(last, far)
+    await room.world.run(3_000)
+    for (const tab of [last, far]) expect(textsOf(tab)).toEqual([`new ${closing}`, 'far'])
+  },
+)

@@ -199,16 +199,17 @@ export class Page {
   own: Dot[] = []
   counted = 0
 
-  constructor(room: Room) {
+  /** `ahead`: by how much its clock is wrong, ms; none: drawn. */
+  constructor(room: Room, ahead?: number) {
     this.id = room.nextId('page')
     const { prng } = room.world
     // Some devices are off by a minute, and a few by decades.
     const skew = prng.chance(0.7) ? 0 : prng.chance(0.7) ? minute : prng.pick([-60 * year, 73 * year])
     this.variables = new PageVariables(
-      () => room.wall + skew,
+      () => room.wall + (ahead ?? skew),
       () => room.nextId('author'),
     )
-    for (const name of names) this.variables.follow(name)
+    for (const name of names) this.variables.hold(`=${name}`)
   }
 }
 
@@ -312,6 +313,7 @@ export class Tab {
       all: () => room.links.filter(({ ends }) => ends.includes(this)).map((link) => link.other(this).id),
       send: (to, lane, body) => linkTo(to)?.send(this, lane, body),
       buffered: (to) => linkTo(to)?.buffered(this) ?? 0,
+      hears: () => true,
       isLinked: (a, b) => room.linked(a, b),
     }
   }

@@ -13,7 +13,7 @@ import { ComityError, RoomLeftError } from '../errors.js'
 import type { Joining } from '../options.js'
 import type { RoomHandle, SharedRoom } from '../room-handle.js'
 import { authorMarkOf } from '../variables/author.js'
-import { PageVariables } from '../variables/page-variables.js'
+import { PageVariables, type VariablesPort } from '../variables/page-variables.js'
 import { RoomConnection } from './connection.js'
 import { Handles } from './handles.js'
 import { PageLife, type StartedLife } from './life.js'
@@ -176,12 +176,13 @@ export class PagePeer implements SharedRoom {
       if (this.#life === life) this.#beginNewLife(failure)
     }
     try {
-      const started = await life.start(this.#joining, () => lost(null))
+      const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.#joining.room)
+      const [started] = await Promise.all([life.start(this.#joining, () => lost(null)), leftovers?.opened])
       if (this.#life !== life) return
       const { port, claimed } = started
       this.#claimed = claimed
       this.#startLinks(life, started)
-      this.#startVariables(life, started)
+      this.#startVariables(life, started, leftovers)
       void this.#begin(life, port)
       port.whenLost(lost)
       for (const tell of this.#peerChanged) tell()
@@ -202,14 +203,14 @@ export class PagePeer implements SharedRoom {
     else this.#end(errorOf(begun.failure))
   }
 
-  #startVariables(life: PageLife, { claimed, port }: StartedLife): void {
+  #startVariables(life: PageLife, { claimed, port }: StartedLife, leftovers: VariablesPort['leftovers']): void {
     port.onvariables = (event) => {
       if (this.#life === life) this.variables.hear(event)
     }
     this.variables.begin({
       post: (notice) => port.noticeVariables(notice),
       mark: authorMarkOf(claimed.browserId),
-      leftovers: claimed.storage === 'indexeddb' ? this.#platform.leftovers(this.#joining.room) : null,
+      leftovers: claimed.storage === 'indexeddb' ? leftovers : null,
     })
   }
 

@@ -123,14 +123,14 @@ describe('resolve', () => {
   it('asks once for each conflict, and replaces all versions with the answer', async () => {
     const x = open<string>({ resolve })
     open<string>({ resolve })
-    stand({ ann: 'b', me: 'a' })
+    stand({ ann: 'b', me0: 'a' })
     await quiet()
     expect(asked.map(({ conflict }) => conflict.versions.map(({ value }) => value))).toEqual([['b', 'a']])
     expect(x.current).toBe('b')
     asked[0]?.answer('ab')
     await quiet()
     expect([x.current, x.versions.length]).toEqual(['ab', 1])
-    expect(sets()).toMatchObject([{ over: ['ann:1', 'me:1'] }])
+    expect(sets()).toMatchObject([{ over: ['ann:1', 'me0:1'] }])
   })
 
   it('asks no page of a browser that set none of the versions', async () => {

@@ -1,4 +1,5 @@
 /** How a page resolves versions of a variable that were set without knowledge of each other. */
+import { decodeValue, encodeValue } from '../../shared/value.js'
 import { checkObject, typeOf } from '../arguments.js'
 import { report } from '../observable.js'
 import type { VariableVersion } from './versions.js'
@@ -46,6 +47,10 @@ export interface Strategy<T> {
   readonly resolve: Resolve<T> | null
   /** True if pages are told that their version does not count. */
   readonly isRejecting: boolean
+  /** True if the value is made of all versions. */
+  readonly isMerging?: boolean
+  /** The app's `merge` or `resolve`. */
+  readonly identity?: object
 }
 
 const newest: Strategy<never> = { read: ([first]) => first.value, resolve: null, isRejecting: false }
@@ -59,10 +64,15 @@ export function checkStrategy<T>(value: unknown): Strategy<T> {
   if (typeof value === 'string') throw new TypeError(`options.conflict: expected ${expected}, got '${value}'`)
   const { merge, resolve } = checkObject(value, 'options.conflict')
   if (typeof merge === 'function' && resolve === undefined) {
-    return { ...basic, read: (versions) => merged(versions, (a, b) => merge.call(value, a, b) as T) }
+    return {
+      ...basic,
+      isMerging: true,
+      identity: merge,
+      read: (versions) => merged(versions, (a, b) => merge.call(value, a, b) as T),
+    }
   }
   if (typeof resolve === 'function' && merge === undefined) {
-    return { ...basic, resolve: (conflict) => resolve.call(value, conflict) as T | Promise<T> }
+    return { ...basic, identity: resolve, resolve: (conflict) => resolve.call(value, conflict) as T | Promise<T> }
   }
   const got = `merge: ${typeOf(merge)}, resolve: ${typeOf(resolve)}`
   throw new TypeError(`options.conflict: expected ${expected}, each a function, got { ${got} }`)
@@ -71,7 +81,8 @@ export function checkStrategy<T>(value: unknown): Strategy<T> {
 function merged<T>(versions: Versions<T>, merge: (a: T, b: T) => T): T {
   const [first] = versions
   try {
-    const value = versions.map((version) => version.value).reduceRight(merge)
+    // Copies, since the function may change its arguments and then throw.
+    const value = versions.map((version) => decodeValue(encodeValue(version.value)) as T).reduceRight(merge)
     if (value === undefined) throw new TypeError('options.conflict.merge: expected a value, got undefined')
     return value
   } catch (error) {

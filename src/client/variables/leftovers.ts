@@ -2,10 +2,12 @@
  * Variables that a page had set and its worker had not saved when the page ended. They are written
  * to `localStorage`, which finishes before the call returns. IndexedDB would drop a write that
  * still waits when the page is gone. Other open pages of the browser hear of them at once, and
- * later ones find them when they open.
+ * later ones find them when they open. If `localStorage` is full, they go to `spare-storage.ts`,
+ * and to open pages by a broadcast.
  */
 import type { Batch } from '../../replica/batch.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
+import { readSpare, withSpare } from './spare-storage.js'
 
 /** The unsaved updates of one page. */
 export interface Leftover {
@@ -15,24 +17,37 @@ export interface Leftover {
 
 export class Leftovers {
   readonly #prefix: string
+  /** Resolves when the spare storage is open and read, or cannot be. */
+  readonly opened: Promise<void>
+  /** By key, the leftovers that are in the spare storage. */
+  readonly #spare = new Map<string, Leftover>()
+  #found: ((leftover: Leftover) => void) | undefined
 
   constructor(room: string) {
     // The length of the name keeps the prefix of one room from being the beginning of another's.
     this.#prefix = `comity:left:${room.length}:${room}:`
+    this.opened = this.#readSpare()
   }
 
   /**
    * Stores the unsaved updates of a page that ends. `id` must never be used twice. Without batches,
    * it only makes other pages read the disk again, since the worker may have saved updates that it
-   * could not send any more. Returns false if the browser does not allow storage or has no space
-   * left.
+   * could not send any more. Returns whether they are stored, or a promise of that.
    */
-  leave(id: string, batches: readonly Batch[]): boolean {
+  leave(id: string, batches: readonly Batch[]): boolean | Promise<boolean> {
+    const key = this.#prefix + id
     try {
-      localStorage.setItem(this.#prefix + id, textOf(encodeValue(batches)))
+      localStorage.setItem(key, textOf(encodeValue(batches)))
       return true
     } catch {
-      return false
+      const stored = batches.length === 0 || withSpare('readwrite', (store) => store.put({ key, batches }, key))
+      const channel = new BroadcastChannel(this.#prefix)
+      channel.postMessage({ key, batches })
+      channel.close()
+      void Promise.resolve(stored).then((isStored) => {
+        if (!isStored) console.warn('comity: neither localStorage nor IndexedDB took the last variables of this page')
+      })
+      return stored
     }
   }
 
@@ -59,16 +74,37 @@ export class Leftovers {
     } catch {
       // The browser does not allow storage for this page.
     }
-    return () => removeEventListener('storage', onStorage)
+    for (const leftover of this.#spare.values()) found(leftover)
+    this.#found = found
+    const channel = new BroadcastChannel(this.#prefix)
+    channel.onmessage = ({ data }) => this.#addSpare(data)
+    // Another tab may have closed since the first reading.
+    void this.#readSpare()
+    return () => {
+      removeEventListener('storage', onStorage)
+      channel.close()
+      this.#found = undefined
+    }
   }
 
   /** Deletes leftovers that are saved on the disk now. */
   forget(keys: readonly string[]): void {
+    for (const key of keys) if (this.#spare.delete(key)) void withSpare('readwrite', (store) => store.delete(key))
     try {
       for (const key of keys) localStorage.removeItem(key)
     } catch {
       // A leftover that stays is found again, and is then applied only once.
     }
+  }
+
+  #readSpare(): Promise<void> {
+    return readSpare<Leftover>(this.#prefix, (leftover) => this.#addSpare(leftover))
+  }
+
+  #addSpare(leftover: Leftover): void {
+    if (!Array.isArray(leftover?.batches) || this.#spare.has(leftover.key)) return
+    this.#spare.set(leftover.key, leftover)
+    this.#found?.(leftover)
   }
 }
 

@@ -1,3 +1,4 @@
+import { cpuUsage } from 'node:process'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { VariablesFeed } from '../../host/variables/feed.js'
 import type { VariablesEvent, VariablesNotice } from '../../host/variables/messages.js'
@@ -105,7 +106,7 @@ describe('a map of variables', () => {
     void items.get('c').set(3)
     await quiet()
     expect(batches).toMatchObject([{ updates: [{ name: 'item/a', value: null }, { name: 'item/c' }] }])
-    expect(told.at(-1)).toEqual({ b: 2, c: 3 })
+    expect(told.slice(2)).toEqual([{ b: 2, c: 3 }])
   })
 
   it('reports a conflict even if the newest value is unchanged', async () => {
@@ -118,6 +119,7 @@ describe('a map of variables', () => {
     receive('bob', { 'item/a': 'his' })
     expect(told).toEqual([['mine'], ['his', 'mine']])
     void items.get('a').set('both')
+    await quiet()
     expect(told.at(-1)).toEqual(['both'])
   })
 
@@ -168,4 +170,28 @@ it('the worker sends only what has changed, however long the list is', async () 
   receive('bob', { 'item/7': 'seven' }, ['bob:8'])
   expect(events.at(-1)?.versions).toMatchObject([['item/7', [{ dot: 'bob:1001' }]]])
   expect(items.current.get('7')).toBe('seven')
+})
+
+it('the cost of a set does not grow with the number of sets in its task', async () => {
+  /** Processor time for 4,000 sets in tasks of that size, each in a page of its own, µs. */
+  const cost = async (size: number) => {
+    const began = cpuUsage()
+    for (let done = 0; done < 4_000; done += size) {
+      page = new PageVariables(Date.now, () => '1')
+      scope = testScope(new RoomConnection(new TestClock()))
+      replica = emptyReplica()
+      begin()
+      const items = open()
+      items.subscribe(() => {})
+      await items.loaded
+      await Promise.all(Array.from({ length: size }, (_, i) => items.get(`${i}`).set(i)))
+      scope.leave()
+    }
+    return cpuUsage(began).user
+  }
+  const ratios: number[] = []
+  // Garbage collection disturbs single rounds. A quadratic cost gives about 100 in each.
+  while (ratios.length < 10 && Math.min(...ratios.slice(1)) > 12)
+    ratios.push((10 * (await cost(4_000))) / (await cost(400)))
+  expect(Math.min(...ratios.slice(1))).toBeLessThanOrEqual(12)
 })

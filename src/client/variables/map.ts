@@ -1,10 +1,11 @@
 import { nameMax } from '../../replica/limits.js'
 import { checkMembers, checkText } from '../arguments.js'
-import type { Observable, Unsubscribe } from '../observable.js'
+import type { Loadable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkStrategy } from './conflict.js'
+import { handleOf } from './handles.js'
 import type { PageVariables } from './page-variables.js'
-import { RoomVariable, type Variable, type VariableOptions } from './variable.js'
+import { openVariable, type Reading, type RoomVariable, type Variable, type VariableOptions } from './variable.js'
 import { WatchedValue } from './watched-value.js'
 
 /**
@@ -12,22 +13,39 @@ import { WatchedValue } from './watched-value.js'
  * whose items change independently. `current` has the items with a value, in the order of their
  * names, without the prefix. It is a new map after each change and the same object until then.
  *
- * Subscribers are called for each change of any version, even if `current` has the same values as
- * before, since a conflict may have begun or ended. Values that were set together are reported as
- * one change.
+ * Subscribers are also called when a conflict begins, changes or ends, even if `current` has the
+ * same values as before. Values that were set in one task are reported as one change.
  */
-export interface VariableMap<T> extends Observable<ReadonlyMap<string, T>> {
+export interface VariableMap<T> extends Loadable<ReadonlyMap<string, T>> {
   readonly prefix: string
   /**
    * Resolves when `current` has what this browser has saved. Rejects when the room has failed or
    * the page has left it.
    */
   readonly loaded: Promise<void>
+  /** Resolves when `current` also has the items of all linked peers, as `Variable.synced` does. */
+  readonly synced: Promise<void>
   /**
    * Returns the variable `prefix + name`, to set it, delete it, or read its versions. It does not
    * need to have a value yet.
    */
   get(name: string): Variable<T>
+}
+
+/** The list of this prefix, the same object for equal options. Throws for wrong arguments. */
+export function openVariableMap<T>(
+  scope: Scope,
+  page: PageVariables,
+  prefix: unknown,
+  options: unknown,
+): VariableMap<T> {
+  const name = `*${checkText(prefix, 'prefix', 'variableName', nameMax)}`
+  return handleOf(scope, name, options, () => new RoomVariableMap<T>(scope, page, prefix, options))
+}
+
+interface Item<T> {
+  readonly variable: RoomVariable<T>
+  readonly reading: Reading<T>
 }
 
 export class RoomVariableMap<T> implements VariableMap<T> {
@@ -38,7 +56,7 @@ export class RoomVariableMap<T> implements VariableMap<T> {
   readonly #options: Pick<VariableOptions<T>, 'conflict'>
   #names: readonly string[] | null = null
   /** The variables of `#names`, by name without the prefix. */
-  #variables: ReadonlyMap<string, Variable<T>> = new Map()
+  #items: ReadonlyMap<string, Item<T>> = new Map()
   #current: ReadonlyMap<string, T> = new Map()
 
   constructor(scope: Scope, page: PageVariables, prefix: unknown, options: unknown) {
@@ -48,39 +66,32 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     const { conflict } = checkMembers(options, 'options')
     checkStrategy(conflict)
     this.#options = { conflict } as Pick<VariableOptions<T>, 'conflict'>
-    page.followAll(this.prefix)
-    const read = () => this.current
-    this.#value = new WatchedValue(scope, read, (changed) => page.watchAll(this.prefix, changed))
+    this.#value = new WatchedValue(scope, page, `*${this.prefix}`, () => this.#read())
+    this.#value.keep()
+  }
+
+  get [Symbol.toStringTag](): string {
+    return 'VariableMap'
   }
 
   get loaded(): Promise<void> {
-    const loaded = this.#page.loadedAll(this.prefix)
-    // Most pages ignore this promise. A failure is also reported by the room's `status` and
-    // `error`.
-    loaded.catch(() => {})
-    return loaded
+    return this.#value.loaded
+  }
+
+  get isLoaded(): boolean {
+    return this.#value.isLoaded
+  }
+
+  get synced(): Promise<void> {
+    return this.#value.synced
   }
 
   get current(): ReadonlyMap<string, T> {
-    const names = this.#page.names(this.prefix)
-    if (names === this.#names) return this.#current
-    this.#names = names
-    const before = this.#variables
-    const variables = new Map<string, Variable<T>>()
-    const current = new Map<string, T>()
-    for (const whole of names) {
-      const name = whole.slice(this.prefix.length)
-      const variable = before.get(name) ?? this.#open(name)
-      variables.set(name, variable)
-      current.set(name, variable.current as T)
-    }
-    this.#variables = variables
-    this.#current = current
-    return current
+    return this.#value.current
   }
 
   get(name: string): Variable<T> {
-    return this.#variables.get(name) ?? this.#open(checkText(name, 'name', 'variableName', nameMax))
+    return this.#open(checkText(name, 'name', 'variableName', nameMax))
   }
 
   subscribe(listener: (current: ReadonlyMap<string, T>) => void, options?: { signal?: AbortSignal }): Unsubscribe {
@@ -91,7 +102,29 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     return this.#value[Symbol.asyncIterator]()
   }
 
-  #open(name: string): Variable<T> {
-    return new RoomVariable<T>(this.#scope, this.#page, this.prefix + name, this.#options)
+  #read(): ReadonlyMap<string, T> {
+    const names = this.#page.names(this.prefix)
+    if (names === this.#names) return this.#current
+    this.#names = names
+    const items = new Map<string, Item<T>>()
+    const current = new Map<string, T>()
+    let isSame = names.length === this.#items.size && names.length === this.#current.size
+    for (const whole of names) {
+      const name = whole.slice(this.prefix.length)
+      const variable = this.#open(name)
+      const reading = variable.read()
+      isSame &&= reading === this.#items.get(name)?.reading && Object.is(reading.value, this.#current.get(name))
+      items.set(name, { variable, reading })
+      current.set(name, reading.value as T)
+    }
+    this.#items = items
+    if (!isSame) this.#current = current
+    return this.#current
+  }
+
+  #open(name: string): RoomVariable<T> {
+    return (
+      this.#items.get(name)?.variable ?? openVariable<T>(this.#scope, this.#page, this.prefix + name, this.#options)
+    )
   }
 }

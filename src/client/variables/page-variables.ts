@@ -3,13 +3,21 @@
  * them what this page has set since. So a new value is visible at once, and a `set` replaces
  * exactly what the page was shown. Uses no browser API.
  */
-import type { ShownVersion, VariablesEvent, VariablesNews, VariablesNotice } from '../../host/variables/messages.js'
+import type {
+  ShownVersion,
+  VariablesEvent,
+  VariablesNews,
+  VariablesNotice,
+  VariablesWatch,
+} from '../../host/variables/messages.js'
 import type { Dot } from '../../replica/batch.js'
 import { timeMax, variablesBytesMax, variablesMax } from '../../replica/limits.js'
-import { LimitExceededError } from '../errors.js'
+import { LimitExceededError, StorageError } from '../errors.js'
 import type { Leftovers } from './leftovers.js'
 import { SavedByPeers } from './saved-by-peers.js'
+import { isSuccessor, noteSuccessor } from './successors.js'
 import { UnsavedTask } from './unsaved.js'
+import { isEqual, payloadOf } from './versions.js'
 
 /** The connection to the page's worker. */
 export interface VariablesPort {
@@ -17,18 +25,38 @@ export interface VariablesPort {
   /** The prefix of the ids of all authors in this browser. */
   readonly mark: string
   /** Where the page itself saves updates when its worker ends. Null if nothing can be stored. */
-  readonly leftovers: Pick<Leftovers, 'leave' | 'watch' | 'forget'> | null
+  readonly leftovers: (Pick<Leftovers, 'leave' | 'watch' | 'forget'> & { readonly opened?: Promise<void> }) | null
 }
 
-interface Loading {
-  readonly isLoaded: () => boolean
-  readonly resolve: () => void
+/** What a page follows: `=` and the name of a variable, or `*` and the prefix of a list. */
+export type Target = `${'=' | '*'}${string}`
+
+/** `sync`: `isSynced` has changed. `end`: the room has ended. */
+type Topic = Target | 'sync' | 'end'
+
+/** A write. `saved` resolves when the version `dot` is on this browser's disk. */
+interface Written {
+  readonly dot: Dot
+  readonly saved: Promise<void>
+}
+
+/** A `set` of the present value, which waits until that is on the disk. */
+interface Confirmation {
+  readonly number: number
+  readonly version: ShownVersion
+  readonly resolve: (saved?: Promise<void>) => void
   readonly reject: (error: unknown) => void
 }
 
 type Size = VariablesEvent['size']
 
 const none: readonly ShownVersion[] = []
+
+/**
+ * How far right clocks differ at most, ms. A version that is further ahead has a wrong time, which
+ * its successors must not inherit.
+ */
+const skewMax = 1_000
 
 export class PageVariables {
   readonly #now: () => number
@@ -50,22 +78,30 @@ export class PageVariables {
   readonly #clock = new Map<string, number>()
   /** How many updates of this life the worker's versions include. */
   #included = 0
+  /** The size that the worker has sent, plus the updates that it does not include yet. */
   #size = { variables: 0, bytes: 0 }
   /** The unsaved updates of this life, one item for each task of the page. */
   #unsaved: UnsavedTask[] = []
   /** The last of them, while its task still runs. A `set` adds to it. */
   #task: UnsavedTask | null = null
   #ended: Error | null = null
-  readonly #followed = new Set<string>()
+  #confirmations: Confirmation[] = []
+  #flushes = 0
+  /** How many objects follow each target. */
+  readonly #holders = new Map<Target, number>()
+  /** The targets that the worker was told of. A variable of a followed list is not among them. */
+  readonly #followed = new Set<Target>()
   /**
    * By followed prefix, the variables with a value. Null after a change, until the list is needed.
    */
   readonly #lists = new Map<string, readonly string[] | null>()
-  /** The variables and prefixes that a worker has sent versions of. */
-  readonly #loaded = { names: new Set<string>(), prefixes: new Set<string>() }
-  readonly #watchers = new Map<string, Set<() => void>>()
-  readonly #listWatchers = new Map<string, Set<() => void>>()
-  #loading: Loading[] = []
+  /** The targets that a worker has sent versions of. */
+  readonly #loaded = new Set<Target>()
+  readonly #watchers = new Map<Topic, Set<() => void>>()
+  /** The topics whose watchers have not heard of a change yet. */
+  readonly #due = new Set<Topic>()
+  /** Null until the page asks. */
+  #isSynced: boolean | null = null
 
   /** Which updates of this page the other peers have saved. */
   readonly savedByPeers = new SavedByPeers((notice) => this.#port?.post(notice))
@@ -83,8 +119,8 @@ export class PageVariables {
     this.#mark = port.mark
     if (this.#author === '') this.#author = this.#mark + this.#random()
     this.#unwatchLeftovers = port.leftovers?.watch((leftover) => port.post({ type: 'left', ...leftover }))
-    for (const prefix of this.#lists.keys()) port.post({ type: 'watch-all', prefix })
-    for (const name of this.#followed) port.post({ type: 'watch', name })
+    for (const target of this.#followed) port.post(watchOf(target))
+    if (this.#isSynced !== null) port.post({ type: 'watch-sync' })
     for (const task of this.#unsaved) if (task !== this.#task) port.post({ type: 'set', batch: task.batch })
     this.savedByPeers.askAgain()
   }
@@ -95,6 +131,12 @@ export class PageVariables {
    */
   endLife(): void {
     if (!this.#port) return
+    for (const { version, resolve } of this.#confirmations.splice(0)) {
+      // The worker may not have saved that version. If a later write has replaced it, that one counts.
+      const { name, value } = version
+      if (this.versions(name).includes(version)) this.#write(name, value, [version], false, version.at)
+      resolve(this.#unsaved.at(-1)?.saved)
+    }
     // The next worker sends these variables when it has read the disk. Until then they keep their
     // versions.
     for (const [name, versions] of this.#shown) this.#received.set(name, versions)
@@ -105,65 +147,65 @@ export class PageVariables {
     this.#author = this.#mark + this.#random()
     this.#number = 0
     this.#included = 0
+    this.#isSynced &&= false
     this.#port = null
     this.#unwatchLeftovers?.()
-    if (!isStored) for (const task of left) this.#repeat(task)
+    if (!isStored) this.#repeat(left)
   }
 
   /** The room has failed or was left, and nothing is saved any more. */
   end(error: Error): void {
     this.#ended ??= error
     this.#port = null
-    for (const { reject } of [...this.#unsaved.splice(0), ...this.#loading.splice(0)]) reject(error)
+    for (const { reject } of [...this.#unsaved.splice(0), ...this.#confirmations.splice(0)]) reject(error)
     this.savedByPeers.end(error)
+    this.#due.add('end')
+    this.tellWatchers()
+  }
+
+  /** Why the room has ended, or null. */
+  get ended(): Error | null {
+    return this.#ended
   }
 
   /** The page has become visible. Another tab may have written to the disk meanwhile. */
   checkDisk(): void {
-    if (this.#followed.size + this.#lists.size > 0) this.#port?.post({ type: 'look' })
+    if (this.#followed.size > 0) this.#port?.post({ type: 'look' })
   }
 
-  /** Makes the worker send the versions of this variable. */
-  follow(name: string): void {
-    if (this.#followed.has(name) || isUnder(name, this.#lists.keys())) return
-    this.#followed.add(name)
-    this.#port?.post({ type: 'watch', name })
+  /** Makes the worker send the versions of the target. Returns a function that ends this. */
+  hold(target: Target): () => void {
+    this.#holders.set(target, (this.#holders.get(target) ?? 0) + 1)
+    this.#follow(target)
+    return () => this.#release(target)
   }
 
-  /** Makes the worker send the versions of all variables with this prefix. */
-  followAll(prefix: string): void {
-    if (this.#lists.has(prefix)) return
-    this.#lists.set(prefix, null)
-    this.#port?.post({ type: 'watch-all', prefix })
+  /** Makes the worker keep `isSynced` up to date. */
+  followSync(): void {
+    if (this.#isSynced === null) this.#port?.post({ type: 'watch-sync' })
+    this.#isSynced ??= false
   }
 
-  /**
-   * Calls `changed` when the versions of a followed variable change. Returns a function that ends
-   * this.
-   */
-  watch(name: string, changed: () => void): () => void {
-    return addTo(this.#watchers, name, changed)
+  /** True if the values of all linked peers are here. */
+  get isSynced(): boolean {
+    return this.#isSynced === true
   }
 
   /**
-   * Calls `changed` when the versions of any variable with a followed prefix change, once for all
-   * that change together.
+   * Calls `changed` when a target has loaded or its versions have changed, once for all changes of
+   * one step. Returns a function that ends this.
    */
-  watchAll(prefix: string, changed: () => void): () => void {
-    return addTo(this.#listWatchers, prefix, changed)
+  watch(topic: Topic, changed: () => void): () => void {
+    const watchers = this.#watchers.get(topic) ?? new Set()
+    this.#watchers.set(topic, watchers.add(changed))
+    return () => {
+      if (watchers.delete(changed) && watchers.size === 0) this.#watchers.delete(topic)
+    }
   }
 
-  /**
-   * Resolves when the worker has sent the versions of a followed variable. Rejects if the room ends
-   * first.
-   */
-  loaded(name: string): Promise<void> {
-    return this.#whenLoaded(() => this.#loaded.names.has(name) || isUnder(name, this.#loaded.prefixes))
-  }
-
-  /** Resolves when the worker has sent the versions of a followed prefix. */
-  loadedAll(prefix: string): Promise<void> {
-    return this.#whenLoaded(() => this.#loaded.prefixes.has(prefix))
+  /** True once a worker has sent the versions of the target. */
+  isLoaded(target: Target): boolean {
+    return this.#loaded.has(target) || this.#listsOf(target.slice(1)).some((list) => this.#loaded.has(list))
   }
 
   /**
@@ -182,7 +224,7 @@ export class PageVariables {
 
   /**
    * The versions of a followed variable, newest first. The same array with the same objects until
-   * they change.
+   * they change or the page writes.
    */
   versions(name: string): readonly ShownVersion[] {
     return this.#shown.get(name) ?? none
@@ -200,67 +242,144 @@ export class PageVariables {
 
   /**
    * Sets a value, or deletes it if it is null. What is set in one task is one step for all peers.
-   * The new version replaces `replaced`, by default all versions that are shown. `saved` resolves
-   * when it is on this browser's disk.
+   * The new version replaces `replaced` and this page's successors of those. By default it replaces
+   * all that are shown or, before the variable has loaded, all that this browser has saved.
    */
-  set(name: string, value: Uint8Array | null, replaced?: readonly Dot[]): { dot: Dot; saved: Promise<void> } {
+  set(name: string, value: Uint8Array | null, replaced?: readonly ShownVersion[]): Written {
     if (this.#ended) throw this.#ended
     const shown = this.versions(name)
-    const growth = growthOf(name, value, shown)
-    this.#checkSize(growth)
-    const task = this.#task ?? this.#beginTask()
-    task.growth.variables += growth.variables
-    task.growth.bytes += growth.bytes
-    // The new version is later than all shown ones, whatever the clocks say.
-    const at = Math.min(timeMax, Math.max(0, this.#now(), ...shown.map((version) => version.at + 1)))
-    const before = task.updates.find((update) => update.name === name)
-    const over = new Set([...(before?.over ?? []), ...(replaced ?? shown.map(({ dot }) => dot))])
-    // An earlier update of the same task is not replaced; the new one takes its place and its id.
-    if (before) over.delete(task.dotOf(before))
-    const update = { name, at, value, over: [...over] }
-    if (before) task.updates[task.updates.indexOf(before)] = update
-    else task.updates.push(update)
-    this.#number = task.last
-    this.#clock.set(this.#author, this.#number)
-    this.#update([name])
-    return { dot: task.dotOf(update), saved: task.saved }
+    const isLoaded = this.isLoaded(`=${name}`)
+    const [newest] = shown
+    // A new version of an equal value could win against an edit that is on its way here.
+    if (value && newest && isLoaded && this.#port && shown.every((one) => isEqual(payloadOf(one), value)))
+      return this.#confirm(newest)
+    const gone = shown.filter(
+      (one) =>
+        !replaced ||
+        one.dot === this.#task?.dotOf(name) ||
+        replaced.some(({ dot }) => dot === one.dot) ||
+        isSuccessor(one, replaced),
+    )
+    this.#checkSize(growthOf(name, value, shown, gone))
+    const now = this.#now()
+    let at = Math.max(0, now)
+    for (const one of shown) {
+      // The new version is later than all that stay, whatever the clocks say, so it is `current`.
+      if (!gone.includes(one)) at = Math.max(at, one.at + 1)
+      else if (one.at < now + skewMax) at = Math.max(at, one.at + (one.dot.startsWith(`${this.#author}:`) ? 0 : 1))
+    }
+    return this.#write(name, value, [...gone, ...(replaced ?? [])], !replaced && !isLoaded, Math.min(timeMax, at))
   }
 
   hear(event: VariablesNews): void {
     if ('taken' in event) this.#leftovers?.forget(event.taken)
     else if ('dot' in event) this.savedByPeers.hear(event)
-    else this.#hearVersions(event)
+    else if ('flushed' in event) {
+      for (const { number, resolve } of this.#confirmations) if (number <= event.flushed) resolve()
+      this.#confirmations = this.#confirmations.filter(({ number }) => number > event.flushed)
+    } else if ('isSynced' in event) {
+      this.#isSynced = event.isSynced
+      this.#due.add('sync')
+    } else this.#hearVersions(event)
+    this.tellWatchers()
+  }
+
+  #write(
+    name: string,
+    value: Uint8Array | null,
+    replaced: readonly ShownVersion[],
+    isUnread: boolean,
+    at: number,
+  ): Written {
+    const task = this.#task ?? this.#beginTask()
+    const dot = task.dotOf(name)
+    const before = task.updateOf(name)
+    const over = new Set([dot, ...(before?.over ?? []), ...replaced.map((one) => one.dot)])
+    const shown = this.versions(name)
+    const present = shown.filter((one) => !over.has(one.dot))
+    const growth = growthOf(
+      name,
+      value,
+      shown,
+      shown.filter((one) => over.has(one.dot)),
+    )
+    grow(task.growth, growth)
+    grow(this.#size, growth)
+    over.delete(dot)
+    task.put({ name, at, value, over: [...over], ...((isUnread || before?.isUnread) && { isUnread: true }) })
+    this.#number = task.last
+    this.#clock.set(this.#author, this.#number)
+    if (value) {
+      const version = { dot, name, at, value }
+      noteSuccessor(version, replaced)
+      present.push(version)
+    }
+    this.#show(name, present.sort(newestFirst))
+    return { dot, saved: task.saved }
+  }
+
+  #confirm(version: ShownVersion): Written {
+    const { name, dot } = version
+    // A new array makes each reader check whether the app has changed the object that it was given.
+    this.#show(name, [...this.versions(name)])
+    const task = this.#unsaved.find((one) => one.updateOf(name))
+    if (task) return { dot, saved: (this.#unsaved.at(-1) ?? task).saved }
+    const number = ++this.#flushes
+    const saved = new Promise<void>((resolve, reject) => this.#confirmations.push({ number, version, resolve, reject }))
+    queueMicrotask(() => {
+      if (number === this.#flushes) this.#port?.post({ type: 'flush', number })
+    })
+    return { dot, saved }
   }
 
   #hearVersions({ versions, prefixes, clock, saved, size }: VariablesEvent): void {
+    const wasIncluded = this.#included
     for (const [author, number] of clock) {
       this.#clock.set(author, Math.max(number, this.#clock.get(author) ?? 0))
       if (author === this.#author) this.#included = number
     }
-    this.#size = size
     const changed = new Map(versions)
     for (const prefix of prefixes) {
-      this.#loaded.prefixes.add(prefix)
+      if (!this.#lists.has(prefix)) continue
+      this.#loaded.add(`*${prefix}`)
+      for (const target of this.#holders.keys()) if (target.startsWith(prefix, 1)) this.#due.add(target)
       // Variables that only an earlier worker had sent are gone.
       for (const name of this.#received.keys())
         if (name.startsWith(prefix) && !changed.has(name)) changed.set(name, none)
     }
     for (const [name, present] of changed) {
+      if (!this.#isFollowed(name)) continue
       this.#received.set(name, present)
-      this.#loaded.names.add(name)
+      this.#loaded.add(`=${name}`)
+      this.#due.add(`=${name}`)
     }
-    for (const task of this.#unsaved) if (task.last <= saved) task.resolve()
+    for (const { last, updates, resolve } of this.#unsaved) {
+      if (last <= saved) resolve()
+      // The worker does not name a variable whose new version was deleted before this event.
+      if (last > wasIncluded && last <= this.#included)
+        for (const { name } of updates) changed.set(name, this.#received.get(name) ?? none)
+    }
     this.#unsaved = this.#unsaved.filter((task) => task.last > saved)
-    this.#update([...changed.keys()])
-    const loaded = this.#loading.filter(({ isLoaded }) => isLoaded())
-    this.#loading = this.#loading.filter((one) => !loaded.includes(one))
-    for (const { resolve } of loaded) resolve()
+    this.#size = { ...size }
+    this.#layUnsavedOn(changed)
+    for (const [name, present] of changed) {
+      const before = this.versions(name)
+      const now = present.map((version) => before.find(({ dot }) => dot === version.dot) ?? version).sort(newestFirst)
+      const isSame = now.length === before.length && now.every((version, i) => version === before[i])
+      if (!isSame && this.#isFollowed(name)) this.#show(name, now)
+    }
   }
 
-  async #whenLoaded(isLoaded: () => boolean): Promise<void> {
-    if (isLoaded()) return
-    if (this.#ended) throw this.#ended
-    await new Promise<void>((resolve, reject) => this.#loading.push({ isLoaded, resolve, reject }))
+  /** Adds the updates that the worker does not include yet to its versions and to its size. */
+  #layUnsavedOn(versions: Map<string, readonly ShownVersion[]>): void {
+    for (const task of this.#unsaved) {
+      if (task.last <= this.#included) continue
+      grow(this.#size, task.growth)
+      for (const { name, at, value, over, isUnread } of task.updates) {
+        const present = versions.get(name)?.filter(({ dot }) => !isUnread && !over.includes(dot))
+        if (present) versions.set(name, value ? [...present, { dot: task.dotOf(name), name, at, value }] : present)
+      }
+    }
   }
 
   #beginTask(): UnsavedTask {
@@ -281,32 +400,44 @@ export class PageVariables {
   #storeLeftover(id: string, left: readonly UnsavedTask[]): boolean {
     const batches = left.map(({ batch }) => batch)
     const isStored = this.#leftovers?.leave(id, batches) ?? false
-    if (isStored) for (const { resolve } of left) resolve()
-    return isStored
+    const settle = (isSaved: boolean) => {
+      for (const task of left) {
+        if (isSaved) task.resolve()
+        else if (!this.#unsaved.includes(task)) task.reject(new StorageError('the browser did not save the variables'))
+      }
+    }
+    if (isStored === true) settle(true)
+    else if (isStored) void isStored.then(settle)
+    return isStored !== false
   }
 
   /**
    * Sets the updates again as the author of the new life. They replace the old ones, which the last
    * worker may have sent to others.
    */
-  #repeat(task: UnsavedTask): void {
-    const next = this.#task ?? this.#beginTask()
-    for (const update of task.updates) next.updates.push({ ...update, over: [...update.over, task.dotOf(update)] })
-    this.#number = next.last
-    next.saved.then(task.resolve, task.reject)
+  #repeat(left: readonly UnsavedTask[]): void {
+    for (const task of left) {
+      const next = this.#task ?? this.#beginTask()
+      for (const update of task.updates) {
+        const { name, value, at } = update
+        const dot = task.dotOf(name)
+        const before = next.updateOf(name)
+        next.put({ ...before, ...update, over: [...(before?.over ?? []), ...update.over, dot] })
+        this.#write(
+          name,
+          value,
+          this.versions(name).filter((one) => one.dot === dot),
+          false,
+          at,
+        )
+      }
+      next.saved.then(task.resolve, task.reject)
+    }
   }
 
-  /**
-   * Checks the limits of the room against the size that the worker has sent plus the updates that
-   * it does not include yet.
-   */
+  /** Throws if the room cannot grow by that much. */
   #checkSize({ variables, bytes }: Size): void {
-    const size = { ...this.#size }
-    for (const { last, growth } of this.#unsaved) {
-      if (last <= this.#included) continue
-      size.variables += growth.variables
-      size.bytes += growth.bytes
-    }
+    const size = this.#size
     if (variables > 0 && size.variables >= variablesMax)
       throw new LimitExceededError(`a room can have at most ${variablesMax} variables`, 'variables', variablesMax)
     if (bytes > 0 && size.bytes + bytes > variablesBytesMax)
@@ -317,60 +448,87 @@ export class PageVariables {
       )
   }
 
-  /**
-   * Updates the versions that the page is shown. Updates all names before it calls any listener, so
-   * that listeners see all values of one step.
-   */
-  #update(names: readonly string[]): void {
-    const changed = names.filter((name) => {
-      const before = this.versions(name)
-      const now = this.#presentVersions(name).map((version) => before.find((one) => isSame(one, version)) ?? version)
-      if (now.length === before.length && now.every((version, i) => version === before[i])) return false
-      this.#shown.set(name, now)
-      return true
-    })
-    const prefixes = [...this.#lists.keys()].filter((prefix) => changed.some((name) => name.startsWith(prefix)))
-    for (const prefix of prefixes) this.#lists.set(prefix, null)
-    for (const name of changed) for (const tell of [...(this.#watchers.get(name) ?? [])]) tell()
-    for (const prefix of prefixes) for (const tell of [...(this.#listWatchers.get(prefix) ?? [])]) tell()
+  /** Changes what the page is shown. Watchers hear of it when the whole step is there. */
+  #show(name: string, versions: readonly ShownVersion[]): void {
+    this.#shown.set(name, versions)
+    if (this.#due.size === 0) queueMicrotask(() => this.tellWatchers())
+    this.#due.add(`=${name}`)
+    for (const list of this.#listsOf(name)) {
+      this.#lists.set(list.slice(1), null)
+      this.#due.add(list)
+    }
   }
 
-  /** The versions that the worker has sent, with the unsaved updates on top. */
-  #presentVersions(name: string): ShownVersion[] {
-    const present = new Map((this.#received.get(name) ?? []).map((version) => [version.dot, version]))
-    for (const task of this.#unsaved) {
-      if (task.last <= this.#included) continue
-      for (const update of task.updates) {
-        if (update.name !== name) continue
-        for (const dot of update.over) present.delete(dot)
-        const dot = task.dotOf(update)
-        if (update.value) present.set(dot, { dot, name, at: update.at, value: update.value })
-      }
+  /** Calls the watchers of all that has changed. */
+  tellWatchers(): void {
+    const due = [...this.#due]
+    this.#due.clear()
+    for (const topic of due) for (const tell of [...(this.#watchers.get(topic) ?? [])]) tell()
+  }
+
+  /** The followed lists that a variable belongs to. */
+  #listsOf(name: string): Target[] {
+    const lists: Target[] = []
+    for (const prefix of this.#lists.keys()) if (name.startsWith(prefix)) lists.push(`*${prefix}`)
+    return lists
+  }
+
+  #isFollowed(name: string): boolean {
+    return this.#followed.has(`=${name}`) || this.#listsOf(name).length > 0
+  }
+
+  #follow(target: Target): void {
+    const watch = watchOf(target)
+    if (watch.type === 'watch' ? this.#isFollowed(watch.name) : this.#followed.has(target)) return
+    if (watch.type === 'watch-all') this.#lists.set(watch.prefix, null)
+    this.#followed.add(target)
+    this.#port?.post(watch)
+  }
+
+  #release(target: Target): void {
+    const holders = (this.#holders.get(target) ?? 0) - 1
+    if (holders > 0) this.#holders.set(target, holders)
+    else this.#holders.delete(target)
+    if (holders > 0 || !this.#followed.delete(target)) return
+    const watch = watchOf(target)
+    if (watch.type === 'watch-all') {
+      // Items that are still in use get watches of their own.
+      for (const other of this.#holders.keys()) if (this.isLoaded(other)) this.#loaded.add(other)
+      this.#lists.delete(watch.prefix)
+      for (const other of this.#holders.keys()) this.#follow(other)
     }
-    return [...present.values()].sort((a, b) => b.at - a.at || (a.dot < b.dot ? 1 : -1))
+    this.#loaded.delete(target)
+    this.#port?.post({ type: 'unwatch', watch })
+    for (const name of watch.type === 'watch' ? [watch.name] : [...this.#received.keys(), ...this.#shown.keys()]) {
+      if (this.#isFollowed(name)) continue
+      this.#received.delete(name)
+      this.#shown.delete(name)
+      this.#loaded.delete(`=${name}`)
+    }
   }
 }
 
-/** By how much the room grows when the value replaces all shown versions. */
-function growthOf(name: string, value: Uint8Array | null, shown: readonly ShownVersion[]): Size {
-  const before = shown.reduce((sum, one) => sum + name.length + one.value.byteLength, 0)
+function watchOf(target: Target): VariablesWatch {
+  return target[0] === '=' ? { type: 'watch', name: target.slice(1) } : { type: 'watch-all', prefix: target.slice(1) }
+}
+
+/** By how much the room grows when the value replaces `gone`, a part of the shown versions. */
+function growthOf(
+  name: string,
+  value: Uint8Array | null,
+  shown: readonly ShownVersion[],
+  gone: readonly ShownVersion[],
+): Size {
+  const before = gone.reduce((sum, one) => sum + name.length + one.value.byteLength, 0)
   const after = value ? name.length + value.byteLength : 0
   return { variables: (value ? 1 : 0) - (shown.length > 0 ? 1 : 0), bytes: after - before }
 }
 
-/** A second value of the same task keeps the id of the first, and has a later time. */
-function isSame(a: ShownVersion, b: ShownVersion): boolean {
-  return a.dot === b.dot && a.at === b.at
+function grow(size: { variables: number; bytes: number }, { variables, bytes }: Size): void {
+  size.variables += variables
+  size.bytes += bytes
 }
 
-function isUnder(name: string, prefixes: Iterable<string>): boolean {
-  for (const prefix of prefixes) if (name.startsWith(prefix)) return true
-  return false
-}
-
-function addTo(watchers: Map<string, Set<() => void>>, key: string, changed: () => void): () => void {
-  const set = watchers.get(key) ?? new Set()
-  watchers.set(key, set)
-  set.add(changed)
-  return () => set.delete(changed)
+function newestFirst(a: ShownVersion, b: ShownVersion): number {
+  return b.at - a.at || (a.dot < b.dot ? 1 : -1)
 }

@@ -3,6 +3,8 @@ import type { SavedElsewhere, VariablesNotice } from '../../host/variables/messa
 import type { Dot } from '../../replica/batch.js'
 
 interface Question {
+  /** Several writes may have one id: those of one task, and those of an equal value. */
+  readonly dot: Dot
   /** The peers that have saved the update. */
   readonly savedBy: Set<string>
   /** Called with these peers when there is a new one, and when the members of the room change. */
@@ -12,7 +14,7 @@ interface Question {
 
 export class SavedByPeers {
   readonly #post: (notice: VariablesNotice) => void
-  readonly #questions = new Map<Dot, Question>()
+  readonly #questions = new Map<Dot, Set<Question>>()
   #members: readonly string[] | null = null
 
   /** `post` sends a notice to the worker, and drops it if there is none. */
@@ -28,7 +30,7 @@ export class SavedByPeers {
   setMembers(members: readonly string[]): void {
     this.#members = members
     this.askAgain()
-    for (const { changed, savedBy } of [...this.#questions.values()]) changed([...savedBy])
+    for (const { changed, savedBy } of this.#all()) changed([...savedBy])
   }
 
   /**
@@ -36,11 +38,15 @@ export class SavedByPeers {
    * returns the peers that have.
    */
   ask(dot: Dot, changed: Question['changed'], reject: Question['reject']): () => readonly string[] {
-    const question: Question = { savedBy: new Set(), changed, reject }
-    this.#questions.set(dot, question)
+    const question: Question = { dot, savedBy: new Set(), changed, reject }
+    const questions = this.#questions.get(dot) ?? new Set()
+    this.#questions.set(dot, questions.add(question))
     this.#post({ type: 'ask', dot, peers: this.#members ?? [] })
     return () => {
-      if (this.#questions.delete(dot)) this.#post({ type: 'ask', dot, peers: [] })
+      if (questions.delete(question) && questions.size === 0) {
+        this.#questions.delete(dot)
+        this.#post({ type: 'ask', dot, peers: [] })
+      }
       return [...question.savedBy]
     }
   }
@@ -48,18 +54,20 @@ export class SavedByPeers {
   /** Asks those that have not answered, because the members or the worker have changed. */
   askAgain(): void {
     const members = this.#members ?? []
-    for (const [dot, { savedBy }] of this.#questions)
+    for (const { dot, savedBy } of this.#all())
       this.#post({ type: 'ask', dot, peers: members.filter((peerId) => !savedBy.has(peerId)) })
   }
 
   hear({ dot, peerId }: SavedElsewhere): void {
-    const question = this.#questions.get(dot)
-    question?.savedBy.add(peerId)
-    question?.changed([...question.savedBy])
+    for (const { savedBy, changed } of [...(this.#questions.get(dot) ?? [])]) changed([...savedBy.add(peerId)])
+  }
+
+  #all(): Question[] {
+    return [...this.#questions.values()].flatMap((questions) => [...questions])
   }
 
   /** The room has failed or was left. */
   end(error: Error): void {
-    for (const { reject } of [...this.#questions.values()]) reject(error)
+    for (const { reject } of this.#all()) reject(error)
   }
 }

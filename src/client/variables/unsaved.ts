@@ -10,6 +10,8 @@ export class UnsavedTask {
   readonly saved: Promise<void>
   /** How many variables and bytes they add to the room. */
   readonly growth = { variables: 0, bytes: 0 }
+  /** By variable, the index of its update. */
+  readonly #places = new Map<string, number>()
   resolve: () => void = () => {}
   reject: (error: unknown) => void = () => {}
 
@@ -34,7 +36,23 @@ export class UnsavedTask {
     return this.number + this.updates.length - 1
   }
 
-  dotOf(update: Update): Dot {
-    return `${this.author}:${this.number + this.updates.indexOf(update)}`
+  updateOf(name: string): Update | undefined {
+    return this.updates[this.#placeOf(name)]
+  }
+
+  /** The id that the update of this variable has, or will get. */
+  dotOf(name: string): Dot {
+    return `${this.author}:${this.number + this.#placeOf(name)}`
+  }
+
+  /** Adds an update. It takes the place and the id of an earlier one of its variable. */
+  put(update: Update): void {
+    const place = this.#placeOf(update.name)
+    this.#places.set(update.name, place)
+    this.updates[place] = update
+  }
+
+  #placeOf(name: string): number {
+    return this.#places.get(name) ?? this.updates.length
   }
 }

@@ -8,7 +8,7 @@ import { RoomConnection } from '../page/connection.js'
 import { Scope } from '../scope.js'
 import { quiet, TestClock } from '../test-port.js'
 import { PageVariables } from './page-variables.js'
-import { RoomVariable, type Variable, type VariableOptions } from './variable.js'
+import { openVariable, type Variable, type VariableOptions } from './variable.js'
 
 let page: PageVariables
 let scope: Scope
@@ -40,7 +40,7 @@ function begin(): void {
 }
 
 function open<T>(name: string, options?: VariableOptions<T>): Variable<T> {
-  return new RoomVariable<T>(scope, page, name, options)
+  return openVariable<T>(scope, page, name, options)
 }
 
 /** Makes this the only version of `x` in the worker. */
@@ -49,6 +49,11 @@ function tell(dot: string, at: number, value: unknown, more: Partial<VariablesEv
   const size = { variables: 1, bytes: 10 }
   const version = { dot, name: 'x', at, value: encodeValue(value) }
   page.hear({ versions: [['x', [version]]], clock: [[author, Number(number)]], saved: 0, size, prefixes: [], ...more })
+}
+
+/** The worker has read the disk, which has no `x`. */
+function tellEmpty(): void {
+  page.hear({ versions: [['x', []]], clock: [], saved: 0, size: { variables: 0, bytes: 0 }, prefixes: [] })
 }
 
 describe('a variable', () => {
@@ -79,6 +84,7 @@ describe('a variable', () => {
     const x = open<{ a: number }>('x')
     const told: unknown[] = []
     x.subscribe((value) => told.push(value))
+    tellEmpty()
     await quiet()
     void x.set({ a: 1 })
     const { current } = x
@@ -104,6 +110,7 @@ describe('a variable', () => {
     const reading = (async () => {
       for await (const value of x) seen.push(value)
     })()
+    tellEmpty()
     await quiet()
     tell('bob:1', 200, 5)
     await quiet()
@@ -129,6 +136,7 @@ describe('a variable', () => {
 
   it('`replaces` keeps versions that have arrived since as a conflict', async () => {
     const x = open<string>('x')
+    tellEmpty()
     void x.set('typed')
     await quiet()
     let seen = x.versions
@@ -215,6 +223,14 @@ describe('a room that is full', () => {
     expect(all.map(({ current }) => current)).toEqual([2, undefined, 3])
   })
 
+  it('counts the versions that `replaces` leaves in place', async () => {
+    const x = open<string>('x')
+    tell('bob:1', 200, 'b'.repeat(1_000), { size: { variables: 1, bytes: 8 * 1_024 * 1_024 - 500 } })
+    await expect(x.set('a'.repeat(1_000), { replaces: [] })).rejects.toMatchObject({ limit: 'variablesBytes' })
+    void x.set('a'.repeat(1_000), { replaces: x.versions })
+    expect(x.current).toBe('a'.repeat(1_000))
+  })
+
   it('accepts no more bytes, but fewer at any time', async () => {
     const x = open<string>('x')
     void x.set('a'.repeat(1_000))
@@ -233,10 +249,11 @@ it.each([
   const x = open<string>('x')
   now = clock
   void x.set('odd')
+  expect(x.versions).toMatchObject([{ at }])
   await quiet()
   now = 100
   void x.set('even')
-  expect(x.versions).toMatchObject([{ value: 'even', at: Math.min(8.64e15, Math.max(100, at + 1)) }])
+  expect(x.versions).toMatchObject([{ value: 'even', at: 100 }])
 })
 
 describe('when the worker ends', () => {
@@ -249,6 +266,43 @@ describe('when the worker ends', () => {
     expect(written.map(({ author, number }) => `${author}:${number}`)).toEqual(['me1:1', 'me1:2'])
     expect(await Promise.all(saving)).toHaveLength(2)
     expect(x.current).toBe(2)
+  })
+
+  it('saves an equal value itself if the worker has not confirmed it', async () => {
+    const x = open<number>('x')
+    tell('bob:1', 50, 5)
+    const saving = x.set(5)
+    await quiet()
+    page.endLife()
+    await saving
+    expect(written).toMatchObject([{ updates: [{ at: 50, value: encodeValue(5), over: ['bob:1'] }] }])
+  })
+
+  it('rejects a write that the browser fails to store', async () => {
+    const leftovers = { leave: async () => false, watch: () => () => {}, forget() {} }
+    page.begin({ mark: 'me', post() {}, leftovers })
+    const saving = open<number>('x').set(1)
+    page.endLife()
+    await expect(saving).rejects.toMatchObject({ name: 'StorageError' })
+  })
+
+  it('without storage, gives the next worker one version that `replaces` still covers', async () => {
+    page.begin({ mark: 'me', post() {}, leftovers: null })
+    const x = open<string>('x')
+    tell('bob:1', 50, '')
+    const replaces = x.versions
+    for (const text of ['a', 'ab']) {
+      void x.set(text, { replaces })
+      await quiet()
+    }
+    page.endLife()
+    begin()
+    await quiet()
+    expect(posted.at(-1)).toMatchObject({
+      batch: { updates: [{ value: encodeValue('ab'), over: ['bob:1', 'me1:1', 'me1:2'] }] },
+    })
+    void x.set('abc', { replaces })
+    expect(x.versions).toMatchObject([{ value: 'abc' }])
   })
 
   it('the next life is another author, and replaces what the last one has shown', async () => {

@@ -1,18 +1,30 @@
 import type { ShownVersion } from '../../host/variables/messages.js'
 import { nameMax } from '../../replica/limits.js'
+import { decodeValue } from '../../shared/value.js'
 import { checkMembers, checkText } from '../arguments.js'
-import type { Observable, Unsubscribe } from '../observable.js'
+import type { Loadable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { type Acks, checkAcks, whenAcknowledged } from './acknowledgements.js'
 import { type ConflictStrategy, checkStrategy, Question, type Strategy } from './conflict.js'
+import { ConflictEvents } from './conflict-events.js'
+import { handleOf } from './handles.js'
 import type { PageVariables } from './page-variables.js'
-import { asAnswer, dotsOf, isAnswer, type VariableVersion, versionsOf } from './versions.js'
+import {
+  asAnswer,
+  bytesOf,
+  isAnswer,
+  isEqual,
+  payloadsOf,
+  shownOf,
+  type VariableVersion,
+  versionsOf,
+} from './versions.js'
 import { WatchedValue } from './watched-value.js'
 
 /** How this page sees a variable. Other peers are not told. */
 export interface VariableOptions<T> {
-  /** The value of `current` while the variable has no version. It is never sent. */
+  /** The value of `current` while the variable has no version. It is copied, and never sent. */
   initial?: T
   /**
    * How `current` is chosen when pages have set the variable without knowing of each other.
@@ -25,7 +37,7 @@ export interface VariableEventMap<T> {
   /**
    * Pages have set the variable without knowing of each other. Fires when there is a second
    * version, and whenever the versions change after that. `versions` has at least two, the newest
-   * first.
+   * first. A new listener hears of a standing conflict in a microtask.
    */
   conflict: CustomEvent<{ readonly versions: readonly VariableVersion<T>[] }>
   /**
@@ -39,7 +51,7 @@ export interface VariableSetOptions<T> {
   /**
    * The versions that the new value replaces. Default: all `versions`. For a text that a person
    * edits, pass the versions from when the person began. Versions that arrived since then stay as a
-   * conflict, instead of being lost unread.
+   * conflict, instead of being lost unread. What this page has set in their place is replaced too.
    */
   replaces?: readonly VariableVersion<T>[]
   /**
@@ -53,7 +65,7 @@ export interface VariableSetOptions<T> {
 }
 
 export interface VariableSaved {
-  /** The id of the new version, as in `versions`. */
+  /** The id of the version with that value, as in `versions`. */
   readonly version: string
   /** The other peers that are known to have saved the value. Empty without `acks`. */
   readonly acked: readonly string[]
@@ -62,15 +74,23 @@ export interface VariableSaved {
 /**
  * A value that every peer of the room can set at any time, even alone and offline. It is saved in
  * this browser. Peers exchange their versions when they are connected, and then show the same
- * value.
+ * value. `C` is the type of `current`: `T` if the variable has an `initial`.
+ *
+ * Subscribers are called once for all writes of a task, and not for an equal value.
  */
-export interface Variable<T> extends Observable<T | undefined>, EventTarget {
+export interface Variable<T, C = T | undefined> extends Loadable<C>, EventTarget {
   readonly name: string
   /**
-   * Resolves when `current` is what this browser has saved. A `set` before that does not replace
-   * the saved value. Rejects when the room has failed or the page has left it.
+   * Resolves when `current` is what this browser has saved. Rejects if the room fails or the page
+   * leaves it before.
    */
   readonly loaded: Promise<void>
+  /**
+   * Resolves when `current` also has the values of all linked peers. Waits while the room's status
+   * is `joining`. After a new link it is a new promise until that peer's values are here. Rejects as
+   * `loaded` does.
+   */
+  readonly synced: Promise<void>
   /**
    * The present versions, newest first. There are several if peers have set the variable without
    * knowing of each other. The next `set` replaces all that this page has seen.
@@ -84,7 +104,9 @@ export interface Variable<T> extends Observable<T | undefined>, EventTarget {
   /**
    * Sets the value. `current` has it at once, and the promise resolves when it is saved in this
    * browser, whether other peers are connected or not. All values that are set in one task reach
-   * the other peers as one step.
+   * the other peers as one step. A value that equals the present one makes no new version, unless it
+   * settles a conflict. Before `loaded`, it replaces what this browser has saved, or is merged with
+   * that if the variable has a `merge`.
    *
    * With `acks`, resolves when that many peers have saved it. Otherwise rejects with
    * `NotAcknowledgedError`; the value stays set and reaches the other peers later.
@@ -94,8 +116,8 @@ export interface Variable<T> extends Observable<T | undefined>, EventTarget {
    */
   set(value: T, options?: VariableSetOptions<T>): Promise<VariableSaved>
   /**
-   * Deletes the value. `current` is `initial` again, unless there is a version that this page had
-   * not seen. Resolves and rejects as `set` does.
+   * Deletes the value. `current` is `initial` again, unless there is a version that this browser
+   * had not received. Resolves and rejects as `set` does.
    */
   delete(): Promise<void>
   addEventListener<K extends keyof VariableEventMap<T>>(
@@ -108,22 +130,48 @@ export interface Variable<T> extends Observable<T | undefined>, EventTarget {
     listener: EventListenerOrEventListenerObject | null,
     options?: boolean | AddEventListenerOptions,
   ): void
+  removeEventListener<K extends keyof VariableEventMap<T>>(
+    type: K,
+    listener: (event: VariableEventMap<T>[K]) => void,
+    options?: boolean | EventListenerOptions,
+  ): void
+  removeEventListener(
+    type: string,
+    listener: EventListenerOrEventListenerObject | null,
+    options?: boolean | EventListenerOptions,
+  ): void
 }
 
-export class RoomVariable<T> extends EventTarget implements Variable<T> {
+/** What a variable shows. The same object while the value and the values in conflict are equal. */
+export interface Reading<T> {
+  /** The app's copy. The app may change it, so nothing is computed from it. */
+  readonly value: T | undefined
+  /** The encoding of `value` as it was given out. */
+  readonly bytes: Uint8Array | undefined
+  readonly payloads: readonly Uint8Array[]
+}
+
+/** The events of text fields during which a variable was set. */
+const keystrokes = new WeakSet<Event>()
+
+/** The variable of this name, the same object for equal options. Throws for wrong arguments. */
+export function openVariable<T>(scope: Scope, page: PageVariables, name: unknown, options: unknown): RoomVariable<T> {
+  return handleOf(scope, `=${checkName(name)}`, options, () => new RoomVariable<T>(scope, page, name, options))
+}
+
+export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
   readonly name: string
   readonly #scope: Scope
   readonly #page: PageVariables
-  readonly #initial: T | undefined
+  readonly #initial: Uint8Array
   readonly #strategy: Strategy<T>
   readonly #value: WatchedValue<T | undefined>
-  #loaded: Promise<void> | null = null
-  #shown: readonly ShownVersion[] | null = null
+  #reading: Reading<T> = { value: undefined, bytes: undefined, payloads: [] }
+  #readingOf: readonly ShownVersion[] | null = null
   #versions: readonly VariableVersion<T>[] = []
-  #current: T | undefined
-  /** The versions of the last events, as text. Null while there are no listeners. */
-  #toldOf: string | null = null
-  readonly #rejected = new Set<string>()
+  #versionsOf: readonly ShownVersion[] = []
+  /** The details of the standing conflict's events, by the ids of their versions. Null before the first listener. */
+  #details: ReadonlyMap<string, object> | null = null
 
   constructor(scope: Scope, page: PageVariables, name: unknown, options: unknown) {
     super()
@@ -131,33 +179,42 @@ export class RoomVariable<T> extends EventTarget implements Variable<T> {
     this.#page = page
     this.name = checkName(name)
     const { initial, conflict } = checkMembers(options, 'options')
-    if (initial !== undefined) checkValue(initial, 'options.initial')
-    this.#initial = initial as T | undefined
+    this.#initial = checkValue(initial, 'options.initial')
     this.#strategy = checkStrategy<T>(conflict)
-    page.follow(this.name)
-    const read = () => this.current
-    this.#value = new WatchedValue(scope, read, (changed) => page.watch(this.name, changed))
+    // An item of a loaded list lasts as long as that list, unless the app uses it.
+    const isKnown = page.isLoaded(`=${this.name}`)
+    this.#value = new WatchedValue(scope, page, `=${this.name}`, () => this.read().value)
+    if (!isKnown) this.#value.keep()
     const { resolve } = this.#strategy
     if (resolve) scope.once(`question ${this.name}`, () => this.#beginToAsk(resolve)).resolve = resolve
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Variable'
+  }
+
   get loaded(): Promise<void> {
-    if (!this.#loaded) {
-      this.#loaded = this.#page.loaded(this.name)
-      // Most pages ignore this promise. A failure is also reported by the room's `status` and
-      // `error`.
-      this.#loaded.catch(() => {})
-    }
-    return this.#loaded
+    return this.#value.loaded
+  }
+
+  get isLoaded(): boolean {
+    return this.#value.isLoaded
+  }
+
+  get synced(): Promise<void> {
+    return this.#value.synced
   }
 
   get current(): T | undefined {
-    this.#look()
-    return this.#current
+    return this.#value.current
   }
 
   get versions(): readonly VariableVersion<T>[] {
-    this.#look()
+    this.#value.keep()
+    const shown = this.#page.versions(this.name)
+    const before = this.#versionsOf
+    if (shown.length !== before.length || shown.some((one, i) => one !== before[i])) this.#versions = this.#decode()
+    this.#versionsOf = shown
     return this.#versions
   }
 
@@ -169,7 +226,9 @@ export class RoomVariable<T> extends EventTarget implements Variable<T> {
     const { replaces, acks, timeout, ...others } = checkMembers(options, 'options')
     const wanted = checkAcks(acks, timeout)
     refuseOptions(others)
-    const replaced = replaces === undefined ? undefined : dotsOf(replaces, 'options.replaces')
+    // With `merge` a value builds on the earlier ones, so it must not replace any that it lacks.
+    const usual = this.#strategy.isMerging ? this.#page.versions(this.name) : undefined
+    const replaced = replaces === undefined ? usual : shownOf(replaces, this.name, 'options.replaces')
     const { dot, saved } = this.#set(checkValue(value, 'value'), replaced)
     await saved
     return { version: dot, acked: await whenAcknowledged(this.#scope, this.#page.savedByPeers, dot, wanted) }
@@ -188,39 +247,53 @@ export class RoomVariable<T> extends EventTarget implements Variable<T> {
     return this.#value[Symbol.asyncIterator]()
   }
 
-  override addEventListener(
-    type: string,
-    listener: EventListenerOrEventListenerObject | null | ((event: never) => void),
-    options?: boolean | AddEventListenerOptions,
-  ): void {
-    super.addEventListener(type, listener as EventListener, options)
-    if (this.#toldOf !== null) return
-    this.#toldOf = ''
-    this.#scope.whenLeft(this.#page.watch(this.name, () => this.#tellConflict()))
+  /** For the list that this variable belongs to. Unlike `current`, it does not keep the watch. */
+  read(): Reading<T> {
+    const shown = this.#page.versions(this.name)
+    const before = this.#reading
+    if (shown === this.#readingOf) return before
+    this.#readingOf = shown
+    const [newest, ...others] = this.#decode()
+    const value = newest ? this.#strategy.read([newest, ...others]) : (decodeValue(this.#initial) as T)
+    const payloads = payloadsOf(shown)
+    const bytes = others.length > 0 ? bytesOf(value) : (payloads[0] ?? this.#initial)
+    const isKept = isEqual(bytes, before.bytes) && isEqual(bytes, bytesOf(before.value))
+    const isSame =
+      payloads.length === before.payloads.length && payloads.every((one, i) => isEqual(one, before.payloads[i]))
+    if (!isKept || !isSame) this.#reading = { value: isKept ? before.value : value, bytes, payloads }
+    return this.#reading
+  }
+
+  protected listenerAdded(): void {
+    const tell = () => this.#tellConflict()
+    if (!this.#details) this.#scope.whenLeft(this.#page.watch(`=${this.name}`, tell))
+    this.#details ??= new Map()
+    queueMicrotask(tell)
   }
 
   #tellConflict(): void {
-    const { versions } = this
-    const key = versions.length > 1 ? versions.map(({ version }) => version).join() : ''
-    if (key === this.#toldOf) return
-    this.#toldOf = key
-    const [winner, ...others] = versions
-    if (!winner || others.length === 0) return
-    this.dispatchEvent(new CustomEvent('conflict', { detail: { versions } }))
-    if (!this.#strategy.isRejecting) return
-    for (const { value, version, mine } of others) {
-      if (!mine || this.#rejected.has(version)) continue
-      this.#rejected.add(version)
-      this.dispatchEvent(new CustomEvent('rejected', { detail: { value, winner } }))
+    const before = this.#details
+    const details = new Map<string, object>()
+    this.#details = details
+    const tell = (type: string, key: string, fresh: object) => {
+      const detail = before?.get(key) ?? fresh
+      details.set(key, detail)
+      this.dispatchEvent(new CustomEvent(type, { detail }))
     }
+    const versions = this.#decode()
+    const [winner, ...others] = versions
+    if (others.length === 0) return
+    tell('conflict', versions.map(({ version }) => version).join(), { versions })
+    if (!this.#strategy.isRejecting) return
+    for (const { value, version, mine } of others) if (mine) tell('rejected', version, { value, winner })
   }
 
   #beginToAsk(resolve: NonNullable<Strategy<T>['resolve']>): Question<T> {
     const question = new Question(resolve, (value) => {
       this.#set(asAnswer(checkValue(value, 'options.conflict.resolve')))
     })
-    const look = () => question.put(this.#isAsked() ? this.versions : null)
-    const unwatch = this.#page.watch(this.name, look)
+    const look = () => question.put(this.#isAsked() ? this.#decode() : null)
+    const unwatch = this.#page.watch(`=${this.name}`, look)
     this.#scope.whenLeft(() => {
       unwatch()
       question.put(null)
@@ -231,22 +304,28 @@ export class RoomVariable<T> extends EventTarget implements Variable<T> {
   }
 
   #isAsked(): boolean {
-    const isConflict = this.versions.length > 1 && this.versions.some(({ mine }) => mine)
-    return isConflict && !this.#page.versions(this.name).every(isAnswer)
-  }
-
-  #set(bytes: Uint8Array | null, replaced?: readonly string[]) {
-    this.#scope.check()
-    return this.#page.set(this.name, bytes, replaced)
-  }
-
-  #look(): void {
     const shown = this.#page.versions(this.name)
-    if (shown === this.#shown) return
-    this.#shown = shown
-    this.#versions = versionsOf<T>(shown, (version) => this.#page.isMine(version))
-    const [newest, ...others] = this.#versions
-    this.#current = newest ? this.#strategy.read([newest, ...others]) : this.#initial
+    return payloadsOf(shown).length > 1 && shown.some((one) => this.#page.isMine(one)) && !shown.every(isAnswer)
+  }
+
+  #set(bytes: Uint8Array | null, replaced?: readonly ShownVersion[]) {
+    this.#scope.check()
+    this.#value.keep()
+    const written = this.#page.set(this.name, bytes, replaced)
+    // React resets a controlled field that has no new value by the end of its event, and the caret
+    // jumps. Lists are told only once so early, since each call costs a pass over their items.
+    const event = globalThis.event as InputEvent | undefined
+    if (event?.inputType) {
+      const isFirst = !keystrokes.has(event)
+      keystrokes.add(event)
+      if (isFirst) this.#page.tellWatchers()
+      else this.#value.refresh()
+    }
+    return written
+  }
+
+  #decode(): readonly VariableVersion<T>[] {
+    return versionsOf<T>(this.#page.versions(this.name), (version) => this.#page.isMine(version))
   }
 }
 

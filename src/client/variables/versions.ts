@@ -1,6 +1,6 @@
 /** The present versions of a variable, as a page sees them. */
 import type { ShownVersion } from '../../host/variables/messages.js'
-import { decodeValue } from '../../shared/value.js'
+import { decodeValue, encodeValue } from '../../shared/value.js'
 import { checkObject, typeOf } from '../arguments.js'
 
 /** A value that no later `set` has replaced. */
@@ -8,7 +8,7 @@ export interface VariableVersion<T> {
   readonly value: T
   /**
    * When the value was set, on the clock of its page: ms since 1970. Always later than the versions
-   * that it replaced.
+   * that its page had seen and left in place.
    */
   readonly at: number
   /** True if a page of this browser set the value. */
@@ -26,11 +26,8 @@ export interface VariableVersion<T> {
  */
 const answerMark = Uint8Array.of(0xd9, 0xa0, 0x2b)
 
-/** The decoded value of each version, so that all handles of a page return the same object. */
-const decoded = new WeakMap<ShownVersion, unknown>()
-
-/** The ids of all updates that a version stands for. Pages that set the same value made several. */
-const grouped = new WeakMap<object, readonly string[]>()
+/** All updates that a version stands for. Pages that set the same value made several. */
+const grouped = new WeakMap<object, readonly ShownVersion[]>()
 
 /**
  * Marks a value as the answer to a conflict. Pages are not asked about a conflict between answers,
@@ -49,53 +46,65 @@ export function isAnswer({ value }: ShownVersion): boolean {
 
 /**
  * One version for each different value, in the given order. Pages that set the same value are not
- * in conflict.
+ * in conflict. Each call decodes the values anew, so the caller may change them.
  */
 export function versionsOf<T>(
   shown: readonly ShownVersion[],
   isMine: (version: ShownVersion) => boolean,
 ): readonly VariableVersion<T>[] {
+  return groupsOf(shown).map((group) => {
+    const [first] = group
+    const value = decodeValue(payloadOf(first)) as T
+    const version = { value, at: first.at, mine: group.some(isMine), version: first.dot }
+    grouped.set(version, group)
+    return version
+  })
+}
+
+/** The different values, encoded, in the given order. */
+export function payloadsOf(shown: readonly ShownVersion[]): Uint8Array[] {
+  return groupsOf(shown).map(([first]) => payloadOf(first))
+}
+
+/**
+ * All updates that these versions stand for. Throws `TypeError` if they are not from `versionsOf`,
+ * or of another variable than `name`.
+ */
+export function shownOf(versions: unknown, name: string, argument: string): readonly ShownVersion[] {
+  if (!Array.isArray(versions)) throw new TypeError(`${argument}: expected an array, got ${typeOf(versions)}`)
+  return versions.flatMap((version: unknown, i) => {
+    const group = grouped.get(checkObject(version, `${argument}[${i}]`))
+    if (group?.[0]?.name === name) return group
+    throw new TypeError(`${argument}[${i}]: expected one of the variable's \`versions\``)
+  })
+}
+
+/** The bytes of a value that the app has had in its hands. Undefined if it cannot be encoded. */
+export function bytesOf(value: unknown): Uint8Array | undefined {
+  try {
+    return encodeValue(value)
+  } catch {
+    return undefined
+  }
+}
+
+function groupsOf(shown: readonly ShownVersion[]): [ShownVersion, ...ShownVersion[]][] {
   const groups: [ShownVersion, ...ShownVersion[]][] = []
   for (const version of shown) {
     const group = groups.find(([first]) => isEqual(payloadOf(first), payloadOf(version)))
     if (group) group.push(version)
     else groups.push([version])
   }
-  return groups.map((group) => {
-    const [first] = group
-    const version = { value: decodedOf(first) as T, at: first.at, mine: group.some(isMine), version: first.dot }
-    grouped.set(
-      version,
-      group.map(({ dot }) => dot),
-    )
-    return version
-  })
+  return groups
 }
 
-/**
- * The ids of all updates that these versions stand for. Throws `TypeError` if they are not from
- * `versionsOf`.
- */
-export function dotsOf(versions: unknown, argument: string): readonly string[] {
-  if (!Array.isArray(versions)) throw new TypeError(`${argument}: expected an array, got ${typeOf(versions)}`)
-  return versions.flatMap((version: unknown, i) => {
-    const dots = grouped.get(checkObject(version, `${argument}[${i}]`))
-    if (dots) return dots
-    throw new TypeError(`${argument}[${i}]: expected one of the variable's \`versions\``)
-  })
-}
-
-function decodedOf(version: ShownVersion): unknown {
-  if (!decoded.has(version)) decoded.set(version, decodeValue(payloadOf(version)))
-  return decoded.get(version)
-}
-
-function payloadOf(version: ShownVersion): Uint8Array {
+export function payloadOf(version: ShownVersion): Uint8Array {
   return isAnswer(version) ? version.value.subarray(answerMark.length) : version.value
 }
 
-function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && startsWith(a, b)
+/** False if one of the two is missing. */
+export function isEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  return !!a && a.length === b?.length && (a === b || startsWith(a, b))
 }
 
 function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {

@@ -1,61 +1,148 @@
-import { type Observable, ObservableValue, type Unsubscribe } from '../observable.js'
+import type { Timer } from '../../shared/instant.js'
+import { RoomLeftError } from '../errors.js'
+import { type Loadable, ObservableValue, type Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
+import { whenCollected } from './handles.js'
+import type { PageVariables, Target } from './page-variables.js'
+
+/** How long a watch at least outlives its last subscriber, ms. Enough for a view to mount again. */
+const keepFor = 5_000
 
 /**
- * An observable value that is computed by `read`. `watch` must call its argument after each change,
- * and return a function that ends this. It is called only while there are subscribers, so a user
- * interface can make a new object at each render without cost.
+ * The observable side of a variable or a list, whose value is computed by `read`. The worker sends
+ * versions as long as this object can be reached, so `current` is never out of date.
  */
-export class WatchedValue<T> implements Observable<T> {
+export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   readonly #scope: Scope
+  readonly #page: PageVariables
+  readonly #target: Target
   readonly #read: () => T
-  readonly #watch: (changed: () => void) => () => void
-  readonly #value: ObservableValue<T>
-  #isWatching = false
+  /** By target, the objects that stay although the app may have no reference to them. */
+  readonly #kept: Map<Target, unknown>
+  #expiry: Timer | undefined
+  #unwatch: (() => void) | undefined
+  #loaded: Promise<void> | undefined
+  #synced: Promise<void> | undefined
+  #wasSynced = false
 
-  constructor(scope: Scope, read: () => T, watch: (changed: () => void) => () => void) {
+  constructor(scope: Scope, page: PageVariables, target: Target, read: () => T) {
+    super(undefined as T)
+    this.hasValue = false
     this.#scope = scope
+    this.#page = page
+    this.#target = target
     this.#read = read
-    this.#watch = watch
-    this.#value = new ObservableValue(read())
+    this.#kept = scope.once('kept variables', () => new Map())
+    whenCollected.register(this, page.hold(target))
   }
 
-  get current(): T {
+  override get current(): T {
+    this.keep()
     return this.#read()
   }
 
-  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe {
-    this.#begin()
-    return this.#value.subscribe(listener, options)
+  get isLoaded(): boolean {
+    return this.#page.isLoaded(this.#target)
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<T, void, void> {
-    this.#begin()
-    yield* this.#value
+  get loaded(): Promise<void> {
+    this.#loaded ??= this.#until(() => this.isLoaded, [this.#target])
+    return this.#loaded
   }
 
-  #begin(): void {
-    if (this.#isWatching) return
-    this.#value.set(this.#read())
-    const unwatch = this.#watch(() => {
-      if (this.#value.isWatched) this.#tell()
-      else end()
-    })
-    let forget = () => {}
-    const end = () => {
-      unwatch()
-      forget()
-      this.#isWatching = false
+  get synced(): Promise<void> {
+    const isSynced = () => {
+      const phase = this.#scope.connection.status?.phase ?? 'joining'
+      this.#wasSynced = this.isLoaded && this.#page.isSynced && phase !== 'joining'
+      return this.#wasSynced
     }
-    this.#isWatching = true
-    forget = this.#scope.whenLeft(() => {
-      end()
-      this.#value.end()
+    this.#page.followSync()
+    if (!this.#synced || (this.#wasSynced && !isSynced())) this.#synced = this.#until(isSynced, [this.#target, 'sync'])
+    return this.#synced
+  }
+
+  /** After a use without a subscriber, the watch lasts until a later subscription has ended. */
+  keep(): void {
+    this.#expiry?.cancel()
+    this.#expiry = undefined
+    this.#kept.set(this.#target, this)
+  }
+
+  /** Tells the subscribers if the value has changed. */
+  refresh(): void {
+    if (this.isLoaded) this.set(this.#read())
+  }
+
+  override subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe {
+    if (typeof listener !== 'function') throw new TypeError('listener: expected a function')
+    // Each call carries `current`, also after a write by this task or by another subscriber.
+    queueMicrotask(() => this.refresh())
+    return super.subscribe((value) => {
+      try {
+        listener(value)
+      } finally {
+        this.refresh()
+      }
+    }, options)
+  }
+
+  override async *[Symbol.asyncIterator](): AsyncGenerator<T, void, void> {
+    if (!this.isWatched) this.refresh()
+    for await (const _ of super[Symbol.asyncIterator]()) yield this.#read()
+  }
+
+  protected override subscribersChanged(): void {
+    this.keep()
+    if (this.isWatched) {
+      this.#unwatch ??= this.#watch(
+        [this.#target],
+        () => this.refresh(),
+        () => this.end(),
+      )
+      return
+    }
+    this.#unwatch?.()
+    this.#unwatch = undefined
+    this.#expiry = this.#scope.connection.clock.after(keepFor, () => {
+      if (this.#kept.get(this.#target) === this) this.#kept.delete(this.#target)
     })
   }
 
-  #tell(): void {
-    const current = this.#read()
-    if (!Object.is(current, this.#value.current)) this.#value.set(current)
+  #until(isDone: () => boolean, topics: readonly (Target | 'sync')[]): Promise<void> {
+    this.keep()
+    const promise = new Promise<void>((resolve, reject) => {
+      if (isDone()) return resolve()
+      const look = () => {
+        if (!isDone()) return
+        unwatch()
+        resolve()
+      }
+      const unwatch = this.#watch(topics, look, reject)
+    })
+    // Most pages ignore this promise. The room's `status` and `error` report a failure too.
+    promise.catch(() => {})
+    return promise
+  }
+
+  /** Calls `look` at news of the topics or of the room's status, until the room ends for this handle. */
+  #watch(topics: readonly (Target | 'sync')[], look: () => void, ended: (error: Error) => void): () => void {
+    const { connection } = this.#scope
+    const stops = topics.map((topic) => this.#page.watch(topic, look))
+    const stop = () => {
+      for (const one of stops.splice(0)) one()
+    }
+    let isBegun = false
+    const end = () => {
+      stop()
+      // The last write may be of this very task.
+      if (isBegun) look()
+      ended(this.#page.ended ?? connection.ended ?? new RoomLeftError())
+    }
+    if (topics.includes('sync')) stops.push(connection.listen({ status: look }))
+    stops.push(this.#page.watch('end', end))
+    stops.push(this.#scope.whenLeft(end))
+    if (this.#page.ended) end()
+    isBegun = true
+    return stop
   }
 }

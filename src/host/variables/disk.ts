@@ -6,6 +6,7 @@ import type { Batch } from '../../replica/batch.js'
 import { meet, stateOfDisk } from '../../replica/meeting.js'
 import { decodeMessage, encodeMessage } from '../../replica/message.js'
 import { printOf, type Replica, type State } from '../../replica/replica.js'
+import { hasUnread } from '../../replica/unread.js'
 import type { Clock } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
 
@@ -111,8 +112,9 @@ export class VariablesDisk<Seen> {
     let seen = this.#options.seen()
     // The replica may change before the transaction begins, so this is repeated within it.
     const begin = () => {
-      this.#isStale = false
-      left = this.#left
+      // An update of an unread variable needs the names on the disk, so it takes a second exchange.
+      this.#isStale = !this.#isLoaded && this.#left.some(({ batches }) => batches.some(hasUnread))
+      left = this.#isStale ? [] : this.#left
       seen = this.#options.seen()
     }
     const result = await storage.exchange({

@@ -14,17 +14,26 @@ export class VariablesFeed {
   #saved = 0
 
   watch(watch: VariablesWatch): void {
-    if (watch.type === 'watch') this.#names.add(watch.name)
-    else if (!this.#prefixes.has(watch.prefix)) {
+    if (watch.type === 'watch') {
+      this.#names.add(watch.name)
+      this.#told.delete(watch.name)
+    } else if (!this.#prefixes.has(watch.prefix)) {
       this.#prefixes.add(watch.prefix)
       this.#newPrefixes.push(watch.prefix)
       for (const name of this.#told.keys()) if (name.startsWith(watch.prefix)) this.#told.delete(name)
     }
   }
 
+  unwatch(watch: VariablesWatch): void {
+    if (watch.type === 'watch') this.#names.delete(watch.name)
+    else this.#prefixes.delete(watch.prefix)
+    for (const name of watch.type === 'watch' ? [watch.name] : this.#told.keys())
+      if (!this.#names.has(name) && !this.#isListed(name)) this.#told.delete(name)
+  }
+
   /** Returns the next event, or null if nothing has changed. */
   next(replica: Replica, saved: number): VariablesEvent | null {
-    if (this.#names.size + this.#prefixes.size === 0) return null
+    if (this.#names.size + this.#prefixes.size === 0 && saved === this.#saved) return null
     // Begins with the names that the page knows, since some may have no value any more.
     const shown = new Map<string, Dot[]>()
     for (const name of this.#names) shown.set(name, [])
@@ -41,7 +50,7 @@ export class VariablesFeed {
     const versions: [string, ShownVersion[]][] = []
     for (const [name, dots] of shown)
       if (this.#isNew(name, dots.join())) versions.push([name, versionsAt(replica, dots)])
-    const prefixes = this.#newPrefixes
+    const prefixes = this.#newPrefixes.filter((prefix) => this.#prefixes.has(prefix))
     this.#newPrefixes = []
     const clock: [Author, number][] = []
     for (const [author, { number }] of replica.clock) {

@@ -13,6 +13,11 @@ export type VariablesWatch =
 
 export type VariablesNotice =
   | VariablesWatch
+  | { readonly type: 'unwatch'; readonly watch: VariablesWatch }
+  /** Asks for `Synced`, now and whenever it changes. */
+  | { readonly type: 'watch-sync' }
+  /** Asks for `Flushed` once all that the page was sent is on the disk. The numbers grow. */
+  | { readonly type: 'flush'; readonly number: number }
   /** Updates of the page. The worker fills in `after`. */
   | { readonly type: 'set'; readonly batch: Batch }
   /**
@@ -43,7 +48,17 @@ export interface Taken {
   readonly taken: readonly string[]
 }
 
-export type VariablesNews = VariablesEvent | SavedElsewhere | Taken
+/** Whether the values of all linked peers are here. */
+export interface Synced {
+  readonly isSynced: boolean
+}
+
+/** Answers each `flush` up to this number. */
+export interface Flushed {
+  readonly flushed: number
+}
+
+export type VariablesNews = VariablesEvent | SavedElsewhere | Taken | Synced | Flushed
 
 export interface VariablesEvent {
   /** The present versions of each watched variable that has changed. */

@@ -72,9 +72,18 @@ it('sends each update at once, but combines those of a few ms into one write and
   const tell = vi.fn()
   const variables = new Variables({ clock, storage, tell, onFailed: (error) => expect.unreachable(String(error)) })
   const send = vi.fn()
-  variables.attach({ self: 'ann', all: () => ['bob'], send, buffered: () => 0, isLinked: () => false })
+  variables.attach({
+    self: 'ann',
+    all: () => ['bob'],
+    send,
+    hears: () => true,
+    buffered: () => 0,
+    isLinked: () => false,
+  })
   variables.notice({ type: 'watch', name: 'x' })
   await vi.waitFor(() => expect(tell).toHaveBeenCalledTimes(1))
+  // The fingerprint that follows the reading of the disk.
+  send.mockClear()
   const [writer, page] = [new Writer('page'), emptyReplica()]
   for (const value of ['1', '2', '3']) variables.notice({ type: 'set', batch: writer.set(page, { x: value }, 1) })
   expect(send).toHaveBeenCalledTimes(3)

@@ -19,6 +19,7 @@ import {
   type State,
   stateFor,
 } from '../../replica/replica.js'
+import { replaceUnread } from '../../replica/unread.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
 import { isCarrier, type KnownLinks } from '../members/known-links.js'
@@ -26,6 +27,7 @@ import { type Exchange, VariablesDisk } from './disk.js'
 import { VariablesFeed } from './feed.js'
 import type { VariablesNews, VariablesNotice } from './messages.js'
 import { type Receipt, Receipts } from './receipts.js'
+import { Sync } from './sync.js'
 
 /** Direct links to peers that support variables. */
 export interface Neighbours extends KnownLinks {
@@ -33,6 +35,8 @@ export interface Neighbours extends KnownLinks {
   send(to: PeerId, lane: Lane, body: Uint8Array): void
   /** How many bytes wait on the link to that peer. */
   buffered(to: PeerId): number
+  /** False if that peer has been silent for a few seconds. */
+  hears(peerId: PeerId): boolean
 }
 
 export interface VariablesOptions {
@@ -71,10 +75,15 @@ const waitingBytesMax = 1024 * 1024
  */
 const controlBytesMax = 16 * 1024
 
+/** Stands for a fingerprint in a sync request that needs a reply from an equal replica too. */
+const noPrint = 1
+
 /** What the replica had at the time of an exchange with the disk. */
 interface Seen {
   /** How many updates of the page. */
   readonly ownNumber: number
+  /** The number of the page's last `flush`. */
+  readonly flush: number
   /** Questions of other peers about updates. */
   readonly questions: readonly Receipt[]
 }
@@ -98,6 +107,14 @@ export class Variables {
    * What the page has set before the disk was read. It may replace updates that are on the disk.
    */
   #beforeLoad: Batch[] = []
+  /**
+   * Messages that came before the disk was read; null after that. An empty replica must not pass
+   * for this browser's values, and `#beforeLoad` must not replace those of other browsers.
+   */
+  #early: (readonly [PeerId, Message])[] | null = []
+  readonly #sync: Sync
+  readonly #flush = { asked: 0, told: 0 }
+  #isTellPlanned = false
   #isStopped = false
   #comparing: Timer | null = null
   /** Counts comparisons, so that each neighbour has its turn. */
@@ -112,10 +129,18 @@ export class Variables {
       clock: options.clock,
       tell: (dot, peerId) => options.tell({ dot, peerId }),
     })
+    this.#sync = new Sync({
+      clock: options.clock,
+      peers: () => (this.#disk.isReady ? (this.#neighbours?.all() ?? []) : null),
+      hears: (peerId) => this.#neighbours?.hears(peerId) ?? false,
+      ask: (peerId) => this.#ask(peerId),
+      tell: (isSynced) => options.tell({ isSynced }),
+    })
     this.#disk = new VariablesDisk({
       ...{ replica: this.#replica, storage: options.storage, clock: options.clock },
       seen: () => ({
         ownNumber: this.#own?.number ?? 0,
+        flush: this.#flush.asked,
         questions: this.#receipts.questions((dot) => hasSeen(this.#replica.clock, dot)),
       }),
       exchanged: (exchange) => this.#exchanged(exchange),
@@ -133,6 +158,7 @@ export class Variables {
 
   /** There is a link to that peer. */
   met(peerId: PeerId): void {
+    this.#sync.met(peerId)
     this.#sendFingerprint(peerId)
   }
 
@@ -145,9 +171,14 @@ export class Variables {
     } else if (notice.type === 'left') this.#disk.addLeftover(notice)
     else if (notice.type === 'look') this.#disk.compare()
     else if (notice.type === 'ask') this.#receipts.ask(notice.dot, notice.peers)
-    else {
+    else if (notice.type === 'unwatch') this.#feed.unwatch(notice.watch)
+    else if (notice.type === 'watch-sync') this.#sync.watch()
+    else if (notice.type === 'flush') {
+      this.#flush.asked = notice.number
+      this.#disk.save()
+    } else {
       this.#feed.watch(notice)
-      this.#tellPage()
+      this.#tellPageSoon()
     }
   }
 
@@ -160,6 +191,7 @@ export class Variables {
     this.#isStopped = true
     this.#comparing?.cancel()
     this.#receipts.stop()
+    this.#sync.stop()
     this.#disk.stop()
   }
 
@@ -171,13 +203,21 @@ export class Variables {
     } catch {
       return false
     }
-    switch (message?.type) {
+    if (!message) return true
+    if (!this.#early) return this.#handle(from, message)
+    this.#early.push([from, message])
+    return true
+  }
+
+  #handle(from: PeerId, message: Message): boolean {
+    switch (message.type) {
       case 'batch':
         return this.#take(message.batch, from)
       case 'state':
         return this.#takeState(message.state, from)
       case 'print':
         if (message.print !== printOf(this.#replica)) this.#ask(from)
+        else this.#sync.caughtUp(from)
         return true
       case 'ask':
         if (message.print !== printOf(this.#replica)) this.#answer(from, message.clock)
@@ -185,8 +225,6 @@ export class Variables {
       case 'has-saved':
       case 'saved':
         if (this.#receipts.receive(message)) this.#disk.compare()
-        return true
-      default:
         return true
     }
   }
@@ -197,7 +235,7 @@ export class Variables {
    */
   #takeOwn(fromPage: Batch): void {
     const { author } = fromPage
-    const batch = { ...fromPage, after: [...this.#replica.tips] }
+    const batch = { ...replaceUnread(fromPage, this.#replica.versions), after: [...this.#replica.tips] }
     this.#own = { author, number: lastNumberOf(batch) }
     // If the replica has the batch already, the page wrote it to the disk itself while it had no
     // worker.
@@ -231,6 +269,7 @@ export class Variables {
     const own = this.#own && state.clock.get(this.#own.author)
     if (this.#own && own && this.#isBeyondOwn(this.#own.author, own.number)) return false
     if (this.#join(state)) this.#tellJoined(from)
+    this.#sync.caughtUp(from)
     return true
   }
 
@@ -317,8 +356,19 @@ export class Variables {
     if (event) this.#options.tell(event)
   }
 
-  /** Sends a fingerprint of this replica. */
+  /** An event costs a pass over all versions, so watches that come together share one. */
+  #tellPageSoon(): void {
+    if (this.#isTellPlanned || !this.#disk.isReady) return
+    this.#isTellPlanned = true
+    this.#options.clock.after(0, () => {
+      this.#isTellPlanned = false
+      this.#tellPage()
+    })
+  }
+
+  /** Sends a fingerprint of this replica, unless the disk is still being read. */
   #sendFingerprint(to: PeerId): void {
+    if (this.#early) return
     this.#paced('print', to, () => {
       if (this.#isFull(to)) this.#sendFingerprint(to)
       else this.#send(to, encodeMessage({ type: 'print', print: printOf(this.#replica) }))
@@ -328,7 +378,8 @@ export class Variables {
   #ask(from: PeerId): void {
     this.#paced('ask', from, () => {
       const { clock } = this.#replica
-      this.#send(from, encodeMessage({ type: 'ask', print: printOf(this.#replica), clock }))
+      const print = this.#sync.asking(from) ? noPrint : printOf(this.#replica)
+      this.#send(from, encodeMessage({ type: 'ask', print, clock }))
     })
   }
 
@@ -378,9 +429,23 @@ export class Variables {
     this.#receipts.answer(seen.questions)
     if (state && this.#join(state)) this.#tellJoined(null)
     else this.#tellPage()
-    if (this.#disk.isReady) for (const batch of this.#beforeLoad.splice(0)) this.#takeOwn(batch)
+    if (this.#disk.isReady) this.#takeWaiting()
+    if (seen.flush > this.#flush.told) this.#options.tell({ flushed: seen.flush })
+    this.#flush.told = seen.flush
     if (taken.length > 0) this.#options.tell({ taken })
     if (state) this.#options.onExchanged?.()
+  }
+
+  /** Handles what has waited for the disk: first of the page, then of other peers. */
+  #takeWaiting(): void {
+    for (const batch of this.#beforeLoad.splice(0)) this.#takeOwn(batch)
+    const early = this.#early
+    this.#early = null
+    if (early) {
+      for (const peerId of this.#neighbours?.all() ?? []) this.#sendFingerprint(peerId)
+      for (const [from, message] of early) this.#handle(from, message)
+    }
+    this.#sync.look()
   }
 
   #fail(error: unknown): void {

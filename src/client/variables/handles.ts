@@ -1,0 +1,30 @@
+/** One object for a variable or list with equal options, so that a render function can ask again. */
+import { checkMembers } from '../arguments.js'
+import type { Scope } from '../scope.js'
+import { checkValue } from '../store/arguments.js'
+import { checkStrategy } from './conflict.js'
+
+/** Runs a function when an object has been garbage-collected. */
+export const whenCollected = new FinalizationRegistry<() => void>((run) => run())
+
+const ids = new WeakMap<object, number>()
+let lastId = 0
+
+/**
+ * The object for `name` and these options, made by `make` if there is none. It is held weakly, since
+ * options with an inline function are new at each render. Throws for wrong options.
+ */
+export function handleOf<H extends object>(scope: Scope, name: string, options: unknown, make: () => H): H {
+  const { initial, conflict } = checkMembers(options, 'options')
+  const { identity, resolve, isRejecting } = checkStrategy(conflict)
+  if (identity && !ids.has(identity)) ids.set(identity, ++lastId)
+  const bytes = initial === undefined ? '' : checkValue(initial, 'options.initial')
+  const key = `${bytes} ${identity && ids.get(identity)} ${!resolve} ${isRejecting} ${name}`
+  const handles = scope.once('variable handles', () => new Map<string, WeakRef<H>>())
+  const known = handles.get(key)?.deref()
+  if (known) return known
+  const handle = make()
+  handles.set(key, new WeakRef(handle))
+  whenCollected.register(handle, () => handles.get(key)?.deref() ?? handles.delete(key))
+  return handle
+}

@@ -1,0 +1,64 @@
+/**
+ * Where leftovers go when `localStorage` is full: a database that only this file uses. A browser
+ * drops a write that still waits for another transaction when its page is gone, so the database of
+ * the variables would not do.
+ */
+const name = 'comity-leftovers'
+/** Longest delay of a `join` by this database, ms. Opening it takes a few. */
+const readWithin = 2_000
+
+/** Open for the life of the page, since the app's own `pagehide` listener may run last. */
+let database: IDBDatabase | undefined
+let opening: Promise<void> | undefined
+
+function open(): Promise<void> {
+  opening ??= new Promise((resolve) => {
+    const request = indexedDB.open(name, 1)
+    const close = () => {
+      database?.close()
+      database = undefined
+      opening = undefined
+      resolve()
+    }
+    request.onupgradeneeded = () => request.result.createObjectStore(name)
+    request.onerror = close
+    request.onsuccess = () => {
+      database = request.result
+      database.onversionchange = close
+      database.onclose = close
+      resolve()
+    }
+  })
+  return opening
+}
+
+/** Starts a transaction within this call. Resolves with whether it completed; false if it cannot start. */
+export function withSpare(mode: IDBTransactionMode, use: (store: IDBObjectStore) => void): Promise<boolean> | false {
+  try {
+    if (!database) return false
+    const transaction = database.transaction(name, mode)
+    use(transaction.objectStore(name))
+    transaction.commit()
+    return new Promise((resolve) => {
+      transaction.oncomplete = () => resolve(true)
+      transaction.onabort = () => resolve(false)
+    })
+  } catch {
+    return false
+  }
+}
+
+/** Calls `found` with each value whose key has the prefix. Resolves after that or after 2 s, and never rejects. */
+export function readSpare<T>(prefix: string, found: (value: T) => void): Promise<void> {
+  const read = (store: IDBObjectStore) => {
+    const request = store.getAll(IDBKeyRange.bound(prefix, `${prefix}\uffff`))
+    request.onsuccess = () => request.result.forEach(found)
+  }
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, readWithin)
+    const done = () => resolve(clearTimeout(timer))
+    open()
+      .then(() => withSpare('readonly', read))
+      .then(done, done)
+  })
+}

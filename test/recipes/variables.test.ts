@@ -1,0 +1,176 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { RoomLeftError, type Variable } from '../../src/index.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+
+const page = 'docs/variables.md'
+let reported: unknown[]
+
+beforeEach(() => {
+  reported = []
+  vi.stubGlobal('reportError', (error: unknown) => reported.push(error))
+})
+
+afterEach(() => {
+  vi.unstubAllGlobals()
+  expect(reported).toEqual([])
+})
+
+/** A text field. Its first `failures` updates by the page throw. */
+function field(failures = 0) {
+  let text = ''
+  const fail = failing(failures)
+  return {
+    get value(): string {
+      return text
+    },
+    set value(next: string) {
+      fail()
+      text = next
+    },
+    oninput: async () => {},
+    onblur: () => {},
+    type(keys: string): Promise<void> {
+      text += keys
+      return this.oninput()
+    },
+  }
+}
+
+it('a title follows its field, through a failed update, a reload and a leave', async () => {
+  const { story, a, b } = await threeTabs('title')
+  const block = blockOf(page, "'Untitled'")
+  const [mine, theirs, again] = [field(), field(1), field()]
+  await story.run(a, block, { input: mine })
+  await story.run(b, block, { input: theirs })
+  await story.until(() => mine.value === 'Untitled' && reported.length > 0)
+  await story.settle(mine.type(' 1'))
+  await story.until(() => theirs.value === 'Untitled 1')
+  await story.reload(a)
+  await story.run(a, block, { input: again })
+  await story.until(() => again.value !== '')
+  await story.leave(b)
+  await story.settle(again.type('2'))
+  await story.pass(1_000)
+  expect([again.value, theirs.value, reported.splice(0)]).toEqual(['Untitled 12', 'Untitled 1', [failure]])
+  await expect(theirs.type('!')).rejects.toThrow(RoomLeftError)
+})
+
+it('a page without a majority has its saved title after a reload', async () => {
+  const story = new RecipeStory('offline', { registrar: true })
+  const [a, ...others] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  const run = () => story.run<Variable<string>>(a, blockOf(page, "until: 'local'"), {}, 'title')
+  story.cutOff(a, others)
+  await story.settle((await run()).set('offline'))
+  a.reload()
+  const title = await run()
+  expect([title.current, a.page.room.status === 'ready']).toEqual(['offline', false])
+  await story.leave(a)
+  expect(title.current).toBe('offline')
+})
+
+it('a newcomer to a room with 4 MB sets no default over the real title', async () => {
+  const story = new RecipeStory('default', { registrar: true })
+  const [a] = (await story.open(1)) as [SimTab]
+  const block = blockOf(page, 'title.synced')
+  const run = (tab: SimTab, suggestTitle: () => unknown) => story.run(tab, block, { suggestTitle }, 'title.current')
+  await expect(run(a, failing())).rejects.toBe(failure)
+  expect(await run(a, () => 'real')).toBe('real')
+  await story.settle(
+    Promise.all(Array.from({ length: 64 }, (_, i) => a.page.room.variable(`${i}`).set('x'.repeat(64_000)))),
+  )
+  const b = story.sim.openTab(story.sim.createBrowser())
+  expect(await run(b, failing())).toBe('real')
+  await story.reload(b)
+  expect(await run(b, failing())).toBe('real')
+  await story.reload(b)
+  const waiting = story.start(b, block, { suggestTitle: failing() })
+  await story.leave(b)
+  await expect(story.end(waiting)).rejects.toThrow(RoomLeftError)
+})
+
+it('a list shows what is added and removed, through a failing view, a reload and a leave', async () => {
+  const { story, a, b } = await threeTabs('list')
+  type List = Record<'add' | 'remove', (text: string) => Promise<unknown>>
+  const run = (tab: SimTab, show: unknown) =>
+    story.run<List>(tab, blockOf(page, "'item/'"), { show }, '{ add, remove }')
+  const shown: [string, string][][] = []
+  const theirs = await run(
+    b,
+    failing(1, (items: [string, string][]) => shown.push(items)),
+  )
+  await story.until(() => reported.length > 0)
+  const { add } = await run(a, () => {})
+  await story.settle(Promise.all([add('milk'), add('tea')]))
+  await story.reload(a)
+  const again = await run(a, () => {})
+  await story.settle(again.remove(shown[0]?.find(([, text]) => text === 'tea')?.[0] ?? ''))
+  await story.until(() => shown.length === 2)
+  await story.leave(b)
+  await story.settle(again.add('unseen'))
+  await story.pass(1_000)
+  expect(shown.map((items) => items.map(([, text]) => text).sort())).toEqual([['milk', 'tea'], ['milk']])
+  expect(reported.splice(0)).toEqual([failure])
+  await expect(theirs.add('late')).rejects.toThrow(RoomLeftError)
+})
+
+it('tags and clicks lose nothing, and a text is asked about until a dialog answers', async () => {
+  const story = new RecipeStory('conflicts', { registrar: true })
+  const [a, b] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  interface Names {
+    tags: Variable<string[]>
+    clicks: Variable<Record<string, number>>
+    text: Variable<string>
+    add(): Promise<unknown>
+  }
+  const showSideBySide = vi.fn()
+  // Each page clicks once before its variables have loaded.
+  const run = (tab: SimTab, askPerson: (texts: string[], signal: AbortSignal) => unknown) =>
+    story.run<Names>(
+      tab,
+      blockOf(page, 'askPerson'),
+      { askPerson, showSideBySide },
+      'await add(), { tags, clicks, text, add }',
+    )
+  const dialogs: AbortSignal[] = []
+  const pages = [await run(a, failing()), await run(b, (_texts, signal) => new Promise(() => dialogs.push(signal)))]
+  await story.settle(
+    Promise.all(pages.flatMap(({ tags, text, add }, i) => [tags.set([`${i}`]), text.set(`${i}`), add()])),
+  )
+  await story.pass(1_000)
+  expect(showSideBySide.mock.calls.map(([versions]) => versions.length)).toEqual([2, 2])
+  expect(reported.splice(0)).toEqual([failure])
+  await story.leave(b)
+  expect(dialogs.map(({ aborted }) => aborted)).toEqual([true])
+  await story.reload(a)
+  const { tags, clicks, text } = await run(a, (texts) => texts.sort().join('+'))
+  expect(tags.current).toEqual(['0', '1'])
+  expect(Object.values(clicks.current ?? {}).sort()).toEqual([1, 2, 2])
+  expect(text.versions).toMatchObject([{ value: '0+1' }])
+})
+
+it('typing leaves one version beside an unread text, through a failed update, a reload and a leave', async () => {
+  const { story, a, b } = await threeTabs('typing')
+  const edit = async (failures: number) => {
+    const input = field(failures)
+    const document = { activeElement: input }
+    const note = await story.run<Variable<string>>(a, blockOf(page, 'onScreen'), { input, document }, 'note')
+    return { input, texts: () => note.versions.map(({ value }) => value) }
+  }
+  await expect(edit(1)).rejects.toBe(failure)
+  const first = await edit(0)
+  for (const key of 'hel') await story.settle(first.input.type(key))
+  expect(first.texts()).toEqual(['hel'])
+  await story.settle(b.page.room.variable('note').set('unread', { acks: 'all' }))
+  for (const key of 'lo') await story.settle(first.input.type(key))
+  expect(first.texts()).toEqual(['hello', 'unread'])
+  await story.reload(a)
+  const { input, texts } = await edit(0)
+  for (const key of '!!') await story.settle(input.type(key))
+  await story.leave(a)
+  await expect(input.type('?')).rejects.toThrow(RoomLeftError)
+  input.onblur()
+  expect([input.value, texts()]).toEqual(['hello!!', ['hello!!', 'unread']])
+})
+
+itRunsEveryBlock(page)
