@@ -171,7 +171,7 @@ export class Table {
   async #order(party: Party, order: Order): Promise<void> {
     try {
       // A party that has missed a turn is led to the open one by arriving at the one that it missed.
-      if (!this.#arrival && party.phase < this.#view.phase) await party.arrive()
+      while (!this.#arrival && party.phase < this.#view.phase) await party.arrive()
       await this.#room.store.set(orderKey(party.token, order.color), order, { fence: party })
       if (!this.#arrival) void this.#arrive(party)
     } catch (error) {

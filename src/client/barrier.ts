@@ -13,7 +13,7 @@ import { PartyLostError, type PermitLossReason } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
 import { observePart } from './holds/observe.js'
 import { answerOf, type Loss } from './holds/request.js'
-import type { Observable } from './observable.js'
+import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 
 /**
@@ -88,8 +88,8 @@ export interface Party<S = undefined> extends HoldEvents, AsyncDisposable {
    */
   readonly state: HoldState
   /**
-   * Aborts with a `PartyLostError` when the party is lost, up to one task later than `state`. Does
-   * not abort after a release.
+   * Aborts with a `PartyLostError` when the party is lost, up to one task later than `state`, and
+   * when the page leaves the room. Does not abort after `release()`.
    */
   readonly signal: AbortSignal
   /**
@@ -152,10 +152,11 @@ export interface Barrier<S = undefined> {
   /**
    * Arrives once, without joining. Resolves when the phase has passed. Rejects as `join` and
    * `arrive` do, and with `OutcomeUnknownError` if this peer's session ended before the result
-   * arrived.
+   * arrived. A peer that comes within `timeout` after a threshold has passed without it gets that
+   * verdict at once, with `late: true`.
    */
   wait(options?: ArriveOptions): Promise<Passed<S>>
-  observe(): Observable<BarrierView<S>>
+  observe(): Loadable<BarrierView<S>>
 }
 
 interface PhaseOptions {
@@ -185,6 +186,10 @@ export class RoomBarrier<S> implements Barrier<S> {
     this.#stages = stages
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Barrier'
+  }
+
   async join(options?: PartyOptions): Promise<Party<S>> {
     const { name } = this
     const given = checkMembers(options, 'options')
@@ -205,7 +210,7 @@ export class RoomBarrier<S> implements Barrier<S> {
     return { phase, stage: this.#stage(phase), arrived, missing, late }
   }
 
-  observe(): Observable<BarrierView<S>> {
+  observe(): Loadable<BarrierView<S>> {
     const { connection } = this.#scope
     return observePart(this.#scope, 'barrier', this.name, (record: BarrierRecord | null) => ({
       phase: record?.phase ?? 1,
@@ -263,7 +268,8 @@ class HeldParty<S> extends Hold implements Party<S> {
     const { phase, arrived, missing, late, next } = await this.ask({ command, bounds })
     this.#phase = next.phase
     this.token = next.token
-    return { phase, stage: this.#stageOf(phase), arrived, missing, late }
+    // Below machine version 4 the room keeps only the last verdict, which did not count this party.
+    return { phase, stage: this.#stageOf(phase), arrived, missing, late: late || phase !== command.phase }
   }
 
   protected errorOfLoss(reason: Loss): Error {
@@ -279,8 +285,10 @@ class HeldParty<S> extends Hold implements Party<S> {
 function checkThreshold(value: unknown): number | null {
   if (value === undefined) return null
   if (typeof value !== 'number') throw new TypeError(`options.threshold: expected a number, got ${typeOf(value)}`)
-  const share = Math.round(value * shareWhole)
-  if (share >= 1 && share <= shareWhole) return share
+  const nearest = Math.round(value * shareWhole)
+  // Rounded down, since 6,667 of 10,000 is more than two of three. The addition covers 0.57 x 10,000,
+  // which is 5,699.999999999999.
+  if (nearest >= 1 && nearest <= shareWhole) return Math.max(1, Math.floor(value * shareWhole + 1e-6))
   throw new RangeError(`options.threshold: expected a share above 0 and at most 1, got ${value}`)
 }
 

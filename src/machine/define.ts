@@ -106,8 +106,11 @@ export interface Turn<S, C extends Shapes> {
   changed(name: string): void
   /** Null if a write with this fence would be accepted from that session, else the refusal (T2). */
   checkFence(fence: FenceCheck, session: SessionId): Failed | null
-  /** Writes a key of the store. Null if it was written, else the refusal: a limit was reached. */
-  writeKey(key: string, value: Uint8Array, fence: FenceCheck | null): Failed | null
+  /**
+   * Writes a key of the store, which ends with `session` if one is given. Null if it was written,
+   * else the refusal: a limit was reached.
+   */
+  writeKey(key: string, value: Uint8Array, fence: FenceCheck | null, session?: SessionId | null): Failed | null
 }
 
 export interface Rules<S, C extends Shapes> {
@@ -130,8 +133,11 @@ export interface Rules<S, C extends Shapes> {
   }
   /** Everything that the session holds here or waits for. */
   claims?(state: S, session: SessionId, machine: MachineState): readonly SessionClaim[]
-  /** Removes claims that have ended by a release, with their session, or with their lease. */
-  ended?(turn: Turn<S, C>, claims: readonly SessionClaim[]): void
+  /**
+   * Removes claims that have ended by a release, with their session, or with their lease.
+   * `unclean`: the page has crashed or is silent, and has neither released them nor said goodbye.
+   */
+  ended?(turn: Turn<S, C>, claims: readonly SessionClaim[], unclean: boolean): void
   /**
    * Whether the primitive keeps the room awake (M6). Default: while any session has a claim here.
    */
@@ -186,10 +192,10 @@ export function definePrimitive<const N extends string, S, const C extends Shape
   const partOf = (machine: MachineState) => machine.parts.get(name) as S
   const claimsOf = (machine: MachineState, session: SessionId) =>
     rules.claims?.(partOf(machine), session, machine) ?? []
-  const end = (context: Context, claims: readonly SessionClaim[], reason: LossReason): void => {
+  const end = (context: Context, claims: readonly SessionClaim[], reason: LossReason, unclean = true): void => {
     if (claims.length === 0) return
     for (const { session, request } of claims) context.events.push({ type: 'lost', session, request, reason })
-    rules.ended?.(turnOf(context), claims)
+    rules.ended?.(turnOf(context), claims, unclean)
   }
   const turnOf = (context: Context, answered?: (to: CommandTarget, outcome: Outcome) => boolean): Turn<S, C> => ({
     state: partOf(context.state),
@@ -211,7 +217,7 @@ export function definePrimitive<const N extends string, S, const C extends Shape
       context.lateEvents.set(`${name} ${what}`, { type: 'changed', primitive: name, name: what })
     },
     checkFence: (fence, session) => staleness(context, fence, session) as Failed | null,
-    writeKey: (key, value, fence) => write(context, key, { value, fence, session: null }) as Failed | null,
+    writeKey: (key, value, fence, session = null) => write(context, key, { value, fence, session }) as Failed | null,
   })
 
   /** `revoked` tells the host to leave it to the page to ask again. */
@@ -223,7 +229,7 @@ export function definePrimitive<const N extends string, S, const C extends Shape
   /** The release command that every primitive with holds or waits has (S9). */
   function release(context: Context, { session }: Caller, request: number): void {
     const claims = claimsOf(context.state, session).filter((claim) => claim.request === request)
-    if (claims.length > 0) rules.ended?.(turnOf(context), claims)
+    if (claims.length > 0) rules.ended?.(turnOf(context), claims, false)
   }
 
   function apply(context: Context, caller: Caller, command: { readonly type: string }): Outcome {
@@ -250,10 +256,10 @@ export function definePrimitive<const N extends string, S, const C extends Shape
     primitive: {
       commands: traitsOf(name, commands),
       apply,
-      sessionEnded: (context, session, reason) => {
+      sessionEnded: (context, session, reason, unclean) => {
         // Otherwise the worker of a blocked page would repeat the waits in its next session.
         if (reason === 'expired') expireWaits(context, claimsOf(context.state, session))
-        end(context, claimsOf(context.state, session), reason)
+        end(context, claimsOf(context.state, session), reason, unclean)
       },
       sessionSilent: (context, session, silence) => {
         const over = claimsOf(context.state, session).filter(({ lease }) => lease <= silence)
@@ -279,6 +285,11 @@ export function definePrimitive<const N extends string, S, const C extends Shape
       },
     },
   }
+}
+
+/** The refusal of a command. */
+export function refuse(code: Failed['failure']['code'], message: string): Failed {
+  return { type: 'failed', failure: { code, message } }
 }
 
 /** The recall of a hold that its page is to give back at once, for `SessionClaim.recalls`. */

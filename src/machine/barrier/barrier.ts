@@ -2,11 +2,26 @@ import * as v from 'valibot'
 import { compareStrings } from '../../shared/codec.js'
 import type { SessionId } from '../command.js'
 import { compareDeadlines, type Deadline } from '../deadline.js'
-import { type CommandTarget, type Definition, definePrimitive, type Failed, type SessionClaim } from '../define.js'
+import {
+  type CommandTarget,
+  type Definition,
+  definePrimitive,
+  type Failed,
+  refuse,
+  type SessionClaim,
+} from '../define.js'
 import { limitExceeded, type MachineState, settingsOf } from '../state.js'
 import { type BarrierCommand, type BarrierCommands, commands } from './commands.js'
-import { barrierNameMax, barrierTimeMax, partiesMax, shareWhole, stageNameMax, stagesMax } from './limits.js'
-import { advance, arrive, type BarrierTurn } from './phase.js'
+import {
+  barrierNameMax,
+  barrierTimeMax,
+  lingeringMax,
+  partiesMax,
+  shareWhole,
+  stageNameMax,
+  stagesMax,
+} from './limits.js'
+import { advance, arrive, type BarrierTurn, tellStraggler } from './phase.js'
 import { savedBarriers } from './saved.js'
 import type { Barrier, Barriers, Seat } from './state.js'
 import { viewBarrier } from './view.js'
@@ -39,7 +54,10 @@ export const barrier: Definition<'barrier', Barriers, BarrierCommands> = defineP
   nextDeadline: (state) => firstDue(state)?.deadline ?? null,
   fire: (turn) => {
     const due = firstDue(turn.state)
-    if (due) settle(turn, due.barrier, true)
+    if (!due) return
+    const isTimeOut = due.deadline !== due.barrier.stragglers
+    if (!isTimeOut) delete due.barrier.stragglers
+    settle(turn, due.barrier, isTimeOut)
   },
   holds: (state, { name, token }, session) => {
     const one = state.get(name)
@@ -57,6 +75,16 @@ function inOrder(state: Barriers): Barrier[] {
   return [...state.values()].sort((a, b) => compareStrings(a.name, b.name))
 }
 
+/** A barrier that only expects stragglers is a new one for every other peer. */
+function inUse(state: Barriers, name: string): Barrier | undefined {
+  const one = state.get(name)
+  return one?.seats.length ? one : undefined
+}
+
+function countLingering(state: Barriers): number {
+  return [...state.values()].filter(({ seats }) => seats.length === 0).length
+}
+
 function addParty(
   turn: BarrierTurn,
   command: Join,
@@ -66,7 +94,7 @@ function addParty(
   const { name, parties, share, timeout, stages } = command
   const refused = malformed(command) ?? barrierFull(turn, name)
   if (refused) return refused
-  const known = state.get(name)
+  const known = inUse(state, name)
   if (known && known.stages.join('\n') !== stages.join('\n')) {
     const [there, here] = [known.stages, stages].map((names) => names.join(', ') || 'none')
     return refuse(
@@ -74,9 +102,23 @@ function addParty(
       `the barrier ${JSON.stringify(name.slice(0, 100))} has the stages ${there}, not ${here}: use the same ones, or another name`,
     )
   }
+  const before = state.get(name)
+  if (before && party.once && tellStraggler(turn, before, party)) {
+    settle(turn, before)
+    return null
+  }
   const one: Barrier = known ?? {
-    ...{ name, parties, share, timeout, stages },
-    ...{ phase: 1, token: turn.token(), size: 0, seats: [], last: null },
+    name,
+    parties,
+    share,
+    timeout,
+    stages,
+    phase: 1,
+    token: turn.token(),
+    size: 0,
+    seats: [],
+    last: null,
+    ...(before?.stragglers && { stragglers: before.stragglers }),
   }
   state.set(name, one)
   one.seats.push({ ...party, at: 'next', arrival: null, counted: 0 })
@@ -86,11 +128,12 @@ function addParty(
 
 /**
  * Call this after any change of a barrier: the phase may pass, and a barrier without parties is
- * deleted.
+ * deleted unless it expects stragglers.
  */
 function settle(turn: BarrierTurn, one: Barrier, isTimeOut = false): void {
   advance(turn, one, isTimeOut)
-  if (one.seats.length === 0) turn.state.delete(one.name)
+  if (one.seats.length === 0 && (!one.stragglers || countLingering(turn.state) > lingeringMax))
+    turn.state.delete(one.name)
   turn.changed(one.name)
 }
 
@@ -132,16 +175,14 @@ function end(one: Barrier, { session, request }: CommandTarget): boolean {
 function firstDue(state: Barriers): { readonly barrier: Barrier; readonly deadline: Deadline } | null {
   let first: { readonly barrier: Barrier; readonly deadline: Deadline } | null = null
   for (const one of inOrder(state)) {
-    for (const { arrival } of one.seats) {
-      const deadline = arrival && { at: arrival.since + one.timeout, index: arrival.index }
+    const timeOuts = one.seats.map(
+      ({ arrival }) => arrival && { at: arrival.since + one.timeout, index: arrival.index },
+    )
+    for (const deadline of [...timeOuts, one.stragglers]) {
       if (deadline && (!first || compareDeadlines(deadline, first.deadline) < 0)) first = { barrier: one, deadline }
     }
   }
   return first
-}
-
-function refuse(code: Failed['failure']['code'], message: string): Failed {
-  return { type: 'failed', failure: { code, message } }
 }
 
 function malformed(command: Join): Failed | null {
@@ -168,19 +209,19 @@ function malformed(command: Join): Failed | null {
 }
 
 function barrierFull({ state, machine }: BarrierTurn, name: string): Failed | null {
-  const known = state.get(name)
+  const known = inUse(state, name)
   if (known && known.seats.length >= partiesMax) {
     const message = `the barrier ${JSON.stringify(name.slice(0, 100))} has ${partiesMax} parties already`
     return limitExceeded('parties', partiesMax, message)
   }
   const { barriers } = settingsOf(machine).limits
-  if (known || state.size < barriers) return null
+  if (known || state.size - countLingering(state) < barriers) return null
   return limitExceeded('barriers', barriers, `the room uses ${barriers} barriers already`)
 }
 
 /** Throws on a state that no sequence of commands can produce. */
 function checked(one: Barrier, { sessions }: MachineState): Barrier {
-  if (one.seats.length === 0) throw new TypeError('a snapshot has a barrier without parties')
+  if (one.seats.length === 0 && !one.stragglers) throw new TypeError('a snapshot has a barrier without parties')
   if (one.seats.some(({ session }) => !sessions.has(session)))
     throw new TypeError('a snapshot has a party of an unknown session')
   if (one.seats.some(({ at, arrival }) => (at === 'arrived') !== (arrival !== null)))

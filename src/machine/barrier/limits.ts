@@ -15,3 +15,5 @@ export const barrierTimeMax = durationMax
 export const stagesMax = 32
 /** Longest name of a stage, in UTF-16 code units. */
 export const stageNameMax = 256
+/** Most barriers of a room that only expect stragglers: four times the usual limit of those in use. */
+export const lingeringMax = 256

@@ -2,7 +2,7 @@
  * When a phase passes, and which parties belong to it. `docs/barriers.md` has the rules and the
  * reason for each.
  */
-import type { Turn } from '../define.js'
+import type { CommandTarget, Turn } from '../define.js'
 import type { Outcome } from '../outcome.js'
 import type { BarrierCommands } from './commands.js'
 import { shareWhole } from './limits.js'
@@ -80,12 +80,44 @@ function markArrived(seat: Seat, arrival: Arrival): void {
  */
 function pass(turn: BarrierTurn, barrier: Barrier): void {
   const verdict = verdictOf(turn, barrier)
+  if (turn.machine.version >= 4) {
+    keepEarlier(barrier)
+    expectStragglers(turn, barrier, verdict)
+  }
   barrier.last = verdict
   barrier.phase += 1
   barrier.token = turn.token()
   const told = { type: 'barrier.passed', ...verdict, late: false, next: openPhase(barrier) } as const
   endPhase(turn, barrier, told, verdict.phase)
   admit(turn, barrier, true)
+}
+
+/** A page that catches up by a snapshot has missed its answer, and arrives again to get it (S10). */
+function keepEarlier(barrier: Barrier): void {
+  const { earlier = [], last, token } = barrier
+  const wanted = new Set(seatsIn(barrier, 'due', 'absent').map(({ counted }) => counted))
+  barrier.earlier = [...earlier, ...(last ? [{ ...last, token }] : [])].filter(({ phase }) => wanted.has(phase))
+}
+
+function expectStragglers({ machine, index }: BarrierTurn, barrier: Barrier, verdict: Verdict): void {
+  const count = barrier.parties - seatsIn(barrier, 'due', 'arrived', 'absent').length
+  if (count > 0) barrier.stragglers = { verdict, count, told: [], at: machine.clusterTime + barrier.timeout, index }
+  else delete barrier.stragglers
+}
+
+/**
+ * Answers a `wait()` that comes after a threshold has passed its phase, and returns true for it.
+ * Otherwise it would be alone in the next phase until the time-out.
+ */
+export function tellStraggler(turn: BarrierTurn, barrier: Barrier, caller: CommandTarget): boolean {
+  if (!barrier.stragglers) return false
+  const { verdict, count, told } = barrier.stragglers
+  const peerId = turn.machine.sessions.get(caller.session)?.peerId ?? ''
+  if (verdict.arrived.includes(peerId) || told.includes(peerId)) return false
+  told.push(peerId)
+  if (told.length >= count) delete barrier.stragglers
+  turn.answer(caller, { type: 'barrier.passed', ...verdict, late: true, next: openPhase(barrier) })
+  return true
 }
 
 /**
@@ -133,6 +165,13 @@ function verdictOf({ machine }: BarrierTurn, barrier: Barrier): Verdict {
  * phase: the party gets the last verdict, and the open phase waits for it again.
  */
 export function arrive(turn: BarrierTurn, barrier: Barrier, seat: Seat, phase: number, request: number): void {
+  const own = seat.counted === phase && barrier.earlier?.find((verdict) => verdict.phase === phase)
+  if (own) {
+    const { token, ...verdict } = own
+    const next = { phase: phase + 1, token }
+    turn.answer({ session: seat.session, request }, { type: 'barrier.passed', ...verdict, late: false, next })
+    return
+  }
   if (phase < barrier.phase && barrier.last) {
     if (seat.at === 'absent') seat.at = 'due'
     updateSize(barrier)

@@ -3,6 +3,7 @@ import { natural, positive } from '../schema.js'
 import type { Barrier } from './state.js'
 
 const ids = v.array(v.string())
+const verdict = { phase: positive, arrived: ids, missing: ids }
 
 /** The barriers in a snapshot, sorted by name. */
 export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
@@ -26,6 +27,10 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
         counted: natural,
       }),
     ),
-    last: v.nullable(v.strictObject({ phase: positive, arrived: ids, missing: ids })),
+    last: v.nullable(v.strictObject(verdict)),
+    earlier: v.exactOptional(v.array(v.strictObject({ ...verdict, token: positive }))),
+    stragglers: v.exactOptional(
+      v.strictObject({ verdict: v.strictObject(verdict), count: positive, told: ids, at: natural, index: positive }),
+    ),
   }),
 )

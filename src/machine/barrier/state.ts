@@ -1,6 +1,7 @@
 import type { SessionId } from '../command.js'
+import type { Deadline } from '../deadline.js'
 
-/** The barriers that have parties, by name. */
+/** The barriers that have parties or expect stragglers, by name. */
 export type Barriers = Map<string, Barrier>
 
 export interface BarrierOptions {
@@ -32,6 +33,21 @@ export interface Barrier extends BarrierOptions {
   seats: Seat[]
   /** The verdict on the phase before the open one; null in the first phase. */
   last: Verdict | null
+  /**
+   * Older verdicts that have counted a party which has not arrived since, each with the token of
+   * the phase after it. This and the next field came with machine version 4.
+   */
+  earlier?: readonly (Verdict & { readonly token: number })[]
+  stragglers?: Stragglers
+}
+
+/** The peers without which a threshold has passed a phase, before they called `wait()`. */
+export interface Stragglers extends Deadline {
+  readonly verdict: Verdict
+  /** How many there are. They are expected until the deadline. */
+  readonly count: number
+  /** The peers that have come since, and got the verdict. */
+  readonly told: string[]
 }
 
 export interface Verdict {

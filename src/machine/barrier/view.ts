@@ -20,7 +20,7 @@ export function viewBarrier(
   { sessions, clusterTime }: MachineState,
 ): BarrierRecord | null {
   const found = state.get(name)
-  if (!found) return null
+  if (!found?.seats.length) return null
   const arrivals = found.seats.flatMap(({ arrival }) => (arrival ? [arrival.since] : []))
   return {
     phase: found.phase,

@@ -39,6 +39,8 @@ export class BarrierChecker {
   readonly #open = new Map<string, Phase>()
   /** By barrier and phase. */
   readonly #verdicts = new Map<string, Map<number, Verdict>>()
+  /** By barrier. Outlives its parties, since a late `wait()` gets it. */
+  readonly #lastVerdicts = new Map<string, Verdict>()
 
   constructor(world: World, machine: MachineState) {
     this.#world = world
@@ -105,15 +107,23 @@ export class BarrierChecker {
       if (!party) continue
       if (outcome.type === 'barrier.joined') this.#opened(party.name, outcome)
       if (outcome.type !== 'barrier.passed') continue
-      this.#opened(party.name, outcome.next)
+      if (party.isOnce && outcome.late) {
+        const last = this.#lastVerdicts.get(party.name)
+        if (last?.arrived.join() !== outcome.arrived.join() || last.arrived.includes(party.peerId))
+          this.#world.convict('barrier', `${party.peerId} has not missed the verdict that it heard of ${party.name}`)
+        continue
+      }
       const known = this.#verdicts.get(party.name)?.get(outcome.phase)
+      // A party that asks again gets the answer that it missed, whose next phase may be over too.
+      if (!known || outcome.late) this.#opened(party.name, outcome.next)
       const verdict = known ?? this.#passed(party, outcome)
       if (!known) counted.set(verdict, 0)
       if (outcome.arrived.join() !== verdict.arrived.join() || outcome.missing.join() !== verdict.missing.join())
         this.#world.convict('barrier', `phase ${outcome.phase} of ${party.name} has two verdicts`)
       if (outcome.late) continue
-      // A repeated arrival gets the newest verdict, while `late` is about the phase that it names.
       const own = arrival?.phase ?? outcome.phase
+      if (own !== outcome.phase && this.#machine.version >= 4)
+        this.#world.convict('barrier', `${party.peerId} was in time for phase ${own}, and heard of ${outcome.phase}`)
       if (!this.#verdicts.get(party.name)?.get(own)?.arrived.includes(party.peerId))
         this.#world.convict('barrier', `phase ${own} of ${party.name} does not count ${party.peerId}`)
       const count = counted.get(verdict)
@@ -141,6 +151,7 @@ export class BarrierChecker {
     const verdict = { arrived, missing }
     const known = this.#verdicts.get(name) ?? new Map<number, Verdict>()
     this.#verdicts.set(name, known.set(phase, verdict))
+    this.#lastVerdicts.set(name, verdict)
     return verdict
   }
 }
