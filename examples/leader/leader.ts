@@ -21,8 +21,8 @@ export function nominate(room: Room, name: string): Promise<Verdict> {
   return room.ballots.propose('elected', name, { accept: 0.6 })
 }
 
-/** Call it in every tab. Votes and stands until the page leaves the room (`RoomLeftError`). */
-export async function takePart(room: Room, { name, vote, lead }: Candidate): Promise<never> {
+/** Call it in every tab. Votes and stands until the page leaves the room. */
+export async function takePart(room: Room, { name, vote, lead }: Candidate): Promise<void> {
   await using _voter = await room.ballots.respond('elected', vote)
   const election = electionOf(room)
   const [elected, standings] = [room.store.observe<string>('elected'), election.observe()]
@@ -40,9 +40,5 @@ export async function takePart(room: Room, { name, vote, lead }: Candidate): Pro
   using _onVerdict = elected.subscribe(claim)
   using _onStanding = standings.subscribe(claim)
 
-  for (;;) {
-    await using leadership = await election.stand({ attributes: name })
-    lead(leadership)
-    await new Promise((resolve) => leadership.signal.addEventListener('abort', resolve))
-  }
+  await election.lead(lead, { attributes: name })
 }

@@ -1,14 +1,25 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { candidateIdMax, electionNameMax } from '../machine/election/limits.js'
 import type { CandidateRecord, ElectionRecord } from '../machine/election/view.js'
-import { decodeValue, type Value } from '../shared/value.js'
+import type { Timer } from '../shared/instant.js'
+import { decodeValue, type Storable, type Value } from '../shared/value.js'
+import { whenAborted } from './aborted.js'
 import { checkDuration, checkFinite, checkMembers, checkText, encodeAttributes } from './arguments.js'
 import { LeadershipLostError } from './errors.js'
 import { Hold, type HoldEvents, type HoldState, holdOf } from './holds/hold.js'
+import { checkFunction, checkOnError, repeat, unlessAborted } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
-import type { Observable } from './observable.js'
+import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
+
+/**
+ * How long `lead` waits before it stands again after a failure or a release, ms. Another candidate
+ * leads meanwhile, and a callback that always fails does not flood the log.
+ */
+const standAgainAfter = 1_000
+/** That time doubles with each failure up to this, ms. A leadership that lasts longer resets it. */
+const standAgainAfterMax = 30_000
 
 export interface ElectionOptions {
   /**
@@ -19,11 +30,11 @@ export interface ElectionOptions {
   stability?: number
 }
 
-export interface StandOptions {
+export interface StandOptions<A = Value> {
   /** The candidate with the highest score leads. Any finite number. Default: 0. */
   score?: number
   /** What observers of the election see of this candidate: at most 64 KiB encoded. */
-  attributes?: Value
+  attributes?: A | undefined
   /**
    * How long this page leads while it is silent or blocked, ms. From three heartbeats to
    * `timing.reelection` of the room, which is 15,000. Default: `timing.lease`, 10,000.
@@ -33,6 +44,16 @@ export interface StandOptions {
   signal?: AbortSignal
   /** What the call does while the room has no quorum. Default: the option given to `join`. */
   whenNoQuorum?: 'wait' | 'reject'
+}
+
+/** Options whose `attributes` can be stored. */
+type Storing<A> = { attributes?: Value | NoInfer<Storable<A>> | undefined }
+
+export interface LeadOptions<A = Value> extends Pick<StandOptions<A>, 'score' | 'attributes' | 'lease'> {
+  /** Withdraws the candidate, and ends its leadership. */
+  signal?: AbortSignal
+  /** Gets what the callback throws while it leads. Default: reports an uncaught error. */
+  onError?: (error: unknown, leadership: Leadership) => void
 }
 
 /** What the leader of an election holds. No other peer leads until it has ended. */
@@ -53,7 +74,7 @@ export interface Leadership extends HoldEvents, AsyncDisposable {
    * Aborts with a `LeadershipLostError` when this page must not lead any more, up to one task later
    * than `state`. If another candidate is to lead (reason `revoked`), that one leads only after the
    * `abort` listeners have run. What they write with this fence, before they await anything, is
-   * accepted. Does not abort after a release.
+   * accepted. Also aborts when the page leaves the room, but not after `release()`.
    */
   readonly signal: AbortSignal
   /**
@@ -102,7 +123,17 @@ export interface Election {
    * Rejects with `LimitExceededError`, `IncompatiblePeerError` while an older member of the room does
    * not know elections, `NoQuorumError`, `RoomLeftError` and the reason of the signal.
    */
-  stand(options?: StandOptions): Promise<Leadership>
+  stand<A = Value>(options?: StandOptions<A> & Storing<A>): Promise<Leadership>
+  /**
+   * Stands, calls `callback` each time this page begins to lead, and stands again when that ends.
+   * The page goes on leading after the callback has returned. Its work must stop when
+   * `leadership.signal` aborts, which it also does as soon as the lease is `unsure`. If the callback
+   * throws, the page steps down for 1 to 30 s. Waits while the room has no quorum.
+   *
+   * Resolves when `signal` has aborted or the page has left the room. Rejects with the other errors
+   * of `stand`, and with that of a room that has failed.
+   */
+  lead<A = Value>(callback: (leadership: Leadership) => unknown, options?: LeadOptions<A> & Storing<A>): Promise<void>
   /**
    * Changes the score of this page, whether it leads or waits. Rejects with the code `conflict` if it
    * does not stand, and with `OutcomeUnknownError` if this peer's session ended before the answer.
@@ -115,8 +146,8 @@ export interface Election {
    * peer does not stand.
    */
   anoint(peerId: string): Promise<void>
-  /** Shows leader and candidates, for a user interface. Empty until the worker has answered. */
-  observe(): Observable<ElectionView>
+  /** Shows leader and candidates, for a user interface. */
+  observe(): Loadable<ElectionView>
 }
 
 export class RoomElection implements Election {
@@ -133,7 +164,11 @@ export class RoomElection implements Election {
     this.#stability = checkFinite(finite, 'options.stability', 0)
   }
 
-  async stand(options?: StandOptions): Promise<Leadership> {
+  get [Symbol.toStringTag](): string {
+    return 'Election'
+  }
+
+  async stand(options?: unknown): Promise<HeldLeadership> {
     const { name } = this
     const given = checkMembers(options, 'options')
     const { score = 0 } = given
@@ -155,11 +190,42 @@ export class RoomElection implements Election {
     }
   }
 
+  async lead<A>(callback: (leadership: Leadership) => unknown, options?: LeadOptions<A>): Promise<void> {
+    checkFunction(callback, 'callback')
+    const given = { ...checkMembers(options, 'options') }
+    const onError = checkOnError(options?.onError)
+    const { signal } = this.#scope.boundsOf(given)
+    const { clock } = this.#scope.connection
+    let pause = standAgainAfter
+    this.#leading.add(given)
+    await repeat(this.#scope, signal, 1, async (stop) => {
+      const leadership = await this.stand({ ...given, signal: stop, whenNoQuorum: 'wait' })
+      const since = clock.now().monotonic
+      if (!(await leadership.run(callback, onError, signal))) return
+      if (clock.now().monotonic - since > standAgainAfterMax) pause = standAgainAfter
+      let timer: Timer | undefined
+      const paused = new Promise<void>((resolve) => {
+        timer = clock.after(pause, resolve)
+      })
+      pause = Math.min(2 * pause, standAgainAfterMax)
+      await unlessAborted(paused, stop).finally(() => timer?.cancel())
+    }).finally(() => this.#leading.delete(given))
+  }
+
+  /** The options of this page's running `lead` calls, which stand again with the latest score. */
+  get #leading(): Set<object> {
+    return this.#scope.once(`lead ${this.name}`, () => new Set())
+  }
+
   async rescore(score: number): Promise<void> {
     const { name } = this
     const changes = { score: checkFinite(score, 'score') }
     this.#scope.connection.amend('election.stand', name, changes)
-    await this.#scope.write({ type: 'election.rescore', name, ...changes })
+    for (const options of this.#leading) Object.assign(options, changes)
+    await this.#scope.write({ type: 'election.rescore', name, ...changes }).catch((error) => {
+      // Between two leaderships a page in `lead` does not stand, and its score is kept all the same.
+      if (error.code !== 'conflict' || this.#leading.size === 0) throw error
+    })
   }
 
   async anoint(peerId: string): Promise<void> {
@@ -167,7 +233,7 @@ export class RoomElection implements Election {
     await this.#scope.write({ type: 'election.anoint', name: this.name, peerId })
   }
 
-  observe(): Observable<ElectionView> {
+  observe(): Loadable<ElectionView> {
     return observePart(this.#scope, 'election', this.name, (record: ElectionRecord | null) => {
       if (!record) return { leader: null, candidates: [] }
       const { leader, candidates } = record
@@ -182,6 +248,33 @@ function viewOf({ peerId, score, attributes, isAnointed: anointed }: CandidateRe
 }
 
 class HeldLeadership extends Hold<LeadershipLostError> implements Leadership {
+  /** Calls the callback of `lead`. Resolves at the end of the leadership: true if the page stepped down. */
+  run(
+    callback: (leadership: Leadership) => unknown,
+    onError: (error: unknown, leadership: Leadership) => void,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    const stopListening = signal && whenAborted(signal, () => this.recall())
+    return new Promise<boolean>((resolve) => {
+      const check = () => {
+        if (signal?.aborted) this.recall()
+        const { state } = this
+        // A page that is cut off never hears that another one leads.
+        if (state === 'unsure') this.recall('expired')
+        if (state !== 'held') resolve(state === 'released')
+      }
+      this.addEventListener('statechange', check)
+      check()
+      if (this.signal.aborted) return
+      new Promise((settle) => settle(callback(this))).catch((error) => {
+        if (this.signal.aborted) return
+        resolve(true)
+        onError(error, this)
+        this.recall()
+      })
+    }).finally(stopListening)
+  }
+
   protected errorOfLoss(reason: Loss): LeadershipLostError {
     return new LeadershipLostError(this.name, reason === 'stolen' ? 'expired' : reason)
   }
