@@ -1,14 +1,7 @@
-/** Stretches of time, and where too many of them overlap. */
+import type { Slot } from '../shared/slots.js'
 import type { Value } from '../shared/value.js'
 
-/**
- * The time from `start` up to, but without, `end`. Any unit will do that all peers use, such as the
- * ms of `Date.now()`.
- */
-export interface Slot {
-  readonly start: number
-  readonly end: number
-}
+export type { Slot }
 
 /** A booked slot of a calendar. */
 export interface Booking<A = Value> extends Slot {
@@ -20,27 +13,4 @@ export interface Booking<A = Value> extends Slot {
   readonly attributes: A | undefined
   /** True if the booking ends with the session of its peer. */
   readonly ephemeral: boolean
-}
-
-export function overlap(a: Slot, b: Slot): boolean {
-  return Math.max(a.start, b.start) < Math.min(a.end, b.end)
-}
-
-/** The times in which at least `capacity` slots overlap, in order. Two of them may touch. */
-export function fullTimes(slots: readonly Slot[], capacity: number): Slot[] {
-  const steps = slots.flatMap(({ start, end }) => [
-    { at: start, by: 1 },
-    { at: end, by: -1 },
-  ])
-  // Ends come first, since a slot does not overlap one that starts at its end.
-  steps.sort((a, b) => a.at - b.at || a.by - b.by)
-  const full: Slot[] = []
-  let count = 0
-  let start = 0
-  for (const { at, by } of steps) {
-    if (count < capacity) start = at
-    else if (count + by < capacity) full.push({ start, end: at })
-    count += by
-  }
-  return full
 }

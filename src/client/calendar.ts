@@ -1,12 +1,20 @@
-/** A calendar is made of store transactions, and has no replicated code of its own. */
+/** The page's side of a calendar. Its bookings are keys of the store (`machine/calendar`). */
+
+import type { StoreRecord } from '../host/page/protocol.js'
+import type { CalendarRecord } from '../machine/calendar/calendar.js'
+import { fullTimes, overlap, type Slot, slotOf } from '../shared/slots.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
 import { checkFinite, checkInteger, checkMembers, checkObject } from './arguments.js'
-import { type Booking, fullTimes, overlap, type Slot } from './calendar-slots.js'
-import { ConflictError } from './errors.js'
+import type { Booking } from './calendar-slots.js'
+import { ComityError, ConflictError, IncompatiblePeerError } from './errors.js'
+import { unlessAborted } from './holds/loop.js'
+import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
-import { checkKey, checkValue } from './store/arguments.js'
+import { checkConsistency, checkKey, checkOptions, checkValue } from './store/arguments.js'
 import { checkPrefix, randomId } from './store/new-keys.js'
-import { type Entry, type ReadOptions, RoomStore } from './store/store.js'
+import { type ReadOptions, RoomStore } from './store/store.js'
+import { isSameRecord } from './unchanged.js'
+import type { WaitBounds } from './wait.js'
 
 export interface CalendarOptions {
   /**
@@ -21,6 +29,16 @@ export interface BookingRequest<A = Value> extends Slot {
   readonly attributes?: A & Storable<A>
   /** Cancels the booking when this page's session ends, for example when the page is closed. */
   readonly ephemeral?: boolean
+}
+
+export interface BookOptions {
+  /**
+   * Gives up: the call rejects with its reason. A new booking that was on its way is cancelled. A
+   * move that was on its way may still happen.
+   */
+  signal?: AbortSignal
+  /** What the call does while the room has no quorum. Default: the option given to `join`. */
+  whenNoQuorum?: 'wait' | 'reject'
 }
 
 /** The time from `from` up to, but without, `until`. A side that is not given is open. */
@@ -46,7 +64,14 @@ export interface Calendar<A = Value> {
    * Books a slot. Rejects with `ConflictError` if the calendar is full at any time of it, and
    * otherwise as `store.transact` does. After `OutcomeUnknownError`, look for the booking in `list()`.
    */
-  book(booking: BookingRequest<A>): Promise<Booking<A>>
+  book(booking: BookingRequest<A>, options?: BookOptions): Promise<Booking<A>>
+  /**
+   * Moves the booking of any peer to another slot in one step, which may overlap the old one. Its key
+   * and its other fields stay. After a `ConflictError` it still has the old slot. Also rejects with
+   * the code `conflict` if the booking does not exist, with `IncompatiblePeerError` while an older
+   * member does not know moves, and as `book` and `cancel` do.
+   */
+  move(key: string, to: Slot, options?: BookOptions): Promise<Booking<A>>
   /**
    * Cancels the booking of any peer, and resolves with whether it existed. Rejects with `RangeError`
    * if the key does not belong to this calendar.
@@ -59,7 +84,14 @@ export interface Calendar<A = Value> {
    * its full length. Without `until` the last one ends at `Infinity`. Reserves nothing.
    */
   free(query: FreeQuery, options?: ReadOptions): Promise<Slot[]>
+  /**
+   * Shows what `list(range)` returns, from this peer's copy of the log. A booking that has not
+   * changed stays the same object.
+   */
+  observe(range?: TimeRange): Loadable<readonly Booking<A>[]>
 }
+
+type Stored = CalendarRecord['bookings'][number]
 
 export class RoomCalendar<A = Value> implements Calendar<A> {
   readonly prefix: string
@@ -69,8 +101,9 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   readonly #identity: { readonly peerId: string }
   readonly #newId: () => string
   /**
-   * The key that each booking compares and writes, so that only one of two pages books what both
-   * saw free. The keys of the bookings begin with it, which keeps `room1` apart from `room10`.
+   * The key that each booking writes. Below machine version 4 it is compared too, so that only one
+   * of two pages books what both saw free.
+   * The keys of the bookings begin with it, which keeps `room1` apart from `room10`.
    */
   readonly #guard: string
 
@@ -92,28 +125,51 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     this.#guard = `${this.prefix}booking:`
   }
 
-  async book(booking: BookingRequest<A>): Promise<Booking<A>> {
-    const { start, end, attributes, ephemeral } = checkObject(booking, 'booking')
-    const slot = { start: checkFinite(start, 'booking.start'), end: checkFinite(end, 'booking.end') }
-    if (slot.end <= slot.start) throw new RangeError(`booking.end: expected a time after ${start}, got ${end}`)
-    // A copy, since the caller may change the attributes before they are sent.
-    const value = decodeValue(checkValue({ ...slot, attributes, peerId: this.#identity.peerId }, 'booking'))
-    // The calls of a page take turns. Sent together, n of them would need n * n / 2 transactions.
-    const turns = this.#scope.once(`calendar ${this.prefix}`, (): { last?: Promise<unknown> } => ({}))
-    const write = () => this.#write(slot, value, Boolean(ephemeral))
-    const booked = turns.last?.then(write, write) ?? write()
-    turns.last = booked
-    return booked
+  get [Symbol.toStringTag](): string {
+    return 'Calendar'
+  }
+
+  async book(booking: BookingRequest<A>, options?: BookOptions): Promise<Booking<A>> {
+    const slot = checkSlot(booking, 'booking')
+    const value = checkValue({ ...slot, attributes: booking.attributes, peerId: this.#identity.peerId }, 'booking')
+    const stored = { key: this.#guard + this.#newId(), value, ephemeral: Boolean(booking.ephemeral) }
+    return this.#inTurn(options, async (bounds) => {
+      const isBooked = await this.#put(stored, slot, 0, bounds).catch((error) => {
+        if (!(error instanceof IncompatiblePeerError)) throw error
+        return this.#transact(stored, slot, bounds)
+      })
+      if (!isBooked) return null
+      if (bounds.signal?.aborted) await this.#store.delete(stored.key, { whenNoQuorum: 'wait' })
+      return bookingOf<A>(stored)
+    })
+  }
+
+  async move(key: string, to: Slot, options?: BookOptions): Promise<Booking<A>> {
+    this.#checkKey(key)
+    const slot = checkSlot(to, 'to')
+    return this.#inTurn(options, async (bounds) => {
+      const { entries } = await this.#scope.ask(
+        { type: 'store.entries', prefix: key, consistency: 'linearizable' },
+        bounds.whenNoQuorum,
+      )
+      const old = entries.find((entry) => entry.key === key)
+      if (!old) throw new ComityError('conflict', `the booking ${JSON.stringify(key)} does not exist`)
+      const value = checkValue({ ...(decodeValue(old.value) as object), ...slot }, 'booking')
+      const stored = { key, value, ephemeral: old.ephemeral }
+      return (await this.#put(stored, slot, old.revision, bounds)) ? bookingOf<A>(stored) : null
+    })
   }
 
   async cancel(key: string): Promise<boolean> {
-    if (checkKey(key).startsWith(this.#guard) && key !== this.#guard) return this.#store.delete(key)
-    throw new RangeError(`key: expected a booking of this calendar, got ${JSON.stringify(key)}`)
+    return this.#store.delete(this.#checkKey(key))
   }
 
-  async list(range?: TimeRange, options?: ReadOptions): Promise<Booking<A>[]> {
+  async list(range?: TimeRange, options: ReadOptions = {}): Promise<Booking<A>[]> {
     const slot = checkRange(range, 'range')
-    return bookingsIn(await this.#store.entries(this.#guard, options), slot)
+    const given = checkOptions(options)
+    const consistency = checkConsistency(given.consistency ?? 'linearizable')
+    const { bookings } = await this.#read(slot, consistency, this.#scope.boundsOf({ ...given }))
+    return bookings.map(bookingOf<A>).sort(byStart)
   }
 
   async free(query: FreeQuery, options?: ReadOptions): Promise<Slot[]> {
@@ -127,38 +183,109 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
       .filter((gap) => gap.start + duration <= gap.end)
   }
 
-  /** Tries again only if another booking was made in between, so some page always succeeds. */
-  async #write(slot: Slot, value: Value, ephemeral: boolean): Promise<Booking<A>> {
-    const guard = this.#guard
-    const key = guard + this.#newId()
-    for (;;) {
-      const entries = await this.#store.entries(guard)
-      const others = bookingsIn<Value>(entries, slot)
-      const full = fullTimes(others, this.capacity)
-      const conflicts = others.filter((other) => full.some((time) => overlap(time, other)))
-      if (conflicts.length > 0) throw new ConflictError(this.prefix, slot, conflicts)
-      const { succeeded } = await this.#store.transact({
-        compare: [{ key: guard, revision: entries.find((entry) => entry.key === guard)?.revision ?? 0 }],
-        then: [
-          { set: guard, value: null },
-          { set: key, value, ephemeral },
-        ],
-      })
-      if (succeeded) return bookingOf({ key, value, ephemeral })
+  observe(range?: TimeRange): Loadable<readonly Booking<A>[]> {
+    const slot = checkRange(range, 'range')
+    let known = new Map<string, { readonly record: StoreRecord; readonly booking: Booking<A> }>()
+    let shown: readonly Booking<A>[] = []
+    return this.#scope.observe(`bookings ${this.#nameOf(slot)}`, shown, (value) =>
+      this.#scope.connection.watch({ type: 'entries', prefix: this.#guard }, (told) => {
+        if (told.type !== 'entries') return
+        const before = known
+        if (told.isAll) known = new Map()
+        for (const [key, record] of told.records) {
+          const old = before.get(key)
+          const booking =
+            record && (old && isSameRecord(old.record, record) ? old.booking : bookingOf<A>({ ...record, key }))
+          if (booking && slotOf(booking) && overlap(booking, slot)) known.set(key, { record, booking })
+          else known.delete(key)
+        }
+        const now = [...known.values()].map(({ booking }) => booking).sort(byStart)
+        if (now.length !== shown.length || now.some((booking, i) => booking !== shown[i])) shown = now
+        value.set(shown)
+      }),
+    )
+  }
+
+  #checkKey(key: string): string {
+    if (checkKey(key).startsWith(this.#guard) && key !== this.#guard) return key
+    throw new RangeError(`key: expected a booking of this calendar, got ${JSON.stringify(key)}`)
+  }
+
+  /**
+   * Repeats `attempt` while it returns null, because another page has changed what it read. The calls
+   * of a page take turns, so that a booking finds the slot that an earlier move has freed.
+   */
+  #inTurn(options: unknown, attempt: (bounds: WaitBounds) => Promise<Booking<A> | null>): Promise<Booking<A>> {
+    const bounds = this.#scope.boundsOf(checkMembers(options, 'options'))
+    const turns = this.#scope.once(`calendar ${this.prefix}`, (): { last?: Promise<unknown> } => ({}))
+    const write = async () => {
+      for (;;) {
+        const booking = await attempt(bounds)
+        if (booking) return booking
+      }
     }
+    const written = turns.last?.then(write, write) ?? write()
+    turns.last = written
+    return unlessAborted(written, bounds.signal)
+  }
+
+  /** Lets the room check and write the booking. False if it is worth another attempt. */
+  async #put(stored: Stored, slot: Slot, revision: number, bounds: WaitBounds): Promise<boolean> {
+    bounds.signal?.throwIfAborted()
+    const command = { type: 'calendar.put', ...stored, guard: this.#guard, revision, capacity: this.capacity } as const
+    const { succeeded } = await this.#scope.write(command, bounds.whenNoQuorum)
+    // The answer does not list the conflicts: sessions store their answers, and these can be large.
+    if (!succeeded) this.#checkFree(await this.#read(slot, 'local', bounds), stored.key, slot)
+    return succeeded
+  }
+
+  /** Books in a room below machine version 4. False if another booking came in between. */
+  async #transact({ key, value, ephemeral }: Stored, slot: Slot, bounds: WaitBounds): Promise<boolean> {
+    const record = await this.#read(slot, 'linearizable', bounds)
+    this.#checkFree(record, key, slot)
+    bounds.signal?.throwIfAborted()
+    const compare = [{ key: this.#guard, revision: record.revision }]
+    const then = [
+      { set: this.#guard, value: null },
+      { set: key, value: decodeValue(value), ephemeral },
+    ]
+    return (await this.#store.transact({ compare, then }, { whenNoQuorum: bounds.whenNoQuorum ?? 'wait' })).succeeded
+  }
+
+  #checkFree({ bookings }: CalendarRecord, own: string, slot: Slot): void {
+    const others = bookings.filter(({ key }) => key !== own).map(bookingOf<Value>)
+    const full = fullTimes(others, this.capacity)
+    const conflicts = others.filter((other) => full.some((time) => overlap(time, other)))
+    if (conflicts.length > 0) throw new ConflictError(this.prefix, slot, conflicts.sort(byStart))
+  }
+
+  #read(range: Slot, consistency: 'linearizable' | 'local', { whenNoQuorum }: WaitBounds): Promise<CalendarRecord> {
+    return this.#scope.view(
+      'calendar',
+      this.#nameOf(range),
+      consistency,
+      consistency === 'local' ? 'wait' : whenNoQuorum,
+    )
+  }
+
+  #nameOf({ start, end }: Slot): string {
+    return `${start} ${end} ${this.#guard}`
   }
 }
 
-function bookingOf<A>({ key, value, ephemeral }: Omit<Entry, 'revision'>): Booking<A> {
-  return { ...(value as object), key, ephemeral } as Booking<A>
+function bookingOf<A>({ key, value, ephemeral }: Stored): Booking<A> {
+  return { ...(decodeValue(value) as object), key, ephemeral } as Booking<A>
 }
 
-/** Leaves out the guard, and any other value that is not a slot. */
-function bookingsIn<A>(entries: readonly Entry[], range: Slot): Booking<A>[] {
-  return entries
-    .map(bookingOf<A>)
-    .filter((booking) => [booking.start, booking.end].every(Number.isFinite) && overlap(booking, range))
-    .sort((a, b) => a.start - b.start)
+function byStart(a: Booking<unknown>, b: Booking<unknown>): number {
+  return a.start - b.start || (a.key < b.key ? -1 : 1)
+}
+
+function checkSlot(value: unknown, argument: string): Slot {
+  const { start, end } = checkObject(value, argument)
+  const slot = { start: checkFinite(start, `${argument}.start`), end: checkFinite(end, `${argument}.end`) }
+  if (slot.end <= slot.start) throw new RangeError(`${argument}.end: expected a time after ${start}, got ${end}`)
+  return slot
 }
 
 function checkRange(range: unknown, argument: string): Slot {

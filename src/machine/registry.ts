@@ -2,6 +2,7 @@ import * as v from 'valibot'
 import { byLiteral } from '../shared/by-literal.js'
 import { ballot } from './ballot/ballot.js'
 import { barrier } from './barrier/barrier.js'
+import { calendar } from './calendar/calendar.js'
 import type { Command, SessionId } from './command.js'
 import { counter } from './counter/counter.js'
 import {
@@ -33,7 +34,7 @@ import type { Wait } from './waiting/graph.js'
  * To add a primitive, add it to this list (`README.md`). When a session ends, the older primitives
  * below end its claims first, then these, in this order.
  */
-export const defined = [counter, barrier, election, ballot, queue] as const
+export const defined = [counter, barrier, election, ballot, queue, calendar] as const
 
 type Defined = (typeof defined)[number]
 type Each<D> = D extends Defined

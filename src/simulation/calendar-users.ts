@@ -26,7 +26,7 @@ export class CalendarUsers {
     this.#checker = new CalendarChecker(sim.world, sim.log.changes, prefix, this.#capacity)
   }
 
-  /** One user: books slots, looks for free ones, and cancels the bookings of any page. */
+  /** One user: books and moves slots, looks for free ones, and cancels the bookings of any page. */
   async use(page: SimPage, prng: Prng, tools: UserTools): Promise<void> {
     const options = { capacity: this.#capacity }
     const calendar = new RoomCalendar(scopeOf(page), page.room, prefix, options, () => tools.value())
@@ -45,9 +45,12 @@ export class CalendarUsers {
   async #book(calendar: Calendar, prng: Prng): Promise<void> {
     const start = prng.integer(day.start, day.end - 1)
     const slot = { start, end: Math.min(day.end, start + prng.integer(1, 3)) }
+    const [old] = prng.chance(0.3) ? await calendar.list() : []
     const { after } = this.#sim.history.begin(prefix)
     try {
-      const { key } = await calendar.book({ ...slot, ephemeral: prng.chance(0.3) })
+      const { key } = old
+        ? await calendar.move(old.key, slot)
+        : await calendar.book({ ...slot, ephemeral: prng.chance(0.3) })
       this.#checker.booked(after, key, slot)
     } catch (error) {
       if (error instanceof ConflictError) this.#checker.refused(after, slot)

@@ -1082,8 +1082,8 @@ const membership: readonly RoomMutant[] = [
   {
     ...succession,
     name: 'a leader that freezes waits as if there were time',
-    find: "      others.find(({ frozen }) => !frozen),\n      'now',",
-    replace: "      others.find(({ frozen }) => !frozen),\n      'in time',",
+    find: "running[0], 'now')",
+    replace: "running[0], 'in time')",
     cites: ['S4'],
   },
   {
@@ -1512,8 +1512,8 @@ const beyondLocks: readonly RoomMutant[] = [
   {
     name: 'what is unanswered is bounded by its number alone',
     file: 'host/page/session.ts',
-    find: 'this.#sent.length < windowSize && bytes < windowBytes',
-    replace: 'this.#sent.length < windowSize',
+    find: 'this.#sent.length < inFlightMax && bytes < windowBytes',
+    replace: 'this.#sent.length < inFlightMax',
     cites: ['S2'],
     tests: { files: ['src/host/page/session.test.ts'] },
   },
@@ -1588,9 +1588,9 @@ const modelled: readonly RoomMutant[] = [
   {
     ...bySimulation,
     name: 'model: a calendar takes one booking more than its capacity',
-    file: 'client/calendar.ts',
-    find: 'fullTimes(others, this.capacity)',
-    replace: 'fullTimes(others, this.capacity + 1)',
+    file: 'machine/calendar/calendar.ts',
+    find: 'fullTimes(others, capacity)',
+    replace: 'fullTimes(others, capacity + 1)',
   },
 ]
 
