@@ -73,6 +73,10 @@ export class RoomBallots implements Ballots {
     this.#identity = identity
   }
 
+  get [Symbol.toStringTag](): string {
+    return 'Ballots'
+  }
+
   async propose(key: string, value: unknown, options?: ProposeOptions): Promise<Verdict> {
     const given = checkMembers(options, 'options')
     const usual = this.#scope.defaults.timing().ballot

@@ -144,6 +144,10 @@ export class Responding implements AsyncDisposable {
 
   declare [Symbol.asyncDispose]: () => Promise<void>
 
+  get [Symbol.toStringTag](): string {
+    return 'Responder'
+  }
+
   async release(): Promise<void> {
     this.#votes.delete(this)
     await this.#request?.release()

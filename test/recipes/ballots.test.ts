@@ -1,0 +1,49 @@
+import { afterEach, expect, it, vi } from 'vitest'
+import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
+
+const page = 'docs/ballots.md'
+const twoPhases = blockOf(page, "'schema'")
+const voter = () => ({ prepare: vi.fn((value: number): unknown => value), commit: vi.fn(), discard: vi.fn() })
+
+afterEach(() => void vi.unstubAllGlobals())
+
+it('voters accept a budget and reject a higher one, also after a reload and leave()', async () => {
+  const { story, a, b, c } = await threeTabs('budget')
+  const [block, show] = [blockOf(page, 'budget/'), vi.fn()]
+  await story.run(a, block, { show })
+  await story.run(b, block, { show })
+  await story.leave(b)
+  await story.reload(a)
+  expect(await story.run(a, block, { show }, '[votes.length, silent]')).toEqual([1, []])
+  expect(show.mock.calls).toMatchObject(Array(3).fill([{ value: 80 }]))
+  expect(await story.settle(c.page.room.ballots.propose('budget/may', 101))).toMatchObject({ outcome: 'rejected' })
+})
+
+it('a prepared voter discards its draft when another fails, and commits after that one has reloaded', async () => {
+  const reportError = vi.fn()
+  vi.stubGlobal('reportError', reportError)
+  const { story, a, b } = await threeTabs('two phases')
+  const [first, second] = [voter(), voter()]
+  await story.run(a, twoPhases, first)
+  await story.run(b, twoPhases, { ...second, prepare: () => b.page.thread.sleep(200).then(failing()) })
+  await story.until(() => first.discard.mock.calls.length === 1)
+  expect(reportError.mock.calls).toEqual([[failure]])
+  await story.reload(b)
+  await story.run(b, twoPhases, second)
+  await story.pass(500)
+  expect([first.commit.mock.calls, second.commit.mock.calls]).toEqual([[[2], [2]], [[2]]])
+})
+
+it('a voter that leaves before the verdict neither commits nor discards, and says so', async () => {
+  const { story, a, b } = await threeTabs('leaving voter')
+  const first = voter()
+  await story.run(a, twoPhases, first)
+  const proposing = story.start(b, twoPhases, { ...voter(), prepare: () => b.page.thread.sleep(2_000) })
+  await story.pass(1_000)
+  await story.leave(a)
+  await story.end(proposing)
+  expect([first.prepare, first.commit, first.discard].map(({ mock }) => mock.calls.length)).toEqual([2, 1, 0])
+  expect(story.logged).toMatchObject([['the draft is still open', { name: 'RoomLeftError' }]])
+})
+
+itRunsEveryBlock(page)
