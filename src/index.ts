@@ -9,7 +9,7 @@ export type {
   PartyOptions,
   Passed,
 } from './client/barrier.js'
-export type { BookingRequest, Calendar, CalendarOptions, FreeQuery, TimeRange } from './client/calendar.js'
+export type { BookingRequest, BookOptions, Calendar, CalendarOptions, FreeQuery, TimeRange } from './client/calendar.js'
 export type { Booking, Slot } from './client/calendar-slots.js'
 export type { Counter } from './client/counter.js'
 export type {
@@ -18,6 +18,7 @@ export type {
   ElectionOptions,
   ElectionView,
   Leadership,
+  LeadOptions,
   StandOptions,
 } from './client/election.js'
 export { errorOf } from './client/error-of.js'
@@ -42,7 +43,7 @@ export { asStore, type Loadable, type Observable, type Subscription, type Unsubs
 export type { JoinOptions } from './client/options.js'
 export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presence/intents.js'
 export type { Presence } from './client/presence/presence.js'
-export type { QueueView, TakeOptions, Task, WorkQueue } from './client/queue.js'
+export type { QueueView, TakeOptions, Task, WorkOptions, WorkQueue } from './client/queue.js'
 export type { Member, Metrics, Room, RoomEventMap, RoomReset, RoomStatus, Settings } from './client/room.js'
 export type { Permit } from './client/semaphore/permit.js'
 export type { AcquireOptions, Semaphore, SemaphoreOptions } from './client/semaphore/semaphore.js'

@@ -87,28 +87,19 @@ async function plan(room: Room, job: Search, fence: Fence): Promise<void> {
 
 /** Runs trials until all are done, also those that a closed tab had taken. */
 async function work(room: Room, job: Search): Promise<void> {
-  const drained = new AbortController()
-  const { signal } = drained
-  const stop = (error?: unknown) => drained.abort(error ?? 'drained')
-  whenDrained(room).then(stop, stop)
-  try {
-    for (;;) {
-      await using task = await room.queue<Trial>('trial/').take({ signal })
-      await room.store.set(`result/${task.key}`, await job.run(task.value), { fence: task })
-      await task.done()
-    }
-  } catch (error) {
-    if (error !== 'drained') throw error
-  }
+  const trials = room.queue<Trial>('trial/')
+  const stop = new AbortController()
+  await Promise.all([
+    trials.work(async (task) => room.store.set(`result/${task.key}`, await job.run(task.value), { fence: task }), {
+      signal: stop.signal,
+    }),
+    trials.drained().finally(() => stop.abort()),
+  ])
 }
 
-async function whenDrained(room: Room): Promise<void> {
-  for await (const _view of room.queue('trial/').observe()) if (await isDrained(room)) return
-}
-
-/** A trial that has failed five times rests in the queue, and the search goes on without it. */
+/** A trial that has failed five times is dead-lettered, and the search goes on without it. */
 async function isDrained(room: Room): Promise<boolean> {
-  // The store is asked, because an observer shows an empty queue until it has its first value.
-  const left = await room.store.entries('trial/')
-  return left.length === room.queue('trial/').observe().current.resting.length
+  const view = room.queue('trial/').observe()
+  await view.loaded
+  return (await room.store.entries('trial/')).length === view.current.resting.length
 }

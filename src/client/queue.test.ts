@@ -1,10 +1,10 @@
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { encodeValue } from '../shared/value.js'
 import { LimitExceededError, StaleFenceError, TaskLostError } from './errors.js'
 import { RoomConnection } from './page/connection.js'
 import { RoomQueue, type Task } from './queue.js'
 import type { Scope } from './scope.js'
-import { TestClock, TestPort, testScope } from './test-port.js'
+import { quiet, TestClock, TestPort, testScope } from './test-port.js'
 
 let port: TestPort
 let scope: Scope
@@ -27,6 +27,7 @@ async function take(): Promise<Task> {
     { type: 'queue.taken', key: 'jobs/a', value: encodeValue(3), tries: 2, token: 7 },
     true,
   )
+  await port.settle('queue.start', { type: 'queue.noted' }, false)
   return taking
 }
 
@@ -40,7 +41,7 @@ it('push() sets a new key each time, with the options of a write', () => {
 })
 
 it('the longest prefix leaves room for the rest of a key', () => {
-  void new RoomQueue(scope, 'x'.repeat(960)).push(1)
+  void new RoomQueue(scope, '/'.repeat(960)).push(1)
   expect(port.calls('store.set')).toHaveLength(1)
   expect(() => new RoomQueue(scope, 'x'.repeat(961))).toThrow(LimitExceededError)
 })
@@ -53,6 +54,11 @@ it('wrong arguments are refused before anything is sent', async () => {
   await expect(queue.take({ lease: Number.NaN })).rejects.toThrow('options.lease: expected 150 to 86400000 ms, got NaN')
   await expect(queue.take({ signal: {} as never })).rejects.toThrow('options.signal: expected an AbortSignal')
   await expect(queue.take(3 as never)).rejects.toThrow('options: expected an object, got number')
+  await expect(queue.take({ tries: 0 })).rejects.toThrow('options.tries: expected a whole number from 1')
+  await expect(queue.work(null as never)).rejects.toThrow('handler: expected a function, got null')
+  for (const name of ['concurrency', 'delay', 'tries', 'onError', 'signal'])
+    await expect(queue.work(() => {}, { [name]: -1 })).rejects.toThrow(`options.${name}: expected`)
+  await expect(queue.drained({ signal: AbortSignal.abort('no') })).rejects.toBe('no')
   await expect(queue.retry(null as never)).rejects.toThrow('key: expected a string, got null')
   expect([port.asked, port.requests('queue.take')]).toEqual([[], []])
 })
@@ -64,6 +70,31 @@ it('take() is withdrawn by its signal', async () => {
   controller.abort('enough')
   await expect(taking).rejects.toBe('enough')
   expect(port.calls('release')).toHaveLength(1)
+})
+
+it('warns once about a prefix that ends in a letter or digit', () => {
+  using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  for (const prefix of ['email', 'email', 'email/', 'email:', 'v2', 'почта']) new RoomQueue(scope, prefix)
+  expect(warn.mock.calls.map(([text]) => text.split('"')[1])).toEqual(['email', 'v2', 'почта'])
+})
+
+it('take() asks again for a task that is lost before its start, and gives one back if it is aborted then', async () => {
+  const controller = new AbortController()
+  const taking = queue.take({ signal: controller.signal })
+  const taken = { type: 'queue.taken', key: 'jobs/a', value: encodeValue(3), tries: 1, token: 7 } as const
+  port.tell({ type: 'lost', handle: await port.settle('queue.take', taken, true), reason: 'revoked' })
+  await quiet()
+  const handle = await port.settle('queue.take', taken, true)
+  controller.abort('enough')
+  await expect(taking).rejects.toBe('enough')
+  expect(port.calls('release')).toContainEqual({ type: 'release', handle })
+  expect(port.requests('queue.fail')).toEqual([])
+})
+
+it('work() and drained() reject with the error of a room that fails', async () => {
+  const calls = Promise.allSettled([queue.work(() => {}, { concurrency: 2 }), queue.drained()])
+  scope.connection.fail({ code: 'storage', message: 'full' })
+  expect(await calls).toMatchObject([{ reason: { code: 'storage' } }, { reason: { code: 'storage' } }])
 })
 
 describe('a task', () => {

@@ -1,18 +1,22 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { AnswerTo } from '../machine/answers.js'
+import { queueWaitsMax, retryDelay, triesMax } from '../machine/queue/limits.js'
+import type { RetryTerms } from '../machine/queue/state.js'
 import type { QueueRecord } from '../machine/queue/view.js'
 import { durationMax } from '../machine/settings.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
-import { checkDuration, checkMembers } from './arguments.js'
-import { TaskLostError } from './errors.js'
+import { checkDuration, checkInteger, checkMembers } from './arguments.js'
+import { ComityError, IncompatiblePeerError, OutcomeUnknownError, StaleFenceError, TaskLostError } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
+import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
-import type { Observable } from './observable.js'
+import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 import { checkKey } from './store/arguments.js'
 import { checkPrefix, randomId } from './store/new-keys.js'
 import { RoomStore, type SetOptions } from './store/store.js'
+import { boundWait, type WaitBounds, type WhenNoQuorum } from './wait.js'
 
 export interface TakeOptions {
   /**
@@ -20,10 +24,26 @@ export interface TakeOptions {
    * day. It does not limit the work of a page that runs. Default: `timing.lease`, 10,000.
    */
   lease?: number
+  /** The task is dead-lettered when so many tries have failed or crashed: 1 to `Infinity`. Default: 5. */
+  tries?: number
+  /**
+   * How long the task waits after its first failed try, ms, from 0 to a day. Doubles with each
+   * further try, up to 5 minutes. Default: 1,000.
+   */
+  delay?: number
   /** Withdraws the request while it waits. */
   signal?: AbortSignal
   /** What the call does while the room has no quorum. Default: the option given to `join`. */
   whenNoQuorum?: 'wait' | 'reject'
+}
+
+export interface WorkOptions<T = Value> extends Pick<TakeOptions, 'lease' | 'tries' | 'delay'> {
+  /** How many tasks this page works on at once, 1 to 1,024. Default: 1. */
+  concurrency?: number
+  /** Stops taking tasks. The handlers that run are left to finish. */
+  signal?: AbortSignal
+  /** Gets what the handler throws before `task.signal` aborts. Default: reports an uncaught error. */
+  onError?: (error: unknown, task: Task<T>) => void
 }
 
 /** A task that this page works on. No other page gets it until it is released or lost. */
@@ -31,7 +51,7 @@ export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
   /** The key of the task in the store. */
   readonly key: string
   readonly value: T
-  /** How often the task was handed out, this time included: 1 to 5. */
+  /** The number of this try: 1, plus the tries that have failed or crashed. */
   readonly tries: number
   /** The same as `key`. With `token` it makes the task a fence. */
   readonly name: string
@@ -42,7 +62,10 @@ export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
    * `statechange` event.
    */
   readonly state: HoldState
-  /** Aborts with a `TaskLostError` when the task is lost. Not after `done()` or `release()`. */
+  /**
+   * Aborts with a `TaskLostError` when the task is lost or the page leaves the room. Not after
+   * `done()` or `release()`.
+   */
   readonly signal: AbortSignal
   /**
    * The time at which `state` stops being `held` unless the lease is renewed, on the clock of
@@ -56,19 +79,21 @@ export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
    */
   done(): Promise<void>
   /**
-   * Gives the task back unfinished, to its old place in the queue. The try counts. Does nothing if
-   * the task is done, released or lost.
+   * Gives the task back as a failed try. It returns to its old place in the queue after its delay,
+   * or after `after` ms, from 0 to a day. Does nothing if the task is done, released or lost.
    */
-  release(): Promise<void>
+  release(options?: { after?: number }): Promise<void>
 }
 
 /** The state of a queue for a user interface, read from this peer's copy of the log. */
 export interface QueueView {
-  /** The number of free tasks. */
+  /** The number of tasks that will be handed out. */
   readonly waiting: number
+  /** How many of the waiting tasks pause after a failed try. */
+  readonly delayed: number
   /** The tasks that pages work on, sorted by key. */
   readonly taken: readonly { readonly key: string; readonly peerId: string; readonly tries: number }[]
-  /** The keys of the tasks that rest after five tries, sorted. */
+  /** The keys of the dead-lettered tasks, sorted. */
   readonly resting: readonly string[]
 }
 
@@ -90,12 +115,26 @@ export interface WorkQueue<T = Value> {
    */
   take(options?: TakeOptions): Promise<Task<T>>
   /**
-   * Gives five new tries to the resting task with this key, or to all resting tasks of the queue.
+   * Calls `handler` for one task after the other. A task is done when the handler returns, and its
+   * try has failed when the handler throws. Waits while the room has no quorum.
+   *
+   * Resolves when `signal` has aborted or the page has left the room, and all handlers have settled.
+   * Rejects with the other errors of `take`, and with that of a room that has failed.
+   */
+  work(handler: (task: Task<T>) => unknown, options?: WorkOptions<T>): Promise<void>
+  /**
+   * Resolves once no task is waiting or taken, with the keys of the dead-lettered ones. Sees each
+   * `push` that this page has called before. Rejects with `NoQuorumError`, `RoomLeftError` and the
+   * reason of the signal.
+   */
+  drained(options?: Pick<TakeOptions, 'signal' | 'whenNoQuorum'>): Promise<Pick<QueueView, 'resting'>>
+  /**
+   * Gives new tries to the dead-lettered task with this key, or to all such tasks of the queue.
    * Resolves with their number.
    */
   retry(key?: string): Promise<number>
-  /** Shows the tasks, for a user interface. Empty until the worker has answered. */
-  observe(): Observable<QueueView>
+  /** Shows the tasks, for a user interface. */
+  observe(): Loadable<QueueView>
 }
 
 export class RoomQueue<T = Value> implements WorkQueue<T> {
@@ -108,6 +147,14 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     this.#scope = scope
     this.prefix = checkPrefix(prefix)
     this.#newId = newId
+    if (/[\p{L}\p{M}\p{N}]$/u.test(this.prefix))
+      this.#warn(
+        `hands out and deletes every key that begins so, such as "${prefix}Settings". End the prefix with "/".`,
+      )
+  }
+
+  get [Symbol.toStringTag](): string {
+    return 'WorkQueue'
   }
 
   async push(task: T, options?: SetOptions): Promise<string> {
@@ -116,13 +163,83 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     return key
   }
 
-  async take(options?: TakeOptions): Promise<Task<T>> {
+  async take(options?: TakeOptions): Promise<HeldTask<T>> {
     const given = checkMembers(options, 'options')
     const { heartbeat, lease: usual } = this.#scope.defaults.timing()
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, durationMax) ?? usual)
     const command = { type: 'queue.take', prefix: this.prefix, lease } as const
     const bounds = this.#scope.boundsOf(given)
-    return holdOf(this.#scope, { command, bounds }, (taken, source) => new HeldTask<T>(source, taken, lease))
+    const { tries = triesMax } = given
+    const terms = {
+      prefix: this.prefix,
+      // The log has no infinite numbers.
+      tries: tries === Infinity ? Number.MAX_SAFE_INTEGER : checkInteger(tries, 'options.tries', 1),
+      delay: Math.ceil(checkDuration(given['delay'], 'options.delay', 0, durationMax) ?? retryDelay),
+    }
+    for (;;) {
+      const task = await holdOf(
+        this.#scope,
+        { command, bounds },
+        (taken, source) => new HeldTask<T>(source, taken, lease),
+      )
+      try {
+        await task.start(terms, bounds, lease)
+      } catch (error) {
+        if (error instanceof IncompatiblePeerError)
+          this.#warn('gives each task five tries without a delay, until every member of the room is updated.')
+        else {
+          task.giveBack()
+          if (error instanceof ComityError && error.code === 'lock-lost') continue
+          throw error
+        }
+      }
+      if (!task.signal.aborted) return task
+    }
+  }
+
+  async work(handler: (task: Task<T>) => unknown, options?: WorkOptions<T>): Promise<void> {
+    checkFunction(handler, 'handler')
+    const { concurrency = 1, ...given } = checkMembers(options, 'options')
+    const count = checkInteger(concurrency, 'options.concurrency', 1, queueWaitsMax)
+    const onError = checkOnError(options?.onError)
+    await repeat(this.#scope, this.#scope.boundsOf(given).signal, count, async (signal) => {
+      const task = await this.take({ ...given, signal, whenNoQuorum: 'wait' })
+      try {
+        await handler(task)
+      } catch (error) {
+        if (!task.signal.aborted) onError(error, task)
+        return task.release()
+      }
+      if (task.state === 'lost' || task.state === 'released') return
+      await task.finish('wait').catch((error) => {
+        // The task was lost meanwhile. If it is still in the store, it is handed out again.
+        if (!(error instanceof StaleFenceError || error instanceof OutcomeUnknownError)) throw error
+      })
+    })
+  }
+
+  async drained(options?: Pick<TakeOptions, 'signal' | 'whenNoQuorum'>): Promise<Pick<QueueView, 'resting'>> {
+    const scope = this.#scope
+    const bounds = scope.boundsOf(checkMembers(options, 'options'))
+    const isDrained = ({ waiting, taken }: QueueView) => waiting + taken.length === 0
+    return whileInRoom(scope, bounds.signal, (stop) => {
+      const fail = (error: unknown) => stop.abort(error)
+      const ends = [boundWait(scope.connection, bounds, () => new Error(), fail)]
+      const drained = new Promise<Pick<QueueView, 'resting'>>((resolve) => {
+        // This peer's copy may lack the latest tasks, so a quorum confirms what it shows.
+        const confirm = async () => {
+          const view = await scope.view<QueueRecord>('queue', this.prefix, 'linearizable', 'wait')
+          if (isDrained(view)) resolve({ resting: view.resting })
+        }
+        const end = scope.connection.watch({ type: 'part', primitive: 'queue', name: this.prefix }, (told) => {
+          if (told.type === 'part' && isDrained(told.view as QueueRecord)) confirm().catch(fail)
+        })
+        ends.push(end)
+      })
+      return unlessAborted(drained, stop.signal).finally(() => {
+        for (const end of ends) end()
+      })
+    })
   }
 
   async retry(key?: string): Promise<number> {
@@ -131,9 +248,14 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     return count
   }
 
-  observe(): Observable<QueueView> {
-    const show = (record: QueueRecord | null) => record ?? { waiting: 0, taken: [], resting: [] }
+  observe(): Loadable<QueueView> {
+    const show = (record: QueueRecord | null) => record ?? { waiting: 0, delayed: 0, taken: [], resting: [] }
     return observePart(this.#scope, 'queue', this.prefix, show)
+  }
+
+  #warn(text: string): void {
+    const warning = `comity: the queue ${JSON.stringify(this.prefix)} ${text}`
+    this.#scope.once(warning, () => console.warn(warning))
   }
 }
 
@@ -150,11 +272,33 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
     this.tries = tries
   }
 
-  async done(): Promise<void> {
-    this.#deleted ??= new RoomStore(this.scope).delete(this.key, { fence: this })
+  /** The work must wait for this: a task that crashes its page at once would never be counted. */
+  start(terms: RetryTerms, bounds: WaitBounds, lease: number): Promise<unknown> {
+    return this.ask({ command: { type: 'queue.start', ...terms }, bounds, lease })
+  }
+
+  /** Frees the task without counting the try. */
+  giveBack(): void {
+    super.release().catch(() => {})
+  }
+
+  override async release(options?: { after?: number }): Promise<void> {
+    const after = checkDuration(checkMembers(options, 'options')['after'], 'options.after', 0, durationMax)
+    const command = { type: 'queue.fail', after: after === undefined ? null : Math.ceil(after) } as const
+    // Refused if the task has ended, and below machine version 4, where the release counts the try.
+    this.ask({ command, bounds: {} }).catch(() => {})
+    await super.release()
+  }
+
+  done(): Promise<void> {
+    return this.finish(this.scope.defaults.whenNoQuorum)
+  }
+
+  async finish(whenNoQuorum: WhenNoQuorum): Promise<void> {
+    this.#deleted ??= new RoomStore(this.scope).delete(this.key, { fence: this, whenNoQuorum })
     // The room takes a deleted task from its holder, which must not abort `signal` here. The release
     // follows the deletion in the log, so it frees the task only if the deletion has failed.
-    this.release().catch(() => {})
+    this.giveBack()
     await this.#deleted
   }
 

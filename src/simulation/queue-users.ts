@@ -36,7 +36,8 @@ export class QueueUsers {
     const { room, thread } = page
     // Every request gives up at some time, since the queue may stay empty.
     const signal = abortAfter(page, prng.between(0, 6_000))
-    const task = await room.queue<string>(prefix).take({ lease: drawLease(page, prng), signal })
+    const retries = { tries: prng.pick([2, 3, 5]), delay: prng.pick([0, 100, 1_000]) }
+    const task = await room.queue<string>(prefix).take({ lease: drawLease(page, prng), signal, ...retries })
     this.#holds.got(page, task)
     if (task.value.startsWith(poison)) return task.release()
     // The user ignores `task.state`, so the fence has to refuse the writes of a lost task.
@@ -46,7 +47,7 @@ export class QueueUsers {
         'task result',
         async () => void (await room.store.set('result', tools.value(), { fence: task })),
       )
-    if (prng.chance(0.2)) return task.release()
+    if (prng.chance(0.2)) return task.release({ after: prng.between(0, 2_000) })
     await task.done()
     if (!this.#sim.log.queues.wasDone(task.token))
       this.#sim.world.convict('queue', `${thread.name} finished ${task.key}, and did not delete it as its holder`)

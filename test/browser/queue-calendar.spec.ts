@@ -50,7 +50,9 @@ test('a task goes to the tab with the fewest, although another has waited longer
   const [a] = tabs
   const taken = []
   for (const { peerId } of [...tabs, ...tabs]) taken.push({ key: await push(a, 'even/', 'work'), peerId, tries: 1 })
-  await expect.poll(() => viewOf(a, 'even/')).toEqual({ waiting: 0, taken: expect.arrayContaining(taken), resting: [] })
+  await expect
+    .poll(() => viewOf(a, 'even/'))
+    .toEqual({ waiting: 0, delayed: 0, taken: expect.arrayContaining(taken), resting: [] })
 })
 
 test('a task that fails in each tab rests after five tries, and the queue goes on', async ({ share }) => {
@@ -63,7 +65,7 @@ test('a task that fails in each tab rests after five tries, and the queue goes o
       const { room } = window.kit
       const work = async () => {
         for (;;) {
-          const task = await room.queue<string>('jobs/').take()
+          const task = await room.queue<string>('jobs/').take({ delay: 10 })
           try {
             await room.store.set(`tries/${task.key}`, task.tries)
             await room.store.set('result', JSON.parse(task.value), { fence: task })
@@ -75,11 +77,11 @@ test('a task that fails in each tab rests after five tries, and the queue goes o
       }
       work().catch(() => {})
     })
-  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, taken: [], resting: [key] })
+  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, delayed: 0, taken: [], resting: [key] })
   expect([await a.get(`tries/${key}`), await a.get('result')]).toEqual([5, 'fine'])
   expect(await a.page.evaluate(() => window.kit.room.queue('jobs/').retry())).toBe(1)
   await a.set(key, '"mended"')
-  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, taken: [], resting: [] })
+  await expect.poll(() => viewOf(a, 'jobs/')).toEqual({ waiting: 0, delayed: 0, taken: [], resting: [] })
   expect(await a.get('result')).toBe('mended')
 })
 
@@ -105,4 +107,54 @@ test('a tab that crashes leaves its task and its ephemeral booking to the others
   await expect.poll(free).toEqual([{ start: 0, end: 5 }])
   expect(await b.page.evaluate((key) => window.kit.room.calendar('desk/').cancel(key), kept.key)).toBe(true)
   expect(await free()).toEqual([{ start: 0, end: 10 }])
+})
+
+test('work() and lead() pass to another tab after a reload, which uses no try', async ({ meet }) => {
+  const [a, b] = (await (await meet('one browser')).openAll(2)) as [Tab, Tab]
+  await push(a, 'long/', 'work')
+  await a.page.evaluate(async () => {
+    const { room } = window.kit
+    await new Promise((leads) => room.election('host').lead(leads))
+    await new Promise((works) => room.queue('long/').work(() => new Promise(() => works(null))))
+  })
+  const seen = b.page.evaluate(async () => {
+    const { room } = window.kit
+    const tries: number[] = []
+    const signals: AbortSignal[] = []
+    const failOnce = (task: { tries: number }) => tries.push(task.tries) === 1 && Promise.reject(new Error('down'))
+    const loops = [
+      room.election('host').lead(({ signal }) => signals.push(signal)),
+      room.queue('long/').work(failOnce, { delay: 50, onError() {} }),
+    ]
+    const { resting } = await room.queue('long/').drained()
+    await Promise.all([room.leave(), ...loops])
+    return { tries, resting, ends: signals.map(({ reason }) => reason.reason) }
+  })
+  await a.page.reload()
+  expect(await seen).toEqual({ tries: [1, 2], resting: [], ends: ['left'] })
+})
+
+test('book() takes at most twice as long among 4,000 bookings as among 400', async ({ meet }) => {
+  const [a] = (await (await meet('one browser')).openAll(1)) as [Tab]
+  const [few = 0, many = 0] = await a.page.evaluate(async () => {
+    const filled = async (count: number) => {
+      const room = await window.kit.comity.join(`${window.kit.room.name} ${count}`)
+      for (let from = 0; from < count; from += 50) {
+        const starts = Array.from({ length: 50 }, (_, i) => from + i)
+        const then = starts.map((start) => ({ set: `hall/booking:${start}`, value: { start, end: start + 1 } }))
+        await room.store.transact({ then })
+      }
+      return { hall: room.calendar('hall/'), times: [] as number[] }
+    }
+    const halls = [await filled(400), await filled(4_000)]
+    // In turns, so that the load of the machine is the same for both.
+    for (let start = -80; start < 0; start++)
+      for (const { hall, times } of halls) {
+        const since = performance.now()
+        await hall.book({ start, end: start + 1 })
+        times.push(performance.now() - since)
+      }
+    return halls.map(({ times }) => times.sort((a, b) => a - b)[40])
+  })
+  expect(many / few).toBeLessThan(2)
 })

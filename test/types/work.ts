@@ -32,3 +32,11 @@ export async function calendars(room: Room, job: Job, error: unknown): Promise<r
   await calendar.free({ duration: 1 })
   return error instanceof ConflictError ? error.conflicts : calendar.free({ duration: 1, from: 0 })
 }
+
+export async function loops(room: Room, job: Job): Promise<void> {
+  await room.queue<Job>('jobs/').work(({ value }) => value.url, { onError: (_error, task) => task.value.url })
+  await room.election('host').lead(({ signal }) => signal.aborted, { attributes: job })
+  await room.election('host').stand({ attributes: job })
+  // @ts-expect-error a function cannot be stored
+  await room.election('host').stand({ attributes: { run() {} } })
+}

@@ -14,6 +14,23 @@ export const commands = {
     takes: { prefix: v.string(), lease: integer },
     gives: { 'queue.taken': { key: v.string(), value: bytes, tries: positive, token: positive } },
   },
+  /**
+   * The page has received the task of the command `request`, so a crash counts as a try from now on.
+   * The other fields are its `RetryTerms`.
+   */
+  'queue.start': {
+    since: 4,
+    kind: 'about',
+    takes: { request: positive, prefix: v.string(), tries: positive, delay: natural },
+    gives: { 'queue.noted': {} },
+  },
+  /** Gives the task back as a failed try. `after` replaces the delay of its terms, ms. */
+  'queue.fail': {
+    since: 4,
+    kind: 'about',
+    takes: { request: positive, after: v.nullable(natural) },
+    gives: { 'queue.noted': {} },
+  },
   /** Hands out resting tasks again: the one with this key, or all with this prefix. */
   'queue.retry': {
     since: 3,

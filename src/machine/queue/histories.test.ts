@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { isThorough } from '../../../test/thorough.js'
 import { applyEntry, decodeMachine, encodeMachine } from '../machine.js'
 import { lock, put } from '../test-script.js'
-import { triesMax } from './limits.js'
 import { queue } from './queue.js'
+import { isResting } from './retries.js'
 import { Works } from './test-queue.js'
 
 // Random histories of two queues, one of them within the other, with the rules that must hold in
@@ -13,7 +13,7 @@ import { Works } from './test-queue.js'
 const peers = ['ann', 'bob', 'cid'] as const
 const operation = fc.record({
   do: fc.constantFrom(
-    ...['push', 'take', 'take', 'take', 'take', 'release', 'release', 'release', 'crash', 'done'],
+    ...['push', 'take', 'take', 'take', 'take', 'release', 'fail', 'fail', 'start', 'pass', 'crash', 'done'],
     ...['sleep', 'delete', 'retry'],
   ),
   peer: fc.constantFrom(...peers),
@@ -35,6 +35,9 @@ function perform(w: Works<(typeof peers)[number]>, { do: what, peer, key, prefix
   else if (what === 'crash') w.crash(peer)
   else if (what === 'sleep') w.expire(peer, pick > 50 ? 10_000 : 5_000)
   else if (what === 'retry') w.send(peer, { type: 'queue.retry', prefix, key: pick > 50 ? null : key })
+  else if (what === 'pass') w.pass(pick * 100)
+  else if (request && what === 'start') w.start(peer, request, { tries: 1 + (pick % 2) })
+  else if (request && what === 'fail') w.fail(peer, request, pick > 50 ? null : pick)
   else if (request && what === 'release') w.send(peer, { type: 'queue.release', request })
   else if (request) expect(w.done(peer, request)).toMatchObject({ type: 'store.deleted', existed: true })
 }
@@ -63,14 +66,17 @@ it('no request waits while there is a task for it, no task has two workers, and 
         expect(new Set(holders).size).toBe(holders.length)
         const free = [...script.state.store.items.keys()].filter((key) => {
           const task = tasks.get(key)
-          return !task || (!task.holder && task.tries < triesMax)
+          return !task || (!task.holder && !task.pause && !isResting(task))
         })
         expect(waits.filter(({ prefix }) => free.some((key) => key.startsWith(prefix)))).toEqual([])
         if (waits.length > 0) seen.add('waits')
-        for (const { holder, tries } of tasks.values()) if (!holder && tries === triesMax) seen.add('rests')
+        for (const task of tasks.values()) {
+          if (isResting(task)) seen.add('rests')
+          if (task.pause) seen.add('pauses')
+        }
       }
     }),
     { numRuns: isThorough ? 400 : 50 },
   )
-  expect([...seen].sort()).toEqual(['rests', 'waits'])
+  expect([...seen].sort()).toEqual(['pauses', 'rests', 'waits'])
 })

@@ -36,7 +36,8 @@ describe('a queue', () => {
   it('gives a released task back to its old place', () => {
     const w = new Works('ann', 'bob')
     w.push('ann', '1', '2')
-    w.send('ann', { type: 'queue.release', request: w.take('ann') })
+    w.fail('ann', w.take('ann'))
+    w.pass(1_000)
     expect([w.take('bob'), w.take('bob')].map((take) => w.task('bob', take))).toEqual(['1 2', '2 1'])
   })
 
@@ -80,6 +81,7 @@ describe('a worker that dies', () => {
     const waits = w.take('ann')
     expect(viewOf(w.room.script.state, 'queue', 'jobs/')).toEqual({
       waiting: 0,
+      delayed: 0,
       taken: [{ key: 'jobs/good', peerId: 'ann', tries: 1 }],
       resting: ['jobs/bad'],
     })
@@ -116,13 +118,72 @@ describe('a worker that dies', () => {
     const w = new Works('ann', 'bob')
     w.send('ann', lock('a', { lease: 60_000 }))
     w.push('bob', '1')
-    w.take('ann')
+    const held = w.take('ann')
     const waits = w.take('ann')
     for (let silence = 10_000; silence < 60_000; silence += 1_000) w.expire('ann', silence)
     const { ann } = w.room.sessions
-    expect(w.lost).toEqual([`${ann} ${waits} revoked`, `${ann} ${waits - 1} expired`])
+    expect(w.lost).toEqual([`${ann} ${waits} revoked`, `${ann} ${held} expired`])
     expect(w.task('bob', w.take('bob'))).toBe('1 2')
     expect(stateOf(w.room.script.state, ann, 1)).toBe('held')
+  })
+})
+
+describe('a try', () => {
+  it('does not count for pages that die before they have the task, withdraw, or say goodbye', () => {
+    const w = new Works('ann', 'bob', 'cid', 'dan')
+    const [, bob, cid, dan] = [w.take('ann'), w.take('bob'), w.take('cid'), w.take('dan')]
+    w.push('dan', '1')
+    w.crash('ann')
+    w.send('bob', { type: 'queue.release', request: bob })
+    w.start('cid', cid)
+    w.close('cid')
+    expect(w.task('dan', dan)).toBe('1 1')
+  })
+
+  it('is followed by a delay that doubles up to five minutes, for any number of tries', () => {
+    const w = new Works('ann')
+    w.push('ann', '1')
+    let request = w.take('ann')
+    for (let tries = 1; tries < 40; tries++) {
+      w.start('ann', request, { tries: 40 })
+      w.fail('ann', request)
+      request = w.take('ann')
+      w.pass(Math.min(300_000, 500 * 2 ** tries) - 100)
+      expect(viewOf(w.script.state, 'queue', 'jobs/')).toMatchObject({ waiting: 1, delayed: 1 })
+      w.pass(100)
+      expect(w.task('ann', request)).toBe(`1 ${tries + 1}`)
+    }
+  })
+
+  it('goes to another page than the one that failed, although that one has waited longer', () => {
+    const w = new Works('ann', 'bob')
+    w.push('ann', '1')
+    w.fail('ann', w.take('ann'))
+    const [ann, bob] = [w.take('ann'), w.take('bob')]
+    w.pass(1_000)
+    expect([w.task('ann', ann), w.task('bob', bob)]).toEqual([null, '1 2'])
+  })
+
+  it('waits no more than 10 s for a page that keeps its own task', () => {
+    const w = new Works('ann', 'bob')
+    w.push('ann', '1', '2')
+    w.take('bob')
+    w.fail('ann', w.take('ann'))
+    const again = w.take('ann')
+    w.pass(1_000)
+    expect(w.task('ann', again)).toBeNull()
+    w.pass(10_000)
+    expect(w.task('ann', again)).toBe('2 2')
+  })
+
+  it('is neither started nor failed by another page, nor with too long a delay', () => {
+    const w = new Works('ann', 'bob')
+    w.push('ann', '1')
+    const ann = w.take('ann')
+    for (const sent of [w.start('bob', ann), w.fail('bob', ann)])
+      expect(w.told('bob', sent)).toMatchObject({ failure: { code: 'lock-lost' } })
+    for (const sent of [w.start('ann', ann, { delay: 1e15 }), w.fail('ann', ann, 1e15)])
+      expect(w.told('ann', sent)).toMatchObject({ failure: { code: 'limit-exceeded' } })
   })
 })
 

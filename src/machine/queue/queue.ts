@@ -1,20 +1,24 @@
 import * as v from 'valibot'
 import { compareStrings } from '../../shared/codec.js'
 import type { SessionId } from '../command.js'
+import { compareDeadlines, type Deadline } from '../deadline.js'
 import {
   type CommandTarget,
   type Definition,
   definePrimitive,
   type Failed,
+  refuse,
   type SessionClaim,
   type Turn,
 } from '../define.js'
-import { positive } from '../schema.js'
+import { natural, positive } from '../schema.js'
+import { durationMax } from '../settings.js'
 import { limitExceeded, type MachineState } from '../state.js'
 import { storeKeyMax } from '../store/command.js'
 import type { Item } from '../store/state.js'
 import { commands, type QueueCommands } from './commands.js'
 import { queueWaitsMax, taskLeaseMax, triesMax } from './limits.js'
+import { afterPause, backoffOf, failureRank, isPausedFor, isResting } from './retries.js'
 import type { Queues, TaskRecord, Wait } from './state.js'
 import { viewQueue } from './view.js'
 
@@ -32,11 +36,34 @@ export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive
       if (refused) return refused
       const { waits } = turn.state
       const wait: Wait = { ...caller, prefix, lease }
-      const oldest = oldestFree(turn, prefix)
+      const oldest = oldestFree(turn, wait)
       if (oldest !== null) give(turn, oldest, wait)
       else if (waits.length >= queueWaitsMax)
         return limitExceeded('queueWaits', queueWaitsMax, `${queueWaitsMax} requests wait for tasks already`)
       else waits.push(wait)
+      return null
+    },
+    'queue.start': (turn, { request, prefix, tries, delay }, caller) => {
+      const task = taskOf(turn, { session: caller.session, request })
+      if (!task?.holder || !task.key.startsWith(prefix)) return notHeld()
+      if (delay > durationMax) return delayTooLong(delay)
+      const terms = { prefix, tries, delay }
+      turn.state.tasks.set(task.key, { ...task, terms, holder: { ...task.holder, isStarted: true } })
+      turn.answer(caller, { type: 'queue.noted' })
+      return null
+    },
+    'queue.fail': (turn, { request, after }, caller) => {
+      const { session } = caller
+      const { sessions, clusterTime } = turn.machine
+      const task = taskOf(turn, { session, request })
+      if (!task) return notHeld()
+      if (after !== null && after > durationMax) return delayTooLong(after)
+      const others = (task.failedIn ?? []).filter((other) => other !== session && sessions.has(other))
+      const failed = { ...task, holder: null, failedIn: [...others, session] }
+      const pause = { at: clusterTime + (after ?? backoffOf(task)), index: turn.index, token: 0 }
+      turn.state.tasks.set(task.key, isResting(failed) ? failed : { ...failed, pause })
+      turn.changed(task.key)
+      turn.answer(caller, { type: 'queue.noted' })
       return null
     },
     'queue.retry': (turn, { prefix, key }) => {
@@ -53,19 +80,40 @@ export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive
   },
   claims: claimsOf,
   waitsExpire: true,
-  ended: (turn, claims) => {
+  ended: (turn, claims, unclean) => {
     const { waits, tasks } = turn.state
     const isOver = (one: CommandTarget) => claims.some((claim) => isSame(claim, one))
     waits.splice(0, waits.length, ...waits.filter((wait) => !isOver(wait)))
     const freed = [...tasks.values()].filter(({ holder }) => holder && isOver(holder))
     for (const task of freed) {
-      tasks.set(task.key, { ...task, holder: null })
+      const isCounted = turn.machine.version < 4 || (unclean && task.holder?.isStarted)
+      const tries = isCounted ? task.tries : task.tries - 1
+      if (tries === 0) tasks.delete(task.key)
+      else tasks.set(task.key, { ...task, tries, holder: null })
       turn.changed(task.key)
     }
     handOut(
       turn,
       freed.map(({ key }) => key),
     )
+  },
+  nextDeadline: ({ tasks }) => {
+    let first: Deadline | null = null
+    for (const { pause } of tasks.values()) if (pause && (!first || compareDeadlines(pause, first) < 0)) first = pause
+    return first
+  },
+  fire: (turn) => {
+    const { tasks } = turn.state
+    const now = turn.machine.clusterTime
+    const taken = [...tasks.values()].filter(({ holder }) => holder)
+    const due = [...tasks.values()].filter(({ pause }) => pause && pause.at <= now)
+    for (const task of due.sort((a, b) => compareStrings(a.key, b.key))) {
+      tasks.set(task.key, afterPause(task, taken, now))
+      turn.changed(task.key)
+    }
+    // A ballot may have written a key in this entry. `stored` then hands it out as a new task.
+    const keys = due.flatMap(({ key, revision }) => (itemOf(turn, key)?.revision === revision ? [key] : []))
+    handOut(turn, keys)
   },
   stored: (turn, keys) => {
     const { tasks } = turn.state
@@ -102,8 +150,8 @@ function itemOf({ machine }: QueueTurn, key: string): Item | undefined {
   return machine.store.items.get(key)
 }
 
-function isResting({ tries, holder }: TaskRecord): boolean {
-  return holder === null && tries >= triesMax
+function taskOf({ state }: QueueTurn, hold: CommandTarget): TaskRecord | undefined {
+  return [...state.tasks.values()].find(({ holder }) => holder && isSame(holder, hold))
 }
 
 function isFree(turn: QueueTurn, key: string): boolean {
@@ -116,11 +164,12 @@ function compareAges(turn: QueueTurn, a: string, b: string): number {
   return (itemOf(turn, a)?.revision ?? 0) - (itemOf(turn, b)?.revision ?? 0) || compareStrings(a, b)
 }
 
-function oldestFree(turn: QueueTurn, prefix: string): string | null {
+function oldestFree(turn: QueueTurn, { prefix, session }: Wait): string | null {
   let oldest: string | null = null
-  for (const key of turn.machine.store.items.keys())
-    if (key.startsWith(prefix) && isFree(turn, key) && (oldest === null || compareAges(turn, key, oldest) < 0))
-      oldest = key
+  for (const key of turn.machine.store.items.keys()) {
+    if (!key.startsWith(prefix) || !isFree(turn, key) || isPausedFor(turn.state.tasks.get(key), session)) continue
+    if (oldest === null || compareAges(turn, key, oldest) < 0) oldest = key
+  }
   return oldest
 }
 
@@ -134,8 +183,13 @@ function handOut(turn: QueueTurn, keys: readonly string[]): void {
   const loadOf = ({ session }: CommandTarget) => loads.get(session) ?? 0
   for (const { holder } of tasks.values()) if (holder) loads.set(holder.session, loadOf(holder) + 1)
   for (const key of free) {
+    const task = tasks.get(key)
+    const compare = (a: Wait, b: Wait) =>
+      failureRank(task, a.session) - failureRank(task, b.session) || loadOf(a) - loadOf(b)
     let next: Wait | null = null
-    for (const wait of waits) if (key.startsWith(wait.prefix) && (!next || loadOf(wait) < loadOf(next))) next = wait
+    for (const wait of waits)
+      if (key.startsWith(wait.prefix) && !isPausedFor(task, wait.session) && (!next || compare(wait, next) < 0))
+        next = wait
     if (!next) continue
     waits.splice(waits.indexOf(next), 1)
     loads.set(next.session, loadOf(next) + 1)
@@ -146,10 +200,11 @@ function handOut(turn: QueueTurn, keys: readonly string[]): void {
 function give(turn: QueueTurn, key: string, { session, request, lease }: Wait): void {
   const { tasks } = turn.state
   const item = itemOf(turn, key) as Item
-  // Counted here, since a task that crashes its worker is never reported as failed.
-  const tries = (tasks.get(key)?.tries ?? 0) + 1
+  const { pause: _, ...before }: Partial<TaskRecord> = tasks.get(key) ?? {}
+  // `ended` takes back a try that has neither failed nor crashed.
+  const tries = (before.tries ?? 0) + 1
   const holder = { session, request, lease, token: turn.token() }
-  const task = { key, revision: item.revision, tries, holder }
+  const task = { ...before, key, revision: item.revision, tries, holder }
   tasks.set(key, task)
   turn.answer(holder, answerOf(task, holder.token, item))
   turn.changed(key)
@@ -173,6 +228,14 @@ function claimsOf({ waits, tasks }: Queues, session: SessionId, { store }: Machi
   return [...waiting, ...held].sort((a, b) => a.request - b.request)
 }
 
+function notHeld(): Failed {
+  return refuse('lock-lost', 'this page does not have the task')
+}
+
+function delayTooLong(delay: number): Failed {
+  return limitExceeded('delay', durationMax, `a delay is at most ${durationMax} ms, not ${delay}`)
+}
+
 function malformed(prefix: string, lease: number): Failed | null {
   if (prefix.length > storeKeyMax)
     return limitExceeded('storeKey', storeKeyMax, `the prefix of a queue has at most ${storeKeyMax} code units`)
@@ -190,8 +253,11 @@ const savedQueues = v.strictObject({
     v.strictObject({
       key: v.string(),
       revision: positive,
-      tries: v.pipe(positive, v.maxValue(triesMax)),
-      holder: v.nullable(v.strictObject({ ...request, token: positive })),
+      tries: positive,
+      holder: v.nullable(v.strictObject({ ...request, token: positive, isStarted: v.exactOptional(v.literal(true)) })),
+      terms: v.exactOptional(v.strictObject({ prefix: v.string(), tries: positive, delay: natural })),
+      failedIn: v.exactOptional(v.array(positive)),
+      pause: v.exactOptional(v.strictObject({ at: natural, index: positive, token: natural })),
     }),
   ),
 })
@@ -203,5 +269,7 @@ function checked(queues: Queues, { sessions, store }: MachineState): Queues {
     throw new TypeError('a snapshot has a worker of an unknown session')
   if (tasks.some(({ key, revision }) => store.items.get(key)?.revision !== revision))
     throw new TypeError('a snapshot has the record of a task that is not in the store')
+  if (tasks.some(({ tries, terms }) => !terms && tries > triesMax))
+    throw new TypeError('a snapshot has a task with too many tries')
   return queues
 }

@@ -1,3 +1,5 @@
+import type { SessionId } from '../command.js'
+import type { Deadline } from '../deadline.js'
 import type { CommandTarget } from '../define.js'
 
 /**
@@ -20,14 +22,36 @@ export interface TaskRecord {
   readonly key: string
   /** The revision of the key that was handed out. */
   readonly revision: number
-  /** How often it was handed out since then. */
+  /** The tries since then, the present one included. In machine version 3 each handout is one. */
   readonly tries: number
   /** Null while no worker has the task. */
   readonly holder: TaskHolder | null
+  /** Those of the last page that started it. This and the next fields came with machine version 4. */
+  readonly terms?: RetryTerms
+  /** The sessions whose tries have failed, the latest last. */
+  readonly failedIn?: readonly SessionId[]
+  readonly pause?: Pause
+}
+
+export interface RetryTerms {
+  /** The queue from which the page took the task. */
+  readonly prefix: string
+  /** The task is dead-lettered after so many tries. */
+  readonly tries: number
+  /** The delay after the first failed try, ms. */
+  readonly delay: number
+}
+
+/** The time after a failed try: first a delay, and then perhaps a reservation for other pages. */
+export interface Pause extends Deadline {
+  /** 0 during the delay. Else the newest token that those pages had when the task was reserved. */
+  readonly token: number
 }
 
 export interface TaskHolder extends CommandTarget {
   /** How long the task stays with a silent page, ms. */
   readonly lease: number
   readonly token: number
+  /** The page has confirmed that it has the task. */
+  readonly isStarted?: true
 }

@@ -15,8 +15,19 @@ export class Works<P extends string> extends AnsweringRoom<P> {
     )
   }
 
+  /** Asks for a task, and starts it if one is free. */
   take(peer: P, options: Partial<Extract<Command, { type: 'queue.take' }>> = {}): number {
-    return this.send(peer, { type: 'queue.take', prefix: 'jobs/', lease: 10_000, ...options })
+    const request = this.send(peer, { type: 'queue.take', prefix: 'jobs/', lease: 10_000, ...options })
+    if (this.task(peer, request)) this.start(peer, request)
+    return request
+  }
+
+  start(peer: P, request: number, terms: { tries?: number; delay?: number } = {}): number {
+    return this.send(peer, { type: 'queue.start', request, prefix: 'jobs/', tries: 5, delay: 1_000, ...terms })
+  }
+
+  fail(peer: P, request: number, after: number | null = null): number {
+    return this.send(peer, { type: 'queue.fail', request, after })
   }
 
   /** Sets the keys of these tasks, one entry for each. */

@@ -1,12 +1,14 @@
 import { compareStrings } from '../../shared/codec.js'
 import type { MachineState } from '../state.js'
-import { triesMax } from './limits.js'
+import { isResting } from './retries.js'
 import type { Queues } from './state.js'
 
 /** A queue as a page observes it. */
 export interface QueueRecord {
-  /** The number of tasks that can be handed out. */
+  /** The number of tasks that will be handed out. */
   readonly waiting: number
+  /** How many of them pause after a failed try. */
+  readonly delayed: number
   /** Sorted by key, as `resting` is. */
   readonly taken: readonly { readonly key: string; readonly peerId: string; readonly tries: number }[]
   /** The keys of the tasks that are not handed out any more. */
@@ -19,6 +21,7 @@ export function viewQueue({ tasks }: Queues, prefix: string, { store, sessions }
   const taken = known.flatMap(({ key, tries, holder }) =>
     holder ? [{ key, peerId: sessions.get(holder.session)?.peerId ?? '', tries }] : [],
   )
-  const resting = known.flatMap(({ key, tries, holder }) => (!holder && tries >= triesMax ? [key] : []))
-  return { waiting: keys.length - taken.length - resting.length, taken, resting }
+  const resting = known.filter(isResting).map(({ key }) => key)
+  const delayed = known.filter(({ pause }) => pause).length
+  return { waiting: keys.length - taken.length - resting.length, delayed, taken, resting }
 }

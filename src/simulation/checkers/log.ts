@@ -249,7 +249,7 @@ export class LogChecker {
     this.locks.applied(entry, instruction, applied)
     this.barriers.applied(instruction, applied)
     this.elections.applied(step)
-    this.queues.applied(step)
+    if (!hasEnded) this.queues.applied(step, this.machine.version)
     this.#fencedKeys.changed(changes)
     this.#countPermits(entry.index)
   }

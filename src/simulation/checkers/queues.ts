@@ -5,21 +5,30 @@ import type { World } from '../world.js'
 import type { Kept, TrueChange } from './changes.js'
 import type { Caller, Step } from './steps.js'
 
-/** A task rests after this many tries. Not imported, so that a wrong limit in the machine shows. */
-const triesMax = 5
+/** How long a retry is reserved for busy pages, ms. Not imported, so that a wrong value shows. */
+const reservedFor = 10_000
 
 interface Task extends Kept {
   readonly key: string
-  tries: number
-  holder: (Caller & { readonly token: number }) | null
+  /** The tries that have failed or crashed. */
+  failures: number
+  terms: { readonly prefix: string; readonly tries: number; readonly delay: number }
+  holder: (Caller & { readonly token: number; isStarted: boolean }) | null
+  /** The sessions that have failed it, the latest last. */
+  failedIn: SessionId[]
+  /** `token` is 0 during the delay. After it, only the sessions of `failedIn` have to wait. */
+  pause: { readonly until: number; readonly token: number } | null
 }
+
+const usualTerms = { prefix: '', tries: 5, delay: 1_000 }
 
 type Waiter = Caller & { readonly prefix: string }
 type Taken = Extract<Outcome, { type: 'queue.taken' }>
 
 /**
- * A model of queues. The oldest free task goes to the waiter with the fewest tasks, at most five
- * times, and no request waits while a task is free for it.
+ * A model of queues. The oldest free task goes to the waiter with the fewest tasks, and no request
+ * waits while a task is free for it. A task is dead-lettered only after pages have started it as
+ * often as its terms allow, and have failed or crashed each time.
  */
 export class QueueChecker {
   readonly #world: World
@@ -51,20 +60,40 @@ export class QueueChecker {
     return this.#changed.get(token) === true
   }
 
-  applied(step: Step): void {
+  /** `version` is that of the machine. Below 4 each handout is a try. */
+  applied(step: Step, version: number): void {
+    const answers = new Map<string, Taken>()
+    for (const [id, outcome] of step.answers) if (outcome.type === 'queue.taken') answers.set(id, outcome)
+    // Deadlines come before the instruction of the entry (C1).
+    if (this.#endPauses(step.time)) this.#handOut(answers, step)
     for (const change of step.changes) this.#stored(change, step)
     for (const task of this.#tasks.values()) {
       if (!task.holder || !step.ends(task.holder)) continue
-      task.holder = null
-      this.#world.coverage.hit(task.tries < triesMax ? 'task free again' : 'task rests')
+      this.#free(task, version < 4 || (task.holder.isStarted && !step.isVoluntary))
     }
     this.#waiters = this.#waiters.filter((waiter) => !step.ends(waiter))
-    if (step.call) this.#called(step.call)
-    for (const [id, outcome] of step.answers) if (outcome.type === 'queue.taken') this.#taken(id, outcome)
-    for (const { id, prefix } of this.#waiters) {
-      const free = this.#oldestFree(prefix)
-      if (free) this.#convict(`${id} waits after entry ${step.index}, and ${free.key} is free`)
+    if (step.call) this.#called(step.call, step.time)
+    this.#handOut(answers, step)
+    for (const [id, { key }] of answers) this.#convict(`${id} got ${key} in entry ${step.index}, out of turn`)
+  }
+
+  #endPauses(time: number): boolean {
+    const tasks = [...this.#tasks.values()]
+    const due = tasks.filter(({ pause }) => pause && pause.until <= time)
+    for (const task of due) {
+      const tokens = tasks.map(({ key, holder }) =>
+        holder && key.startsWith(task.terms.prefix) && !task.failedIn.includes(holder.session) ? holder.token : 0,
+      )
+      const token = Math.max(...tokens)
+      task.pause = token > (task.pause?.token ?? 0) ? { until: time + reservedFor, token } : null
     }
+    return due.length > 0
+  }
+
+  #free(task: Task, hasFailed: boolean): void {
+    task.holder = null
+    if (hasFailed) task.failures += 1
+    this.#world.coverage.hit(isDead(task) ? 'task rests' : 'task free again')
   }
 
   #stored({ key, now }: TrueChange, step: Step): void {
@@ -73,32 +102,54 @@ export class QueueChecker {
       this.#changed.set(holder.token, !now && step.call?.caller.session === holder.session)
       if (!step.ends(holder)) this.#convict(`entry ${step.index} changed ${key}, and ${holder.id} keeps the task`)
     }
-    if (now) this.#tasks.set(key, { ...now, key, tries: 0, holder: null })
+    if (now)
+      this.#tasks.set(key, { ...now, key, failures: 0, terms: usualTerms, holder: null, failedIn: [], pause: null })
     else this.#tasks.delete(key)
   }
 
-  #called({ caller, command }: NonNullable<Step['call']>): void {
+  #called({ caller, command }: NonNullable<Step['call']>, time: number): void {
     if (command.type === 'queue.take') this.#waiters.push({ ...caller, prefix: command.prefix })
-    if (command.type !== 'queue.retry') return
     for (const task of this.#tasks.values()) {
-      const isMeant = task.key.startsWith(command.prefix) && (command.key ?? task.key) === task.key
-      if (isMeant && !task.holder && task.tries >= triesMax) task.tries = 0
+      if (command.type === 'queue.retry') {
+        const isMeant = task.key.startsWith(command.prefix) && (command.key ?? task.key) === task.key
+        if (isMeant && isDead(task)) Object.assign(task, { failures: 0, failedIn: [] })
+      }
+      if (!('request' in command) || task.holder?.id !== `${caller.session}/${command.request}`) continue
+      if (command.type === 'queue.start') {
+        task.holder.isStarted = true
+        task.terms = command
+      } else if (command.type === 'queue.fail') {
+        const until = time + (command.after ?? task.terms.delay * 2 ** task.failures)
+        task.failedIn = [...task.failedIn.filter((session) => session !== caller.session), caller.session]
+        this.#free(task, true)
+        if (!isDead(task)) task.pause = { until, token: 0 }
+      }
     }
   }
 
-  #taken(id: string, { key, value, tries, token }: Taken): void {
-    const [waiter] = this.#waiters
-      .filter(({ prefix }) => key.startsWith(prefix))
-      .sort((a, b) => this.#loadOf(a) - this.#loadOf(b))
-    const task = waiter && this.#oldestFree(waiter.prefix)
-    if (waiter?.id !== id || task?.key !== key) {
-      this.#convict(`${id} got ${key}; the next waiter is ${waiter?.id}, and the oldest free task ${task?.key}`)
-      return
+  /** Finds the waiter of each free task, and removes its answer from `answers`. */
+  #handOut(answers: Map<string, Taken>, step: Step): void {
+    if (this.#waiters.length === 0) return
+    const free = [...this.#tasks.values()].filter((task) => !task.holder && !isDead(task) && task.pause?.token !== 0)
+    for (const task of free.sort((a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1))) {
+      const rank = ({ session }: Waiter) => task.failedIn.indexOf(session)
+      const [waiter] = this.#waiters
+        .filter((one) => task.key.startsWith(one.prefix) && (!task.pause || rank(one) < 0))
+        .sort((a, b) => rank(a) - rank(b) || this.#loadOf(a) - this.#loadOf(b))
+      if (!waiter) continue
+      const answer = answers.get(waiter.id)
+      answers.delete(waiter.id)
+      if (answer?.key === task.key) this.#taken(task, waiter, answer)
+      else this.#convict(`${task.key} is free for ${waiter.id} in entry ${step.index}, which got ${answer?.key}`)
     }
-    task.tries += 1
-    task.holder = { ...waiter, token }
+  }
+
+  #taken(task: Task, waiter: Waiter, { key, value, tries, token }: Taken): void {
+    const { id } = waiter
+    task.holder = { ...waiter, token, isStarted: false }
+    task.pause = null
     this.#waiters = this.#waiters.filter((other) => other !== waiter)
-    if (tries !== task.tries) this.#convict(`try ${task.tries} of ${key} was counted as ${tries}`)
+    if (tries !== task.failures + 1) this.#convict(`try ${task.failures + 1} of ${key} was counted as ${tries}`)
     if (value.join() !== task.value.join()) this.#convict(`${id} got another value than ${key} has`)
     if (token <= this.#token) this.#convict(`the token of ${key} did not rise: ${token}`)
     this.#token = token
@@ -108,13 +159,11 @@ export class QueueChecker {
     return [...this.#tasks.values()].filter(({ holder }) => holder?.session === session).length
   }
 
-  #oldestFree(prefix: string): Task | undefined {
-    return [...this.#tasks.values()]
-      .filter(({ key, holder, tries }) => key.startsWith(prefix) && !holder && tries < triesMax)
-      .sort((a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1))[0]
-  }
-
   #convict(sentence: string): void {
     this.#world.convict('queue', sentence)
   }
+}
+
+function isDead({ holder, failures, terms }: Task): boolean {
+  return !holder && failures >= terms.tries
 }

@@ -27,6 +27,8 @@ export interface Step {
   /** The ids of the holds that were asked back. */
   readonly recalled: ReadonlySet<string>
   readonly changes: readonly TrueChange[]
+  /** The entry is a command or the goodbye of a page: what it ends was not lost in a crash. */
+  readonly isVoluntary: boolean
   /** Whether the entry released this request, took it away, or ended its session. */
   ends(request: Caller): boolean
 }
@@ -54,7 +56,8 @@ export class StepReader {
       if (command.type.endsWith('.release') && 'request' in command) ended.add(idOf(caller.session, command.request))
     }
     const ends = ({ id, session }: Caller) => ended.has(id) || !this.#sessions.has(session)
-    return { index: entry.index, time: Math.floor(entry.time), call, answers, recalled, changes, ends }
+    const isVoluntary = instruction?.type === 'numbered' || (instruction?.type === 'close' && !instruction.proof)
+    return { index: entry.index, time: Math.floor(entry.time), call, answers, recalled, changes, isVoluntary, ends }
   }
 
   #callOf(instruction: Instruction | null, outcome: Outcome): Step['call'] {
