@@ -1,3 +1,4 @@
+export type { ImportResult } from './client/backup.js'
 export type { Ballots, ProposeOptions, Responder } from './client/ballots/ballots.js'
 export type { Proposal, Verdict, Vote } from './client/ballots/verdict.js'
 export type {
@@ -26,7 +27,7 @@ export * from './client/errors.js'
 export type { Histogram } from './client/holds/histogram.js'
 export type { HoldEvents, HoldState } from './client/holds/hold.js'
 export type { LockMetrics, LockNumbers } from './client/holds/metrics.js'
-export { join } from './client/join.js'
+export { type ForgetOptions, forget, join } from './client/join.js'
 export type { LockInfo, LockManagerSnapshot, Wait, WaitGraph } from './client/locks/info.js'
 export type { Lock, LockMode } from './client/locks/lock.js'
 export type {
@@ -41,6 +42,7 @@ export type { LockOptions, RevokeOptions, WaitOptions } from './client/locks/opt
 export type { LockEvent } from './client/locks/watch.js'
 export { asStore, type Loadable, type Observable, type Subscription, type Unsubscribe } from './client/observable.js'
 export type { JoinOptions } from './client/options.js'
+export type { Waiting } from './client/page/waiting.js'
 export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presence/intents.js'
 export type { Presence } from './client/presence/presence.js'
 export type { QueueView, TakeOptions, Task, WorkOptions, WorkQueue } from './client/queue.js'
@@ -80,6 +82,7 @@ export type {
   WatchOptions,
   WatchPosition,
 } from './client/store/watch.js'
+export type { Unmerged } from './client/unmerged.js'
 export type { ConflictStrategy, VariableConflict } from './client/variables/conflict.js'
 export type { VariableMap } from './client/variables/map.js'
 export type {

@@ -63,9 +63,16 @@ afterEach(() => vi.unstubAllGlobals())
 describe("the page's port to its worker", () => {
   it('works when a bundler has lowered its private fields', async () => {
     const { expose } = await import('comlink')
-    const claimed = { peerId: 'p', browserId: 'b', incarnation: { counter: 1, nonce: 'n' }, storage: 'memory' } as const
+    const claimed = {
+      peerId: 'p',
+      browserId: 'b',
+      incarnation: { counter: 1, nonce: 'n' },
+      storage: 'memory',
+      hasOtherLogs: false,
+    } as const
     const found: unknown[] = []
     const api: WorkerApi = {
+      forget: async () => ({ ok: true, value: null }),
       claim: async ({ room }) => ({ ok: true, value: { ...claimed, browserId: room } }),
       begin: async (_request, registrar) => {
         found.push(await registrar?.lookUp())

@@ -33,13 +33,14 @@ interface RemoteCalls extends WorkerApi {
  */
 function callsOf(worker: Worker): RemoteCalls {
   const api = wrap<WorkerApi>(worker)
-  const { claim, begin, call } = api
+  const { forget, claim, begin, call } = api
   return {
+    forget: (room) => forget(room),
     claim: (request) => claim(request),
     begin: (request, registrar) => begin(request, registrar && proxy(registrar)) as Promise<Reply<null>>,
     call: (request) => call(request) as never,
     release: () => {
-      for (const remote of [api, claim, begin, call]) remote[releaseProxy]()
+      for (const remote of [api, forget, claim, begin, call]) remote[releaseProxy]()
     },
   }
 }
@@ -89,6 +90,10 @@ export class WorkerPort implements HostPort {
   whenLost(tell: (failure: Failure | null) => void): void {
     this.#onlost = tell
     if (this.#loss) tell(this.#loss.failure)
+  }
+
+  forget(room: string): Promise<Reply<null>> {
+    return this.#ask(() => this.#calls.forget(room))
   }
 
   claim(request: ClaimRequest): Promise<Reply<Claimed>> {

@@ -3,6 +3,7 @@
  * values, since comlink drops the class, `code` and `cause` of an error. Events are separate
  * messages, so that they keep their order. Abort signals cannot be sent; to cancel is a call.
  */
+import type { Merges } from '../host/carry/records.js'
 import type { Shared } from '../host/history/losses.js'
 import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
@@ -14,7 +15,7 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 4
+export const bridgeVersion = 5
 
 export interface ClaimRequest {
   readonly room: string
@@ -29,6 +30,8 @@ export interface Claimed {
   readonly incarnation: Incarnation
   /** The storage in use. It is `memory` if the browser did not open a database. */
   readonly storage: 'indexeddb' | 'memory'
+  /** The browser has logs of other tabs, open or closed, with which this one may form a quorum (L4). */
+  readonly hasOtherLogs: boolean
 }
 
 export interface BeginRequest {
@@ -48,11 +51,18 @@ export interface BeginRequest {
    * none (N3).
    */
   readonly shared: Shared | null
+  /** False if this peer must not found the room. */
+  readonly create: boolean
+  /** The page has chosen `partition: 'continue'`. */
+  readonly continues: boolean
+  /** What the page has kept for an earlier worker without a disk, or null (N4). */
+  readonly merges: Merges | null
 }
 
 /** The signaling servers, which the worker uses through the page. Errors are returned as values. */
 export interface RegistrarApi {
-  lookUp(): Promise<Reply<string | null>>
+  /** Gives undefined if the page no longer waits for the servers. */
+  lookUp(): Promise<Reply<string | null | undefined>>
   register(roomId: string, existing: boolean): Promise<Reply<string>>
 }
 
@@ -69,6 +79,8 @@ export interface Handover {
 
 /** The functions that the worker offers. */
 export interface WorkerApi {
+  /** Deletes what the browser has of the room. The only call of its worker. */
+  forget(room: string): Promise<Reply<null>>
   claim(request: ClaimRequest): Promise<Reply<Claimed>>
   /** Founds or joins the room. Events come from now on. `registrar` is null without signaling. */
   begin(request: BeginRequest, registrar: RegistrarApi | null): Promise<Reply<null>>

@@ -3,11 +3,14 @@
  * for that or the browser allows no storage.
  */
 
+import { forgettingLockName } from '../shared/life.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
 import { Identities, randomText } from '../storage/identities.js'
-import { type KnownOfBrowser, MemoryIdentities } from '../storage/memory-identities.js'
+import { MemoryIdentities } from '../storage/memory-identities.js'
+import { MemoryRecord } from '../storage/shared-record.js'
 import { claimIdentity } from '../tabs/identity.js'
+import { holdWithin } from '../tabs/lock-set.js'
 import type { TabStorage } from '../tabs/platform.js'
 import type { ClaimRequest } from './protocol.js'
 import type { BrowserLocks } from './worker-locks.js'
@@ -24,12 +27,17 @@ const browserLockPrefix = 'comity:browser:'
  */
 const pauses = [100, 400, 1_000]
 
+/** Longest wait for a `forget` of another tab, ms. It deletes a few databases, unless that tab is suspended. */
+const forgetWithin = 5_000
+
 /**
  * Rejects with a `StorageFault` if there is a disk that cannot be used now. A reload or more free
  * space may help.
  */
 export async function claim(request: ClaimRequest, locks: BrowserLocks): Promise<TabStorage> {
   const { room, storage, preferred } = request
+  const forgotten = await holdWithin(locks, forgettingLockName(room), systemClock, forgetWithin)
+  forgotten?.release()
   if (storage === 'memory') return claimInMemory(room, locks)
   for (let tries = 0; ; tries += 1) {
     try {
@@ -55,7 +63,7 @@ async function claimOnDisk({ room, preferred }: ClaimRequest, locks: BrowserLock
   try {
     const browserId = await identities.browserId()
     const claim = await claimIdentity({ room, locks, identities, clock: systemClock }, preferred)
-    return { claim, identities, browserId, storage: 'indexeddb', cleanupStore: identities }
+    return { claim, identities, browserId, storage: 'indexeddb', cleanupStore: identities, merges: identities.merges() }
   } catch (error) {
     identities.close()
     throw error
@@ -63,21 +71,21 @@ async function claimOnDisk({ room, preferred }: ClaimRequest, locks: BrowserLock
 }
 
 async function claimInMemory(room: string, locks: BrowserLocks): Promise<TabStorage> {
-  const known = (await knownOnDisk(room)) ?? { browserId: await browserIdByLock(locks), roomId: null }
-  const identities = new MemoryIdentities(known)
+  const browserId = (await browserIdOnDisk(room)) ?? (await browserIdByLock(locks))
+  const identities = new MemoryIdentities(browserId)
   const claim = await claimIdentity({ room, locks, identities, clock: systemClock }, null)
-  return { claim, identities, browserId: known.browserId, storage: 'memory', cleanupStore: null }
+  return { claim, identities, browserId, storage: 'memory', cleanupStore: null, merges: new MemoryRecord() }
 }
 
 /**
- * What the browser's disk says about the room, or null if nothing is stored. A browser that has the
- * room must not found it again, even if this tab stores nothing (N1).
+ * The browser's id, or null if nothing is stored. The room on the disk does not count: this tab
+ * cannot open it, and would wait for ever unless another tab does (N1).
  */
-async function knownOnDisk(room: string): Promise<KnownOfBrowser | null> {
+async function browserIdOnDisk(room: string): Promise<string | null> {
   try {
     const identities = await Identities.openRegistry(room)
     try {
-      return { browserId: await identities.browserId(), roomId: await identities.roomId() }
+      return await identities.browserId()
     } finally {
       identities.close()
     }

@@ -2,10 +2,12 @@
  * The worker's entry. Runs a peer with the browser's storage, locks and channels, and offers it to
  * the page.
  */
+
 import { expose } from 'comlink'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { TabPeer } from '../tabs/tab-peer.js'
-import { bridgeVersion, type PageMessage, type WorkerMessage } from './protocol.js'
+import { bridgeVersion, type PageMessage, type WorkerApi, type WorkerMessage } from './protocol.js'
+import { forget } from './worker-forget.js'
 import { workerPlatform } from './worker-platform.js'
 
 const post = (message: WorkerMessage) => self.postMessage(message)
@@ -21,5 +23,5 @@ self.addEventListener('message', ({ data }: MessageEvent<PageMessage | undefined
     channels.add(peerId, connectionId, control, bulk, kind)
   } else if (data?.comity === 'disconnect') channels.closeConnection(data.connectionId, data.reason)
 })
-expose(peer)
+expose(Object.assign(peer, { forget }) satisfies WorkerApi)
 post({ comity: 'hello', version: bridgeVersion })

@@ -7,6 +7,7 @@ import {
   DeadlockError,
   type DeadlockStep,
   IncompatiblePeerError,
+  InvalidExportError,
   LimitExceededError,
   LockRevokedError,
   type Missing,
@@ -45,6 +46,8 @@ export function errorOf({ code, message, details = {} }: Failure): ComityError {
       return new StorageError(message, details['reason'] as StorageReason | undefined)
     case 'limit-exceeded':
       return new LimitExceededError(message, String(details['limit']), Number(details['value']), opOf(details))
+    case 'invalid-export':
+      return new InvalidExportError(message, details['reason'] as InvalidExportError['reason'])
     case 'outcome-unknown':
       return new OutcomeUnknownError(message)
     case 'lock-revoked':

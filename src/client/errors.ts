@@ -141,6 +141,18 @@ export class StorageError extends ComityError {
   }
 }
 
+/** `room.import()` cannot read the data. Nothing was written. */
+export class InvalidExportError extends ComityError {
+  override readonly name = 'InvalidExportError'
+  /** `damaged`: cut off, altered, or no export at all. `newer-format`: a later release made it. */
+  readonly reason: 'empty' | 'damaged' | 'newer-format'
+
+  constructor(message: string, reason: InvalidExportError['reason']) {
+    super('invalid-export', message)
+    this.reason = reason
+  }
+}
+
 /** A limit of the room or of the library was reached. Nothing was changed. */
 export class LimitExceededError extends ComityError {
   override readonly name = 'LimitExceededError'

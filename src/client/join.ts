@@ -1,10 +1,10 @@
 import type { Storable, Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
-import { errorOf } from './error-of.js'
-import { type ComityError, OptionsMismatchError } from './errors.js'
+import { ComityError, OptionsMismatchError } from './errors.js'
 import { checkJoin, type Joining, type JoinOptions } from './options.js'
-import { browserPlatform } from './page/browser-platform.js'
+import { browserPlatform, forgetRoom } from './page/browser-platform.js'
 import { PagePeer } from './page/peer.js'
+import { untilReady } from './page/until-ready.js'
 import { requirePlatform } from './platform.js'
 import type { Room } from './room.js'
 import { RoomHandle } from './room-handle.js'
@@ -20,10 +20,12 @@ interface Shared {
  * moment after its last handle (`linger`).
  */
 const shared = new Map<string, Shared>()
+/** The last `forget` of each room. A later `join` starts after it. */
+const forgetting = new Map<string, Promise<void>>()
 
 /**
  * Joins the room of this name, or founds it if it does not exist. Resolves with a handle when the
- * room is ready for use.
+ * room is ready for use. `options.onWaiting` says why that takes long.
  *
  * All handles of a page on one room share a peer. It stays for `linger` ms after the last of them
  * has left. A `join` within that time continues with this peer, or with a new one if its options
@@ -43,10 +45,10 @@ export async function join<P = Value, S = Value>(
   joining.signal?.throwIfAborted()
   requirePlatform(joining)
   const { peer, opened } = shareWith(joining, options)
-  const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum)
+  const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting)
   peer.hold(handle as unknown as RoomHandle<Value>)
   try {
-    await withAbort(untilJoined(peer, opened, handle, joining), joining.signal)
+    await withAbort(joining.until === 'local' ? opened : opened.then(() => untilReady(peer, handle)), joining.signal)
     return handle
   } catch (error) {
     void handle.leave().catch(() => {})
@@ -69,7 +71,8 @@ function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Share
     }
     known.peer.leaveNow()
   }
-  const leaving = known?.peer.leaving ?? null
+  const leaving =
+    known || forgetting.has(joining.room) ? Promise.all([known?.peer.leaving, forgetting.get(joining.room)]) : null
   const peer = new PagePeer(joining, browserPlatform, () => {
     if (shared.get(joining.room)?.peer === peer) shared.delete(joining.room)
   })
@@ -88,12 +91,12 @@ function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Share
  * new `state` alone does not replace it.
  */
 function canContinue({ joining: first, peer }: Shared, joining: Joining): boolean {
-  const fixed = ({ urls, token, links, iceServers, storage, learnerOnly, state, channels }: Joining) => {
+  const fixed = ({ urls, token, links, iceServers, storage, learnerOnly, state, channels, partition }: Joining) => {
     const declared = peer.storage === 'memory' ? null : state && [...state]
     const ice = typeof iceServers === 'function' || iceServers
-    return JSON.stringify([urls, token !== null, links, ice, storage, learnerOnly, declared, channels])
+    return JSON.stringify([urls, token !== null, links, ice, storage, learnerOnly, declared, channels, partition])
   }
-  return fixed(first) === fixed(joining)
+  return fixed(first) === fixed(joining) && (first.create === joining.create || peer.members.length > 0)
 }
 
 /** Only options that the second `join` names can contradict the first. */
@@ -104,37 +107,39 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.storage !== undefined && first.storage !== second.storage) throw new OptionsMismatchError('storage')
   if (given.role !== undefined && first.learnerOnly !== second.learnerOnly) throw new OptionsMismatchError('role')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
+  if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
 }
 
-async function untilJoined(
-  peer: PagePeer,
-  opened: Promise<void>,
-  handle: Pick<RoomHandle<unknown>, 'ready' | 'leader' | 'members'>,
-  joining: Joining,
-): Promise<void> {
-  await opened
-  if (joining.until === 'local') return
-  let fail: (error: ComityError) => void = () => {}
-  const failed = new Promise<never>((_resolve, reject) => {
-    fail = reject
-  })
-  const stop = peer.onfailure((failure) => {
-    if (failure.code === 'ice-servers') {
-      // Connections are tried all the same. The page cannot have an `error` listener yet.
-      console.warn(`comity: ${failure.message}`)
-      return
-    }
-    // If another tab connects this one to the room, it works without the server and without WebRTC.
-    const isReachable =
-      handle.leader !== null || handle.members.current.some(({ self, connected }) => !self && connected)
-    const isOptional = failure.code === 'signaling' || failure.code === 'unsupported'
-    if (!isOptional || !isReachable) fail(errorOf(failure))
-  })
-  try {
-    await Promise.race([handle.ready, failed])
-  } finally {
-    stop()
-  }
+/** The options of `forget`. */
+export interface ForgetOptions {
+  /** This browser may have the only copy of the room, or a vote that the other members need. */
+  acceptDataLoss: true
+  /** As for `join`. */
+  worker?: () => Worker
+}
+
+/**
+ * Deletes all that this browser has of the room: logs, identities, variables and unmerged writes.
+ * Other browsers keep their copies. Does nothing for a room that this browser never joined.
+ *
+ * Rejects with the code `conflict`, and deletes nothing, while this page or another tab has the
+ * room open: call `leave()` first. Also rejects with `TypeError` or `RangeError` for wrong
+ * arguments, `UnsupportedError`, `WorkerBlockedError` and `StorageError`. It can be repeated.
+ */
+export async function forget(room: string, options: ForgetOptions): Promise<void> {
+  if (options?.acceptDataLoss !== true)
+    throw new TypeError('options.acceptDataLoss: expected true, since this browser may have the only copy of the room')
+  const joining = checkJoin(room, { worker: options.worker })
+  requirePlatform(joining)
+  const peer = shared.get(room)?.peer
+  if (peer && !peer.isIdle) throw new ComityError('conflict', 'this page has the room open: await room.leave() first')
+  peer?.leaveNow()
+  const done = Promise.all([peer?.leaving, forgetting.get(room)]).then(() => forgetRoom(joining))
+  forgetting.set(
+    room,
+    done.catch(() => {}),
+  )
+  await done
 }
 
 function withAbort<T>(promise: Promise<T>, signal: AbortSignal | null): Promise<T> {

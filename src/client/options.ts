@@ -4,6 +4,7 @@ import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
 import { parseSignalingUrls } from '../signaling/urls.js'
 import { checkMembers, checkSignal } from './arguments.js'
 import { LimitExceededError } from './errors.js'
+import type { Waiting } from './page/waiting.js'
 
 export interface JoinOptions<P = Value> {
   /**
@@ -60,6 +61,27 @@ export interface JoinOptions<P = Value> {
    */
   whenNoQuorum?: 'wait' | 'reject'
   /**
+   * Called when the room is not ready 2.5 s after `join`, when it loses its quorum later, and when
+   * the reason changes. The wait is over when `room.status` is `ready`. Default: one warning on the
+   * console for each wait that holds up a call.
+   */
+  onWaiting?: (why: Waiting) => void
+  /**
+   * False: this page never founds the room, and waits for a member instead, as the page of an
+   * invitation should. Default: true.
+   */
+  create?: boolean
+  /**
+   * What this page does without a quorum.
+   *
+   * - `pause` (the default): it waits.
+   * - `continue`: while `join`, `room.ready` or a call waits, it calls `recover()` by itself: after
+   *   3 s if it starts alone, else after the lease plus 5 s. Then each connected group has its own
+   *   lock holders until the groups meet, and a conflicting write ends in `room.unmerged`. Do not
+   *   guard outside resources with the tokens of such a room.
+   */
+  partition?: 'pause' | 'continue'
+  /**
    * How long the peer stays after the page has left the room through its last handle, ms. Default:
    * 1,000.
    */
@@ -84,11 +106,6 @@ export interface JoinOptions<P = Value> {
    */
   durability?: 'strict' | 'relaxed'
   /**
-   * What the room does without a quorum. `pause` is the only value of this version; `recover()` is
-   * the way on if the quorum is lost for good.
-   */
-  partition?: 'pause'
-  /**
    * The room's shortest times, ms, integers. The actual time-outs grow with the measured round
    * trips.
    */
@@ -109,6 +126,9 @@ export interface Joining {
   readonly state: Uint8Array | null
   readonly until: 'ready' | 'local'
   readonly whenNoQuorum: 'wait' | 'reject'
+  readonly onWaiting: ((why: Waiting) => void) | null
+  readonly create: boolean
+  readonly partition: 'pause' | 'continue'
   readonly linger: number
   readonly worker: (() => Worker) | null
   readonly signal: AbortSignal | null
@@ -130,6 +150,8 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   state: true,
   until: true,
   whenNoQuorum: true,
+  onWaiting: true,
+  create: true,
   linger: true,
   worker: true,
   signal: true,
@@ -168,6 +190,9 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     state: stateOf(given['state']),
     until: oneOf(given, 'until', ['ready', 'local']),
     whenNoQuorum: oneOf(given, 'whenNoQuorum', ['wait', 'reject']),
+    onWaiting: functionOf(given, 'onWaiting') as Joining['onWaiting'],
+    create: oneOf(given, 'create', [true, false]),
+    partition: oneOf(given, 'partition', ['pause', 'continue']),
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
     worker: functionOf(given, 'worker') as Joining['worker'],
     signal: checkSignal(given['signal'], 'options.signal') ?? null,
@@ -200,11 +225,15 @@ function warnOnce(message: string): void {
 }
 
 /** The first choice is the default. */
-function oneOf<T extends string>(given: Record<string, unknown>, key: string, choices: readonly [T, ...T[]]): T {
+function oneOf<T extends string | boolean>(
+  given: Record<string, unknown>,
+  key: string,
+  choices: readonly [T, ...T[]],
+): T {
   const value = given[key] ?? choices[0]
   if (choices.includes(value as T)) return value as T
   throw new TypeError(
-    `options.${key}: expected ${choices.map((choice) => `'${choice}'`).join(' or ')}, got ${String(value)}`,
+    `options.${key}: expected ${choices.map((choice) => (typeof choice === 'string' ? `'${choice}'` : choice)).join(' or ')}, got ${String(value)}`,
   )
 }
 
@@ -262,16 +291,11 @@ function settingsOf(given: Record<string, unknown>): RoomSettings {
   }
   return {
     durability: oneOf(given, 'durability', ['strict', 'relaxed']),
-    partition: partitionOf(given),
+    // A field of the released format. The choice is each page's own.
+    partition: 'pause',
     timing,
     limits,
   }
-}
-
-function partitionOf(given: Record<string, unknown>): 'pause' {
-  if (given['partition'] === 'continue')
-    throw new TypeError("options.partition: 'continue' is not supported by this version")
-  return oneOf(given, 'partition', ['pause'])
 }
 
 function recordOf<T extends object>(

@@ -5,6 +5,7 @@ import type { RoomSettings } from '../machine/command.js'
 import { defaultTiming } from '../machine/settings.js'
 import type { Failure } from '../shared/failure.js'
 import { decodeValue, type Value } from '../shared/value.js'
+import { exportRoom, type ImportResult, importRoom } from './backup.js'
 import { type Ballots, RoomBallots } from './ballots/ballots.js'
 import { type Barrier, type BarrierOptions, checkStages, RoomBarrier } from './barrier.js'
 import { type Calendar, type CalendarOptions, RoomCalendar } from './calendar.js'
@@ -15,8 +16,9 @@ import { errorOf } from './error-of.js'
 import { type ComityError, RoomLeftError } from './errors.js'
 import { type LockManager, RoomLocks } from './locks/locks.js'
 import { memberLister } from './members.js'
-import { type Observable, ObservableValue } from './observable.js'
+import { type Loadable, type Observable, ObservableValue } from './observable.js'
 import type { RoomConnection } from './page/connection.js'
+import type { Waiting, WaitWatch } from './page/waiting.js'
 import { type Intents, RoomIntents } from './presence/intents.js'
 import { type Presence, RoomPresence } from './presence/presence.js'
 import { RoomQueue, type WorkQueue } from './queue.js'
@@ -25,6 +27,7 @@ import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
 import { RoomStore, type Store } from './store/store.js'
 import { memoize } from './unchanged.js'
+import type { PageUnmerged, Unmerged } from './unmerged.js'
 import { openVariableMap, type VariableMap } from './variables/map.js'
 import type { PageVariables } from './variables/page-variables.js'
 import { openVariable, type Variable, type VariableOptions } from './variables/variable.js'
@@ -40,6 +43,9 @@ export interface SharedRoom {
   readonly suspended: boolean
   readonly connection: RoomConnection
   readonly variables: PageVariables
+  readonly waiting: Pick<WaitWatch, 'listen'>
+  readonly unmerged: PageUnmerged
+  readonly partition: Settings['partition']
   readonly settings: RoomSettings
   readonly members: readonly MemberRecord[]
   onpeerchange(listener: () => void): () => void
@@ -47,6 +53,7 @@ export interface SharedRoom {
   onfailure(listener: (failure: Failure) => void): () => void
   /** Asks the browser to keep the storage. */
   persist(): Promise<boolean>
+  recover(): Promise<void>
   /** Removes a handle. Resolves when it has no effect any more. */
   release(handle: RoomHandle<Value>): Promise<void>
 }
@@ -64,12 +71,12 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   readonly #intents: RoomIntents
   readonly #ballots: RoomBallots
   readonly #stop: (() => void)[] = []
-  readonly ready: Promise<void>
+  readonly #ready: Promise<void>
   #settleReady: { resolve(): void; reject(error: ComityError): void } = { resolve() {}, reject() {} }
   #left: Promise<void> | null = null
   #shown: { status: RoomStatus; missing: readonly string[]; leader: string | null; term: number; peerId: string }
 
-  constructor(shared: SharedRoom, whenNoQuorum: 'wait' | 'reject') {
+  constructor(shared: SharedRoom, whenNoQuorum: 'wait' | 'reject', onWaiting: ((why: Waiting) => void) | null = null) {
     super()
     this.#shared = shared
     this.#members = new ObservableValue(this.#list(shared.members, shared.peerId))
@@ -80,11 +87,11 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     this.#presence = new RoomPresence(this.#scope, shared)
     this.#intents = new RoomIntents(this.#scope, shared)
     this.#ballots = new RoomBallots(this.#scope, shared)
-    this.ready = new Promise((resolve, reject) => {
+    this.#ready = new Promise((resolve, reject) => {
       this.#settleReady = { resolve, reject }
     })
     // Most pages ignore this promise. A failure is also reported by `status` and `error`.
-    this.ready.catch(() => {})
+    this.#ready.catch(() => {})
     this.#shown = { status: 'joining', missing: [], leader: null, term: 0, peerId: shared.peerId }
     this.#stop.push(
       shared.connection.listen({
@@ -103,6 +110,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
       shared.onpeerchange(() => this.#show()),
       shared.onfailure((failure) => this.dispatchEvent(new CustomEvent('error', { detail: errorOf(failure) }))),
     )
+    // A function of its own, since two handles may have one listener.
+    if (onWaiting) this.#stop.push(shared.waiting.listen((why) => onWaiting(why)))
     endWithBlock(this, 'asyncDispose', () => this.leave())
     this.#show()
   }
@@ -125,6 +134,15 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return status?.phase ?? 'joining'
   }
 
+  get ready(): Promise<void> {
+    if (this.status !== 'ready' && !this.#left) this.#shared.connection.isWanted = true
+    return this.#ready
+  }
+
+  get unmerged(): Loadable<readonly Unmerged[]> {
+    return this.#shared.unmerged.observe(this.#scope)
+  }
+
   get missing(): readonly string[] {
     return this.#missing(this.status === 'no-quorum' ? (this.#shared.connection.status?.missing ?? []) : [])
   }
@@ -135,8 +153,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   }
 
   get settings(): Settings {
-    const { durability, partition, timing, limits } = this.#shared.settings
-    const { storage, isPersisted: persisted } = this.#shared
+    const { durability, timing, limits } = this.#shared.settings
+    const { partition, storage, isPersisted: persisted } = this.#shared
     return this.#settings({ durability, partition, timing, limits, storage, persisted })
   }
 
@@ -221,7 +239,21 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     if ((options as { acceptDataLoss?: unknown } | undefined)?.acceptDataLoss !== true) {
       throw new TypeError('options.acceptDataLoss: expected true, since what only the missing peers know may be lost')
     }
-    await this.#shared.connection.call({ type: 'recover' })
+    await this.#shared.recover()
+  }
+
+  async dismiss(ids: readonly string[]): Promise<void> {
+    if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
+      throw new TypeError('ids: expected an array with ids of room.unmerged')
+    await this.#scope.ask({ type: 'dismiss', ids: [...ids] }, 'wait')
+  }
+
+  export(options?: unknown): Promise<Uint8Array<ArrayBuffer>> {
+    return exportRoom(this.#scope, this.variables(''), options)
+  }
+
+  import(data: unknown, options?: unknown): Promise<ImportResult> {
+    return importRoom(this.#scope, this.variables(''), data, options)
   }
 
   persist(): Promise<boolean> {

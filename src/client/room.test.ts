@@ -5,6 +5,7 @@ import { RoomConnection } from './page/connection.js'
 import type { Room } from './room.js'
 import { RoomHandle } from './room-handle.js'
 import { TestClock, TestPort } from './test-port.js'
+import { PageUnmerged } from './unmerged.js'
 import { PageVariables } from './variables/page-variables.js'
 
 const settings = {
@@ -27,6 +28,10 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
     isPersisted: false,
     suspended: false,
     connection,
+    partition: 'pause' as const,
+    waiting: { listen: () => () => {} },
+    unmerged: new PageUnmerged(connection, () => {}),
+    recover: async () => {},
     settings,
   } as const
   const variables = new PageVariables(Date.now, () => 'author')

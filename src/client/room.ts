@@ -1,7 +1,9 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import type { HostMetrics } from '../host/page/protocol.js'
 import type { Limits, Timing } from '../machine/command.js'
 import type { Value } from '../shared/value.js'
+import type { ImportResult } from './backup.js'
 import type { Ballots } from './ballots/ballots.js'
 import type { Barrier, BarrierOptions } from './barrier.js'
 import type { Calendar, CalendarOptions } from './calendar.js'
@@ -10,12 +12,13 @@ import type { Election, ElectionOptions } from './election.js'
 import type { ComityError } from './errors.js'
 import type { LockMetrics } from './holds/metrics.js'
 import type { LockManager } from './locks/locks.js'
-import type { Observable } from './observable.js'
+import type { Loadable, Observable } from './observable.js'
 import type { Intents } from './presence/intents.js'
 import type { Presence } from './presence/presence.js'
 import type { WorkQueue } from './queue.js'
 import type { Semaphore, SemaphoreOptions } from './semaphore/semaphore.js'
 import type { Store } from './store/store.js'
+import type { Unmerged } from './unmerged.js'
 import type { VariableMap } from './variables/map.js'
 import type { Variable, VariableOptions } from './variables/variable.js'
 
@@ -56,6 +59,7 @@ export interface Member<P = Value> {
 /** The present settings of the room, which its founder chose. */
 export interface Settings {
   readonly durability: 'strict' | 'relaxed'
+  /** This page's own choice. */
   readonly partition: 'pause' | 'continue'
   readonly timing: Timing
   readonly limits: Limits
@@ -114,6 +118,7 @@ export interface RoomReset {
    * follow if that history ends too before this peer has joined it.
    */
   readonly cause: 'forked' | 'merged'
+  /** What the continuing history lacks at this moment. Keys and deletions are then carried over, or listed in `room.unmerged`. */
   readonly lost: {
     /** The locks that this page held. Their state is `lost`, with the reason `reset`. */
     readonly locks: readonly string[]
@@ -165,6 +170,11 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
   readonly leader: string | null
   /** All voters and learners, this peer included. */
   readonly members: Observable<readonly Member<P>[]>
+  /**
+   * The writes that a merge could not carry into the room. They stay on this browser's disk, for
+   * all its tabs, until `dismiss`. If a page does not look at them, its console warns.
+   */
+  readonly unmerged: Loadable<readonly Unmerged[]>
   readonly locks: LockManager
   readonly store: Store
   /** A state of each page that is there at the moment, such as a cursor. */
@@ -233,7 +243,7 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * The peer with the longest log leads the new history. So nothing is lost that one of these peers
    * knows; agreements that only the missing peers know may be lost. Each peer gets a `reset` event.
    * Fencing tokens keep rising. If the missing peers return, one of the two histories ends, and its
-   * peers are told what they lose.
+   * keys are carried into the other one or listed in `unmerged`.
    *
    * A peer that has met no member of its room for 10 s can also call this. If no peer in reach has
    * anything of the room, it is founded anew.
@@ -243,6 +253,25 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * room, and with `NoQuorumError` if there is no new quorum within 10 s.
    */
   recover(options: { acceptDataLoss: true }): Promise<void>
+  /**
+   * Removes these writes from `unmerged`, for all tabs of this browser. Needs no quorum, and
+   * ignores unknown ids. Rejects with `TypeError`, `RoomLeftError` or `StorageError`.
+   */
+  dismiss(ids: readonly string[]): Promise<void>
+  /**
+   * Resolves with a backup for `import`: the lasting keys and the counters at one revision, and the
+   * latest value of each variable. It has no identity, and is not encrypted. Waits for a quorum
+   * like a read; `consistency: 'local'` gives what this peer knows at once. Rejects with
+   * `TypeError`, `RoomLeftError` or `NoQuorumError`.
+   */
+  export(options?: { consistency?: 'linearizable' | 'local' }): Promise<Uint8Array<ArrayBuffer>>
+  /**
+   * Writes the content of an export into this room. Skips names that exist unless `overwrite` is
+   * true, and deletes nothing. Checks all of it first: after `TypeError`, `InvalidExportError`, or
+   * the `LimitExceededError` of an export that does not fit, nothing was written. The writes are
+   * ordinary ones and not atomic. If one rejects, repeat the call.
+   */
+  import(data: Uint8Array | ArrayBuffer, options?: { overwrite?: boolean }): Promise<ImportResult>
   /**
    * Asks the browser to keep this site's storage, which it may otherwise delete when space is
    * short. Call it after a click, since some browsers ask the user. Resolves with whether the

@@ -2,10 +2,12 @@
  * `using` and `await using` as a page writes them. The test compiles this file for browsers that
  * support neither.
  */
+
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { RoomConnection } from './page/connection.js'
 import { RoomHandle } from './room-handle.js'
 import { quiet, TestClock, TestPort } from './test-port.js'
+import { PageUnmerged } from './unmerged.js'
 import { PageVariables } from './variables/page-variables.js'
 
 /**
@@ -27,6 +29,10 @@ export async function endBlocks(): Promise<unknown[]> {
     isPersisted: false,
     suspended: false,
     connection,
+    partition: 'pause' as const,
+    waiting: { listen: () => () => {} },
+    unmerged: new PageUnmerged(connection, () => {}),
+    recover: async () => {},
     settings,
   } as const
   const release = async () => {}

@@ -44,8 +44,11 @@ export function boundWait(
   }
 }
 
-function noQuorum({ status, ended }: RoomConnection): NoQuorumError | null {
-  return !ended && status?.phase === 'no-quorum' ? new NoQuorumError(status.missing) : null
+function noQuorum(connection: RoomConnection): NoQuorumError | null {
+  const { status, ended } = connection
+  if (ended || status?.phase !== 'no-quorum') return null
+  connection.isWanted = true
+  return new NoQuorumError(status.missing)
 }
 
 /**
@@ -67,6 +70,7 @@ function isJoining({ status, ended }: RoomConnection): boolean {
 function untilJoined(connection: RoomConnection, whenNoQuorum: WhenNoQuorum): Promise<void> | null {
   if (whenNoQuorum === 'wait' || !isJoining(connection)) return null
   const { monotonic } = connection.clock.now()
+  connection.isWanted = true
   connection.missedSince ??= monotonic
   const left = Math.max(0, connection.missedSince + joiningMax - monotonic)
   return new Promise((resolve, reject) => {

@@ -2,9 +2,11 @@
  * What a host does when its peer enters a history of the room, moves to a fork, or learns that its
  * history has ended (N1 to N3). `history/history.ts` decides that.
  */
+
 import type { MachineState } from '../machine/machine.js'
 import { storedSince } from '../machine/store/view.js'
 import type { Lineage } from '../storage/storage.js'
+import { endedStoreOf } from './carry/ended-store.js'
 import { countersSince } from './history/counter-losses.js'
 import type { Ending, OwnHistoryActions } from './history/history.js'
 import { type Losses, sharedWith } from './history/losses.js'
@@ -84,7 +86,7 @@ export class HistoryActions implements OwnHistoryActions {
     options.emit({
       type: 'reset',
       reset: { cause: 'merged', ...lost },
-      successor: { roomId, tokenFloor, shared },
+      successor: { roomId, tokenFloor, shared, ended: history.lineage && endedStoreOf(logged, history.lineage) },
     })
     // The page repeats what it can, and reports the outcome of other commands as unknown.
     shutdown.end(null)

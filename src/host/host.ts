@@ -3,6 +3,7 @@
  * runs in the worker and in the simulation. So it uses no clock, random numbers or browser API but
  * those in its options. This class passes what arrives on to the parts of the host (`parts.ts`).
  */
+
 import type { MachineState } from '../machine/machine.js'
 import type { Network } from '../network/link.js'
 import { votersOf } from '../raft/configuration.js'
@@ -13,6 +14,7 @@ import type { Failure } from '../shared/failure.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import type { Lineage } from '../storage/storage.js'
 import type { HostOptions } from './options.js'
+import type { HostCall } from './page/calls.js'
 import type { Answers, Call, CallType, Notice, Reply } from './page/protocol.js'
 import { HostParts } from './parts.js'
 import { neighboursForVariables } from './replica-neighbours.js'
@@ -62,7 +64,7 @@ export class Host {
   /** Handles a call of the page. It gets one reply, which is a failure if the host stops first. */
   call<T extends CallType>(call: Extract<Call, { type: T }>, reply: (reply: Reply<Answers[T]>) => void): void {
     const { shutdown, turns, page, timing } = this.#parts
-    const handle = () => page.call(call as Call, reply as (reply: Reply<never>) => void)
+    const handle = () => page.call(call as HostCall, reply as (reply: Reply<never>) => void)
     if (shutdown.isStopped) reply({ ok: false, failure: left })
     else if (isLocal(call)) turns.run(handle)
     else

@@ -1,4 +1,5 @@
 /** What a host is given by its surroundings: the worker, or the simulation. */
+
 import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import type { CarriedNetwork } from '../network/carried.js'
@@ -7,6 +8,7 @@ import type { Entry, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
 import type { Clock } from '../shared/instant.js'
 import type { Lineage, Storage, StoredState } from '../storage/storage.js'
+import type { MergeRecords } from './carry/records.js'
 import type { Shared } from './history/losses.js'
 import type { SnapshotSizes } from './log/state-machine.js'
 import type { HostEvent } from './page/protocol.js'
@@ -52,6 +54,10 @@ export interface HostOptions {
   readonly inMemory?: boolean
   /** The page's initial state, encoded. */
   readonly state: Uint8Array | null
+  /** The stores of ended histories that this peer carries into the room (N4). */
+  readonly merges?: MergeRecords
+  /** The page has chosen `partition: 'continue'`, so its writes go on into a fork (N6). */
+  readonly continues?: boolean
   /** The page's variables. They use the links of this host. */
   readonly variables?: Variables
   /** Smaller ones let tests make snapshots in small rooms. */

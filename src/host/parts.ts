@@ -125,7 +125,11 @@ export class HostParts {
       state: options.state,
       tokenFloor: options.tokenFloor,
       metrics: () => readMetrics(this),
-      recover: (reply) => this.history.recovery.begin(reply),
+      recover: (reply, founds) => this.history.recovery.begin(reply, founds),
+      merges: options.merges ?? null,
+      lineage: () => this.history.lineage,
+      continues: options.continues ?? false,
+      wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
     })
     this.history = this.#createHistory()

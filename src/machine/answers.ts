@@ -16,6 +16,7 @@ interface OlderAnswers {
   'store.delete': 'store.deleted'
   'store.compareAndSet': 'store.compared'
   'store.transact': 'store.transacted'
+  'store.carry': 'store.carried'
   'semaphore.acquire': 'semaphore.granted' | 'semaphore.unavailable'
   'semaphore.release': 'semaphore.released'
   'semaphore.resize': 'semaphore.resized'

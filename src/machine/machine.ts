@@ -1,12 +1,14 @@
 import type { Entry } from '../raft/entry.js'
 import { assert, unreachable } from '../shared/assert.js'
 import type { Instruction } from './command.js'
+import { counter } from './counter/counter.js'
 import { fireDue } from './deadlines.js'
 import { decodeInstruction, tokensPerSecond } from './instruction.js'
 import type { Applied } from './outcome.js'
 import { followStore, holdsFence, waitsOutside } from './registry.js'
 import { close, expire, numbered, open } from './session/apply.js'
 import type { Context, MachineState } from './state.js'
+import { beginOrigins, originsSince } from './store/origins.js'
 import { raiseTokenBase } from './token-base.js'
 import { machineVersion, NewerMachineError } from './version.js'
 
@@ -58,6 +60,8 @@ export function applyEntry(
   // This history has ended (N2, N3). Hosts tell the callers that still wait that no answer will
   // come.
   if (state.successor) return { events: [] }
+  // A key that a deadline writes in this entry belongs to the fork already (N4).
+  if (instruction?.type === 'fork') addBranch(state, instruction)
   // Deadlines come first, whatever the entry is, so nothing is granted while a hold that is over
   // still exists (C1, T1).
   fireDue(context)
@@ -104,6 +108,8 @@ function applyInstruction(context: Context, instruction: Instruction): Omit<Appl
       // The entry has had its effect already: its time triggered the deadlines above (C1).
       return {}
     case 'raise':
+      if (context.state.version < originsSince && instruction.version >= originsSince)
+        beginOrigins(context.state, counter.in(context.state).keys())
       // The version never goes back. A raise that was proposed twice counts once.
       context.state.version = Math.max(context.state.version, instruction.version)
       return {}
@@ -126,13 +132,15 @@ function endHistory(state: MachineState, { to, lastCommand }: Extract<Instructio
   if (lastCommand === null || lastCommand === state.lastCommand.index) state.successor ??= to
 }
 
+function addBranch(state: MachineState, { forkId, members = 1 }: Extract<Instruction, { type: 'fork' }>): void {
+  state.branches = [...state.branches, { forkId, members, lastCommand: state.lastCommand }]
+}
+
 /**
  * Raises the tokens above all that are known, and above those that the abandoned history may have
  * given since (T1).
  */
-function fork({ state, index }: Context, instruction: Extract<Instruction, { type: 'fork' }>): void {
-  const { forkId, seconds, members = 1 } = instruction
-  state.branches = [...state.branches, { forkId, members, lastCommand: state.lastCommand }]
+function fork({ state, index }: Context, { seconds }: Extract<Instruction, { type: 'fork' }>): void {
   raiseTokenBase(state, Math.max(seconds * tokensPerSecond, state.tokenBase + index + tokensMargin))
 }
 

@@ -33,6 +33,8 @@ export type Outcome =
   | { readonly type: 'store.deleted'; readonly revision: number; readonly existed: boolean }
   /** `revision`: the index of the entry. It is the key's revision if the key was set. */
   | { readonly type: 'store.compared'; readonly revision: number; readonly swapped: boolean }
+  /** Not applied: the room has changed since the sender compared, and nothing was written. */
+  | { readonly type: 'store.carried'; readonly isApplied: boolean }
   | { readonly type: 'semaphore.granted'; readonly token: number; readonly since: number }
   | { readonly type: 'semaphore.queued' }
   /** The request said `ifAvailable`, and could not be granted at once. */

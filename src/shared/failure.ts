@@ -36,6 +36,7 @@ export const failureCodes = [
   'not-acknowledged',
   'ice-servers',
   'internal',
+  'invalid-export',
 ] as const
 export type FailureCode = (typeof failureCodes)[number]
 

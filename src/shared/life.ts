@@ -69,6 +69,11 @@ export function foundingLockName(room: string): string {
   return `comity:found:${room}`
 }
 
+/** Held while the browser deletes what it has of the room. A tab that joins waits for that. */
+export function forgettingLockName(room: string): string {
+  return `comity:forget:${room}`
+}
+
 /** The database with the room's variables, which all tabs of a browser share. */
 export function variablesName(room: string): string {
   return `comity:${room}:variables`

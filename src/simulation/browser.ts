@@ -1,6 +1,8 @@
+import type { JoinOptions } from '../client/options.js'
+import type { Merges } from '../host/carry/records.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import { MemoryVariables } from '../storage/memory-variables.js'
-import type { Storage } from '../storage/storage.js'
+import type { SharedRecord, Storage } from '../storage/storage.js'
 import type { IdentityStore } from '../tabs/browser.js'
 import type { CleanupStore, Remains } from '../tabs/cleanup.js'
 import { DeviceClock, type DeviceClockOptions } from './clock.js'
@@ -28,6 +30,11 @@ export class SimBrowser {
   isPhone = false
   /** Its tabs join as `role: 'learner'`. */
   isLearnerOnly = false
+  /** Further options with which its pages join. */
+  joinOptions: Pick<JoinOptions, 'partition' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum'> = {}
+  /** What the browser keeps of ended histories (N4, N5). */
+  merges: Merges | undefined
+  readonly #mergeReaders = new Set<() => void>()
   /** When each identity was claimed last, wall time. */
   readonly #lastUsed = new Map<PeerId, number>()
   readonly #world: World
@@ -68,6 +75,34 @@ export class SimBrowser {
       lastIncarnation: (peerId) => later('last life', () => this.#lastLife(peerId)),
       open: (peerId) => later('open disk', () => wrap(this.#open(peerId, thread))),
     }
+  }
+
+  /** The record of merges as a thread has it. */
+  mergesOf(thread: Thread): SharedRecord<Merges> {
+    const later = this.#laterOn(thread)
+    const tell = () => thread.post(this.#prng.tail(0.5, 20), 'merges changed', () => record.onchange?.())
+    const record: SharedRecord<Merges> = {
+      onchange: null,
+      read: () => later('read merges', () => this.merges),
+      update: (change) =>
+        later('update merges', () => {
+          this.merges = structuredClone(change(this.merges))
+          for (const other of this.#mergeReaders) if (other !== tell) other()
+          return this.merges
+        }),
+    }
+    this.#mergeReaders.add(tell)
+    thread.onDeath(() => this.#mergeReaders.delete(tell))
+    return record
+  }
+
+  /** Marks the identity as the last used one. */
+  touch(peerId: PeerId, thread: Thread): void {
+    const disk = this.disks.get(peerId)
+    if (!disk) return
+    this.disks.delete(peerId)
+    this.disks.set(peerId, disk)
+    this.#lastUsed.set(peerId, thread.clock.now().wall)
   }
 
   cleanupStoreOf(thread: Thread): CleanupStore {
@@ -150,9 +185,7 @@ export class SimBrowser {
   #open(peerId: PeerId, thread: Thread): Storage {
     const disk = this.disks.get(peerId)
     if (!disk) throw new Error(`there is no identity ${peerId} in browser ${this.id}`)
-    this.disks.delete(peerId)
-    this.disks.set(peerId, disk)
-    this.#lastUsed.set(peerId, thread.clock.now().wall)
+    this.touch(peerId, thread)
     return disk.open(thread)
   }
 }

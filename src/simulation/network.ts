@@ -128,6 +128,10 @@ export class Ether {
     for (const wire of this.#wires.values()) if (wire.spans(a, b)) wire.break()
   }
 
+  isEstranged(a: string, b: string): boolean {
+    return this.#strangers.has(pairOf(a, b))
+  }
+
   /** Lets these browsers connect again. */
   reconcile(a: string, b: string): void {
     if (this.#strangers.delete(pairOf(a, b))) this.#meetAll()

@@ -20,6 +20,8 @@ export class SimPage {
   readonly peer: PagePeer
   readonly room: RoomHandle<Value>
   readonly thread: Thread
+  /** What the page has written to its console. */
+  readonly warnings: string[] = []
   readonly #sim: Simulation
   readonly #browser: SimBrowser
   readonly #prng: Prng
@@ -43,7 +45,7 @@ export class SimPage {
     this.thread = thread
     this.#prng = sim.world.prng.fork(`page ${thread.name}`)
     const joining = {
-      ...checkJoin(sim.room, { linger: 0 }),
+      ...checkJoin(sim.room, { ...browser.joinOptions, linger: 0 }),
       settings: sim.options.settings,
       learnerOnly: browser.isLearnerOnly,
     }
@@ -52,7 +54,7 @@ export class SimPage {
       sim.world.note(`${thread.name} ends its room: ${this.room.error?.message ?? 'left'}`)
     })
     if (condition) this.connection.setCondition(condition)
-    this.room = new RoomHandle(this.peer, 'wait')
+    this.room = new RoomHandle(this.peer, joining.whenNoQuorum, joining.onWaiting)
     this.peer.hold(this.room)
     // The error is in `room.error` too.
     this.peer.open().catch(() => {})
@@ -132,6 +134,7 @@ export class SimPage {
       },
       beginLife: (claimed, onlost) => this.#beginLife(claimed, onlost),
       postTabGoodbyes: (_room, _claimed, goodbyes) => this.#sendGoodbyes(goodbyes, ['broadcast']),
+      warn: (text) => this.warnings.push(text),
       leftovers: () => null,
       listen: (peer) => {
         this.#listener = peer
@@ -162,7 +165,18 @@ export class SimPage {
   /** The simulated network links hosts by itself, so the page has no connections to manage. */
   #linksOf(worker: Thread): PageLinks {
     const registrar = this.#sim.registrar?.of(worker) ?? null
+    const sim = this.#sim
+    const others = () => (sim.registrar?.isUp ? sim.tabs.filter(({ isWell, page }) => isWell && page !== this) : [])
+    const isApart = ({ browser }: { browser: SimBrowser }) => sim.ether.isEstranged(browser.id, this.#browser.id)
     return {
+      get peers() {
+        return {
+          shown: others().map(({ page }) => page.peerId),
+          dialing: others()
+            .filter(isApart)
+            .map(({ page }) => page.peerId),
+        }
+      },
       registrar: registrar && {
         lookUp: async () => ({ ok: true, value: await registrar.lookUp() }),
         register: async (roomId, existing) => ({ ok: true, value: await registrar.register(roomId, existing) }),

@@ -70,7 +70,12 @@ export class SimWorker {
   async #claim({ room, preferred }: ClaimRequest, locks: LockService): Promise<TabStorage> {
     const store = this.#browser.identitiesOf(this.thread, this.#sim.options.surgery.storage)
     // The simulated list of identities has no connection that could be lost or closed.
-    const identities = { ...store, whenLost: () => {}, close: () => {} }
+    const identities = {
+      ...store,
+      whenLost: () => {},
+      close: () => {},
+      touch: async (peerId: string) => this.#browser.touch(peerId, this.thread),
+    }
     const browserId = await identities.browserId()
     const claim = await claimIdentity({ room, locks, identities, clock: this.thread.clock }, preferred)
     return {
@@ -78,6 +83,7 @@ export class SimWorker {
       identities,
       browserId,
       storage: 'indexeddb',
+      merges: this.#browser.mergesOf(this.thread),
       cleanupStore: this.#browser.cleanupStoreOf(this.thread),
     }
   }

@@ -5,17 +5,22 @@
  */
 import type { DBSchema, IDBPDatabase } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
+import { variablesName } from '../shared/life.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { deleteDatabase, openDatabase, watchConnection } from './open.js'
-import type { Storage } from './storage.js'
+import { IndexedDbRecord } from './shared-record.js'
+import type { SharedRecord, Storage } from './storage.js'
 
 interface Schema extends DBSchema {
   browser: { key: 'id'; value: string }
   /** By room and peer id. */
   identities: { key: [string, string]; value: StoredIdentity }
-  /** The id of each room by its name. */
-  rooms: { key: string; value: string }
+  /**
+   * The id of each room by its name. The room's `merges` are here too, under a key that older
+   * releases never read. A store of their own would need an upgrade, which stops the tabs of those.
+   */
+  rooms: { key: string | string[]; value: string }
 }
 
 export interface StoredIdentity {
@@ -31,12 +36,16 @@ export interface StoredIdentity {
    * archive, and its tokens are at most this.
    */
   readonly archivedWith?: number
+  /** Set if the archive's store was saved for a carry (N4). Those of older releases may be the only copy. */
+  readonly isSaved?: true
 }
 
 const registryName = 'comity'
 const schemaVersion = 1
 /** 128 bits of the key's hash: as unlikely to collide as a UUID, and short in messages. */
 const peerIdBytes = 16
+/** Saved archives that are kept, to prove the deaths of a browser's last voters (L2). Each has a whole log. */
+const archivesMax = 8
 
 export class Identities {
   readonly #database: IDBPDatabase<Schema>
@@ -99,10 +108,32 @@ export class Identities {
 
   /** The history of this identity has ended (N2, N3). It is not used again. */
   async archive(peerId: string, tokenFloor: number): Promise<void> {
+    // The newest archive has the highest token, so that older ones can go (T1).
+    const archivedWith = Math.max(tokenFloor, await this.tokenFloor())
     const transaction = this.#database.transaction('identities', 'readwrite')
     const found = await transaction.store.get([this.#room, peerId])
-    if (found) await transaction.store.put({ ...found, archivedWith: tokenFloor }, [this.#room, peerId])
+    if (found) await transaction.store.put({ ...found, archivedWith, isSaved: true }, [this.#room, peerId])
     await transaction.done
+    const older = (await this.#all()).filter((one) => one.isSaved && one.peerId !== peerId)
+    const [oldest] = older.sort((a, b) => a.lastUsed - b.lastUsed)
+    if (oldest && older.length >= archivesMax) await this.remove(oldest.peerId).catch(() => {})
+  }
+
+  /** What the browser keeps of the room's ended histories (N4, N5). */
+  merges<T>(): SharedRecord<T> {
+    return new IndexedDbRecord(this.#database as unknown as IDBPDatabase, 'rooms', this.#mergesKey)
+  }
+
+  get #mergesKey(): string[] {
+    return [this.#room, 'merges']
+  }
+
+  /** Deletes all of the room, its id last. A call that was interrupted can be repeated. */
+  async forgetRoom(): Promise<void> {
+    for (const { peerId } of await this.#all()) await this.remove(peerId)
+    await deleteDatabase(variablesName(this.#room))
+    await this.#database.delete('rooms', this.#mergesKey)
+    await this.#database.delete('rooms', this.#room)
   }
 
   async tokenFloor(): Promise<number> {
@@ -120,7 +151,8 @@ export class Identities {
     return identity
   }
 
-  async #touch(peerId: string): Promise<void> {
+  /** Marks the identity as the last used one. */
+  async touch(peerId: string): Promise<void> {
     const transaction = this.#database.transaction('identities', 'readwrite')
     const found = await transaction.store.get([this.#room, peerId])
     if (found) await transaction.store.put({ ...found, lastUsed: Date.now() }, [this.#room, peerId])
@@ -159,7 +191,7 @@ export class Identities {
    * Opens the identity's database for a new life (F2), and marks the identity as the last used one.
    */
   async open(peerId: string): Promise<Storage> {
-    await this.#touch(peerId)
+    await this.touch(peerId)
     return IndexedDbStorage.open(databaseName(this.#room, peerId), randomText())
   }
 

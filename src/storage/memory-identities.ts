@@ -7,20 +7,13 @@ import { newIdentity, randomText } from './identities.js'
 import { MemoryDisk, MemoryStorage } from './memory.js'
 import type { Storage } from './storage.js'
 
-/** What the browser knows although this tab stores nothing. */
-export interface KnownOfBrowser {
-  readonly browserId: string
-  readonly roomId: string | null
-}
-
 export class MemoryIdentities {
   readonly #disks = new Map<string, MemoryDisk>()
   readonly #browserId: string
-  #roomId: string | null
+  #roomId: string | null = null
 
-  constructor({ browserId, roomId }: KnownOfBrowser) {
+  constructor(browserId: string) {
     this.#browserId = browserId
-    this.#roomId = roomId
   }
 
   async browserId(): Promise<string> {
@@ -72,6 +65,9 @@ export class MemoryIdentities {
     this.#disks.set(peerId, disk)
     return new MemoryStorage(disk, randomText())
   }
+
+  /** No later tab chooses among these identities. */
+  async touch(): Promise<void> {}
 
   /** Memory is never lost. */
   whenLost(): void {}

@@ -93,3 +93,13 @@ export interface Storage {
   setDurability(durability: 'strict' | 'relaxed'): void
   close(): void
 }
+
+/** One value that all tabs of a browser share. Its calls resolve in their order. */
+export interface SharedRecord<T> {
+  /** Undefined before the first update. */
+  read(): Promise<T | undefined>
+  /** Changes the value in one transaction. Resolves with the new value when it is durable. */
+  update(change: (value: T | undefined) => T): Promise<T>
+  /** Called when another tab has updated the value. */
+  onchange: (() => void) | null
+}

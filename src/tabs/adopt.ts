@@ -227,6 +227,19 @@ export class Residents {
     })
   }
 
+  /**
+   * Reopens the logs of closed tabs that `isWanted` chooses under their locks. Resolves with false,
+   * and does nothing, during another attempt.
+   */
+  async reopen(peerIds: readonly PeerId[], isWanted: (peerId: PeerId) => Promise<boolean>): Promise<boolean> {
+    if (this.#busy) return false
+    const known = peerIds.map((peerId) => ({ peerId }))
+    await this.#exclusively(() =>
+      this.#withDead(peerIds, known, async (dead) => ((await isWanted(dead.peerId)) ? this.#takeIn(dead) : 'done')),
+    )
+    return true
+  }
+
   #tell({ peerId, incarnation, hasPage }: Dead): 'done' {
     if (!hasPage) this.#options.onDead({ peerId, incarnation })
     return 'done'

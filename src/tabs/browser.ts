@@ -69,9 +69,10 @@ export interface IdentityStore {
 /** Registers the room's id where browsers meet: compare-and-set, the first wins (N1). */
 export interface Registrar {
   /**
-   * The id that the room already has there, or null. Resolves when enough servers have answered.
+   * The id that the room already has there, or null. Resolves when enough servers have answered,
+   * or with undefined when the page no longer waits for them.
    */
-  lookUp(): Promise<string | null>
+  lookUp(): Promise<string | null | undefined>
   /**
    * Resolves with the winner's id. `existing`: this peer carries a room that was founded before.
    */

@@ -148,6 +148,8 @@ export interface Settled {
   readonly expectedRoomId: string | null
   /** The lock that tells other tabs of a room that was founded in memory (N1). */
   readonly carrier: HeldLock | null
+  /** Set if this peer expects the room from another tab, which holds that lock. */
+  readonly followsTab?: true
 }
 
 export interface SettleOptions extends TabContext {
@@ -159,6 +161,8 @@ export interface SettleOptions extends TabContext {
   readonly randomText: () => string
   /** True if the log is in memory, and ends with the tab. */
   readonly inMemory: boolean
+  /** False if this peer must not found the room. @default true */
+  readonly create?: boolean
 }
 
 /**
@@ -173,10 +177,20 @@ export async function settleRoom(claim: Claim, options: SettleOptions): Promise<
   if (known === null && hasOnlyLineage(stored)) stored = await forget(claim)
   if (stored.lineage) return continueRoom(claim, stored.lineage, known, options)
   // The browser stores the id only once it has a copy of the room.
-  const registered = known ?? (await registrar?.lookUp()) ?? null
-  return registered === null
-    ? foundUnlessCarried(claim, options)
-    : { stored, expectedRoomId: registered, carrier: null }
+  const waits = { stored, expectedRoomId: known, carrier: null }
+  if (known !== null || options.create === false) return waits
+  if (registrar && (await isCarried(options))) return { ...waits, followsTab: true }
+  const registered = registrar ? await registrar.lookUp() : null
+  return registered === null ? foundUnlessCarried(claim, options) : { ...waits, expectedRoomId: registered ?? null }
+}
+
+/** Whether an open tab has the room. Then this one needs no server to find it. */
+function isCarried(options: TabContext): Promise<boolean> {
+  return withFoundingLock(options, async () => {
+    const lock = await options.locks.hold(memoryRoomLockName(options.room), { ifAvailable: true })
+    lock?.release()
+    return !lock
+  })
 }
 
 /**
@@ -250,7 +264,7 @@ async function foundUnlessCarried(claim: Claim, options: SettleOptions): Promise
     const known = await identities.roomId()
     if (known !== null) return { ...waits, expectedRoomId: known }
     const carrier = await locks.hold(memoryRoomLockName(room), { ifAvailable: true })
-    if (!carrier) return { ...waits, expectedRoomId: null }
+    if (!carrier) return { ...waits, expectedRoomId: null, followsTab: true }
     if (!inMemory) carrier.release()
     try {
       return { ...(await found(claim, options)), carrier: inMemory ? carrier : null }

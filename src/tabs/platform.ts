@@ -1,10 +1,13 @@
 /** What a `TabPeer` is given: by a browser's worker, or by the simulator. */
+
 import type { BeginRequest, ClaimRequest, WorkerMessage } from '../bridge/protocol.js'
+import type { Merges } from '../host/carry/records.js'
 import type { Host } from '../host/host.js'
 import type { HostOptions } from '../host/options.js'
 import type { Self } from '../host/wire/peers.js'
 import type { Clock } from '../shared/instant.js'
 import type { StorageFault } from '../shared/storage-fault.js'
+import type { SharedRecord } from '../storage/storage.js'
 import type { VariableStorage } from '../storage/variables.js'
 import type { IdentityStore, LockService, PeerLife } from './browser.js'
 import type { CleanupStore } from './cleanup.js'
@@ -13,11 +16,17 @@ import type { Claim } from './identity.js'
 /** The identity of a tab, and the storage in which it was claimed. */
 export interface TabStorage {
   readonly claim: Claim
-  readonly identities: IdentityStore & { whenLost(tell: (fault: StorageFault) => void): void; close(): void }
+  readonly identities: IdentityStore & {
+    /** Marks the identity as the last used one. */
+    touch(peerId: string): Promise<void>
+    whenLost(tell: (fault: StorageFault) => void): void
+    close(): void
+  }
   readonly browserId: string
   readonly storage: 'indexeddb' | 'memory'
   /** Null if nothing is stored that could be deleted. */
   readonly cleanupStore: CleanupStore | null
+  readonly merges: SharedRecord<Merges>
 }
 
 /** The options of a host, without its time, links and randomness. The platform adds those. */

@@ -2,6 +2,7 @@
  * The peer of a page, in its worker. Claims an identity, finds or founds the room, and runs the
  * host. Uses no browser API: the worker and the simulator each give it a `TabPlatform`.
  */
+
 import type { BeginRequest, Claimed, ClaimRequest, RegistrarApi, WorkerApi } from '../bridge/protocol.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import type { Host } from '../host/host.js'
@@ -18,10 +19,12 @@ import type { HeldLock, PeerLife, Registrar } from './browser.js'
 import { Cleanup } from './cleanup.js'
 import { DeathWatch } from './death-watch.js'
 import { leaveHistory, type Settled, settleRoom, storeRoomId, type TabContext } from './identity.js'
+import { BrowserMerges } from './merges.js'
 import type { HostWiring, TabPlatform, TabStorage } from './platform.js'
 import { startResident } from './resident.js'
+import { StrayLogs } from './stray-logs.js'
 
-export class TabPeer implements WorkerApi {
+export class TabPeer implements Omit<WorkerApi, 'forget'> {
   readonly #platform: TabPlatform
   #room = ''
   #tab: TabStorage | null = null
@@ -30,6 +33,7 @@ export class TabPeer implements WorkerApi {
    * it cannot read the disk (N1).
    */
   #carrier: HeldLock | null = null
+  #carrying: Promise<void> | null = null
   readonly #ended = new AbortController()
   #host: Host | null = null
   #variables: Variables | null = null
@@ -38,6 +42,8 @@ export class TabPeer implements WorkerApi {
   #watch: DeathWatch | null = null
   #residents: Residents | null = null
   #cleanup: Cleanup | null = null
+  #merges: BrowserMerges | null = null
+  #strays: StrayLogs | null = null
   #leaderlessSince: number | null = null
   #registrar: Registrar | null = null
   /** True once the browser has noted that it has a copy of the room (N1). */
@@ -64,7 +70,8 @@ export class TabPeer implements WorkerApi {
       lock.onlost = () => this.#lose()
       this.#endAwake = showAwake(this.#platform.locks, this.#room, peerId)
       this.#startVariables(storage)
-      return { peerId, browserId, incarnation: opened.incarnation, storage }
+      const hasOtherLogs = (await this.#tab.identities.list()).length > 1
+      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs }
     })
   }
 
@@ -73,6 +80,7 @@ export class TabPeer implements WorkerApi {
       const tab = this.#tab
       if (!tab || this.#isLost) throw new Error('begin without a claim')
       this.#registrar = registrar && registrarOf(registrar)
+      await this.#openMerges(tab).load(request.merges)
       // A tab without a disk has no other way to know which room it must join, and would found a
       // new one.
       const successor = request.shared?.lineage.roomId
@@ -87,6 +95,7 @@ export class TabPeer implements WorkerApi {
         machineVersion: this.#platform.machineVersion(selfOf(tab)),
         randomText: this.#platform.randomText,
         inMemory: tab.storage === 'memory',
+        create: request.create,
       })
       const settled = await Promise.race([settling, failed])
       this.#carrier = settled.carrier
@@ -97,6 +106,8 @@ export class TabPeer implements WorkerApi {
   }
 
   call<T extends CallType>(call: Extract<Call, { type: T }>): Promise<Reply<Answers[T]>> {
+    const asked: Call = call
+    if (asked.type === 'dismiss' && this.#host) return this.#dismiss(asked.ids) as Promise<Reply<Answers[T]>>
     return new Promise((resolve) => {
       if (this.#host) this.#host.call<T>(call, resolve)
       else if (!this.#hasSuccessor)
@@ -118,6 +129,25 @@ export class TabPeer implements WorkerApi {
     return { room: this.#room, locks, identities, clock }
   }
 
+  #openMerges(tab: TabStorage): BrowserMerges {
+    this.#merges = new BrowserMerges(tab.merges, {
+      changed: ({ ended, unmerged }) => {
+        // Without a disk the page keeps the stores for its next worker.
+        const merges = { ended: tab.storage === 'memory' ? ended : [], unmerged }
+        this.#platform.post({ comity: 'event', event: { type: 'merges', merges } })
+      },
+      failed: (error) => this.#host?.fail(storageFailure(error, 'the unmerged writes cannot be reached')),
+    })
+    return this.#merges
+  }
+
+  #dismiss(ids: readonly string[]): Promise<Reply<null>> {
+    return answered(async () => {
+      await this.#merges?.dismiss(ids)
+      return null
+    }, 'the unmerged writes could not be changed')
+  }
+
   /** Variables work without the room, since an offline page may never find it. */
   #startVariables(storage: TabStorage['storage']): void {
     this.#variables = new Variables({
@@ -132,7 +162,12 @@ export class TabPeer implements WorkerApi {
     })
   }
 
-  #start(tab: TabStorage, request: BeginRequest, { stored, expectedRoomId }: Settled, tokenFloor: number): void {
+  #start(
+    tab: TabStorage,
+    request: BeginRequest,
+    { stored, expectedRoomId, followsTab }: Settled,
+    tokenFloor: number,
+  ): void {
     const { claim, identities, browserId, cleanupStore } = tab
     const context = this.#contextOf(tab)
     const { room, locks, clock } = context
@@ -142,11 +177,12 @@ export class TabPeer implements WorkerApi {
       ...context,
       onDead: (life) => this.#died(life),
       start: (peerId, storage) => {
-        const archive = (successor: Successor) => this.#archive(peerId, successor, tab)
+        const archive = (successor: Successor) => this.#archive(peerId, successor, tab).catch(this.#platform.report)
         return startResident({ peerId, storage, browserId, createHost, archive })
       },
     })
     this.#cleanup = cleanupStore && new Cleanup({ room, self: claim.peerId, locks, cleanupStore, clock })
+    this.#strays = cleanupStore && new StrayLogs(cleanupStore, this.#residents, clock)
     const host = createHost({
       self: selfOf(tab),
       storage: claim.storage,
@@ -158,11 +194,13 @@ export class TabPeer implements WorkerApi {
       settings: request.settings,
       inMemory: tab.storage === 'memory',
       state: request.state,
+      continues: request.continues,
+      ...(this.#merges && { merges: this.#merges }),
       ...(this.#variables && { variables: this.#variables }),
       emit: (event) => this.#hear(event, tab, request.state),
       listener: {
         joined: () => {
-          if (tab.storage === 'memory') void this.#carry().catch(() => {})
+          if (tab.storage === 'memory' || stored.lineage) void this.#carry().catch(() => {})
         },
         foundedAnew: ({ roomId }) => {
           storeRoomId(context, roomId).catch(this.#platform.report)
@@ -170,7 +208,10 @@ export class TabPeer implements WorkerApi {
         met: (peer) => {
           if (peer.browserId === browserId) this.#watch?.watch(peer)
         },
-        parted: (life) => this.#watch?.unwatch(life),
+        parted: (life) => {
+          this.#watch?.unwatch(life)
+          this.#outlived()
+        },
         stopped: () => this.#end(),
       },
     })
@@ -180,6 +221,21 @@ export class TabPeer implements WorkerApi {
     )
     host.start()
     this.#lookAfterResidents()
+    if (followsTab) void this.#startAgainIfDeserted(host).catch(() => {})
+  }
+
+  /** If the tabs that had the room close before this one has got it, the page begins a new life. */
+  async #startAgainIfDeserted(host: Host): Promise<void> {
+    await this.#carry()
+    if (host.status.configuration.voters.length === 0) this.#lose()
+  }
+
+  /**
+   * Another peer has gone, so this log will know more than its one. The next tab claims the
+   * identity that was used last, and can then read the latest state without a quorum.
+   */
+  #outlived(): void {
+    void this.#tab?.identities.touch(this.#tab.claim.peerId).catch(() => {})
   }
 
   /** Handles an event of the page's own host, and passes it on to the page. */
@@ -212,6 +268,7 @@ export class TabPeer implements WorkerApi {
     // The worker of the closed tab may have saved variables that it could not send any more.
     this.#variables?.compareWithDisk()
     this.#adoptNow(life.peerId)
+    this.#outlived()
   }
 
   /**
@@ -241,22 +298,33 @@ export class TabPeer implements WorkerApi {
    * Tells the page of the new history once the old identity is archived, so that the next life of
    * this tab joins as another peer (N2, N3).
    */
-  #leaveHistory(event: HostEvent, successor: Successor, tab: TabStorage): void {
+  #leaveHistory(event: Extract<HostEvent, { type: 'reset' }>, successor: Successor, tab: TabStorage): void {
     this.#hasSuccessor = true
+    const tell = (told: HostEvent) => this.#platform.post({ comity: 'event', event: told })
     const archived = this.#archive(tab.claim.peerId, successor, tab)
-    this.#archiving = archived.then(() => this.#platform.post({ comity: 'event', event }))
+    this.#archiving = archived.then(
+      () => tell({ ...event, successor: { ...successor, ended: null } }),
+      (error: unknown) =>
+        tell({ type: 'failed', failure: storageFailure(error, 'the store could not be saved for a merge') }),
+    )
   }
 
-  #archive(peerId: PeerId, successor: Successor, tab: TabStorage): Promise<void> {
-    return leaveHistory(this.#contextOf(tab), peerId, successor).catch(this.#platform.report)
+  /** Rejects if the store cannot be saved. Then the identity stays, and a later life tries again (N4). */
+  async #archive(peerId: PeerId, successor: Successor, tab: TabStorage): Promise<void> {
+    if (successor.ended) await this.#merges?.save(successor.ended)
+    await leaveHistory(this.#contextOf(tab), peerId, successor).catch(this.#platform.report)
   }
 
   /**
    * The tabs that have the room hold this lock one after the other, so it is held while any of them
    * lives.
    */
-  async #carry(): Promise<void> {
-    this.#carrier ??= await this.#platform.locks.hold(memoryRoomLockName(this.#room), { signal: this.#ended.signal })
+  #carry(): Promise<void> {
+    const hold = async () => {
+      this.#carrier ??= await this.#platform.locks.hold(memoryRoomLockName(this.#room), { signal: this.#ended.signal })
+    }
+    this.#carrying ??= hold()
+    return this.#carrying
   }
 
   /** Uses a timer, since a room without a leader sends no events. */
@@ -266,7 +334,10 @@ export class TabPeer implements WorkerApi {
       if (!host) return
       const leaderlessFor =
         this.#leaderlessSince === null ? 0 : this.#platform.clock.now().monotonic - this.#leaderlessSince
-      void this.#residents?.look(host, leaderlessFor).catch(this.#platform.report)
+      void this.#residents
+        ?.look(host, leaderlessFor)
+        .then(() => this.#strays?.look(host))
+        .catch(this.#platform.report)
       void this.#cleanup?.look(host).catch(this.#platform.report)
       this.#lookAfterResidents()
     })
@@ -314,12 +385,12 @@ function withOwnState(
   return { type, members: members.map((member) => (member.peerId === self ? { ...member, state } : member)) }
 }
 
-async function answered<T>(run: () => Promise<T>): Promise<Reply<T>> {
+async function answered<T>(run: () => Promise<T>, what = 'this peer could not begin'): Promise<Reply<T>> {
   try {
     return { ok: true, value: await run() }
   } catch (error) {
     const failure = failureIn(error)
-    return { ok: false, failure: failure ?? storageFailure(error, 'this peer could not begin') }
+    return { ok: false, failure: failure ?? storageFailure(error, what) }
   }
 }
 

@@ -10,7 +10,17 @@ export { expect } from '@playwright/test'
 /** What of the options a test can send to its page. */
 export type PageJoinOptions = Pick<
   JoinOptions<string>,
-  'signaling' | 'links' | 'channels' | 'linger' | 'until' | 'role' | 'state' | 'storage' | 'timing'
+  | 'signaling'
+  | 'links'
+  | 'channels'
+  | 'linger'
+  | 'until'
+  | 'role'
+  | 'state'
+  | 'storage'
+  | 'timing'
+  | 'partition'
+  | 'create'
 >
 export type PageLockOptions = Omit<LockOptions, 'signal' | 'attributes'> & { attributes?: string }
 

@@ -1,5 +1,6 @@
 /** Helpers for scenarios in which a room splits into several histories that meet again (N2, N3). */
 import type { RoomReset } from '../../src/client/room.js'
+import type { SimBrowser } from '../../src/simulation/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { type Story, withLease } from './story.js'
 
@@ -34,4 +35,31 @@ export async function set(story: Story, tab: SimTab, key: string, value: string)
 
 export async function get(story: Story, tab: SimTab, key: string): Promise<unknown> {
   return (await story.settle(tab.page.room.store.get(key), 20_000))?.value
+}
+
+export async function ready(story: Story, tab: SimTab, within = 30_000): Promise<SimTab> {
+  await story.settle(tab.page.room.ready, within)
+  return tab
+}
+
+/** Opens the room in a new browser, or in that of an earlier tab. */
+export function visit(story: Story, options: SimBrowser['joinOptions'] = {}, before?: SimTab): SimTab {
+  const browser = before?.browser ?? story.sim.createBrowser()
+  browser.joinOptions = options
+  return story.sim.openTab(browser)
+}
+
+/** The tabs close one after the other, and the signaling server forgets the room. */
+export async function night(story: Story, ...tabs: readonly SimTab[]): Promise<void> {
+  for (const tab of tabs) {
+    tab.close()
+    await story.pass(1_000)
+  }
+  await story.pass(60_000)
+  story.sim.registrar?.forget()
+}
+
+export async function storeOf(story: Story, tab: SimTab, consistency: 'linearizable' | 'local' = 'linearizable') {
+  const entries = await story.settle(tab.page.room.store.entries('', { consistency }))
+  return Object.fromEntries(entries.map(({ key, value }) => [key, value]))
 }

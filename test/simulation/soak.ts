@@ -1,4 +1,5 @@
 /** `npm run soak`: as many seeds as the time allows, on both cores. */
+
 import { fork } from 'node:child_process'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import process from 'node:process'
 import { readOptions } from '../../scripts/command-line.js'
 import { CoverageTable } from '../../src/simulation/coverage.js'
 import { writeHistory } from '../../src/simulation/linearizability/history.js'
+import { runNights } from '../../src/simulation/nights.js'
 import { type RunOptions, runSeed } from '../../src/simulation/run.js'
 import { allPrimitives } from '../../src/simulation/workload.js'
 import { runVariables } from '../variables/run.js'
@@ -35,6 +37,7 @@ npm run soak -- --history FILE       and writes what the users did, as JSON line
 npm run soak -- --coverage           and shows how often each fault and branch was hit, and which lines of the core and
                                      the host no run has executed
 npm run soak -- --variables          variables in a world of their own (test/variables); also with --seed, --seeds, --minutes
+npm run soak -- --nights             weeks of people who are seldom online together; also with --seed, --seeds, --minutes
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -49,6 +52,7 @@ const { values } = readOptions({
     history: { type: 'string' },
     coverage: { type: 'boolean', default: false },
     variables: { type: 'boolean', default: false },
+    nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
     cores: { type: 'string', default: '2' },
     /** For child processes only: "1/2" runs every second seed. */
@@ -69,6 +73,7 @@ const runOptions: RunOptions = {
 /** The options that change a run, for child processes and for the command that replays it. */
 const runFlags = [
   ...(values.variables ? ['--variables'] : []),
+  ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.chaos === undefined ? [] : ['--chaos', values.chaos]),
 ]
@@ -84,8 +89,10 @@ else if (values.shard !== undefined) await shard(values.shard)
 else await soak()
 
 async function one(seed: string, trace: boolean): Promise<void> {
-  if (values.variables) {
-    const { violation, tail, updates } = await runVariables(seed)
+  if (values.variables || values.nights) {
+    const { violation, tail, updates } = await (values.nights
+      ? runNights(seed, trace ? console.log : undefined)
+      : runVariables(seed))
     console.log(`${tail.join('\n')}\n${updates} updates, ${violation ? `FAILED ${violation}` : 'ok'}`)
     process.exitCode = violation ? 1 : 0
     return
@@ -111,8 +118,8 @@ async function shard(which: string): Promise<void> {
   const [at = 0, of = 1] = which.split('/').map(Number)
   const executed = values.coverage ? await watchExecution(watched) : null
   for (let seed = first + at; seed < first + count && performance.now() < deadline; seed += of) {
-    if (values.variables) {
-      const { violation, virtualMs, updates } = await runVariables(seed)
+    if (values.variables || values.nights) {
+      const { violation, virtualMs, updates } = await (values.nights ? runNights(seed) : runVariables(seed))
       process.send?.({
         seed,
         violation,

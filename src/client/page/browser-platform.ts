@@ -1,13 +1,15 @@
 /** The worker, locks, storage and events of a real page, for its `PagePeer`. */
+
 import { startWorker } from '../../bridge/client.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { errorOf } from '../error-of.js'
 import { pageTimelines } from '../holds/timeline.js'
+import type { Joining } from '../options.js'
 import { randomAuthor } from '../variables/author.js'
 import { Leftovers } from '../variables/leftovers.js'
 import { followCondition, isLoneVoter } from './condition.js'
 import { postTabGoodbyes } from './goodbye.js'
-import { beginLife, recallIdentity, rememberIdentity } from './identity.js'
+import { beginLife, forgetIdentity, recallIdentity, rememberIdentity } from './identity.js'
 import { listenToPage } from './listen.js'
 import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
@@ -21,6 +23,7 @@ export const browserPlatform: PagePlatform = {
   rememberIdentity,
   beginLife,
   postTabGoodbyes,
+  warn: (text) => console.warn(text),
   leftovers: (room) => new Leftovers(room),
 
   async startWorker({ urls, links, worker }) {
@@ -53,4 +56,16 @@ export const browserPlatform: PagePlatform = {
       unfollow()
     }
   },
+}
+
+/** Deletes a room: its databases in a worker of its own, and what pages have stored themselves. */
+export async function forgetRoom({ room, worker }: Joining): Promise<void> {
+  const started = await startWorker(worker ?? undefined)
+  if (!started.ok) throw errorOf(started.failure)
+  const forgotten = await started.value.forget(room).finally(() => started.value.close())
+  if (!forgotten.ok) throw errorOf(forgotten.failure)
+  forgetIdentity(room)
+  const leftovers = new Leftovers(room)
+  await leftovers.opened
+  leftovers.watch(({ key }) => leftovers.forget([key]))()
 }

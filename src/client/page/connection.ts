@@ -3,7 +3,9 @@
  * API; the simulator runs it as it is. The host can be replaced, for example after the back/forward
  * cache. Then everything that was held is lost, and waiting requests are sent to the next host.
  */
+
 import type { HostPort } from '../../bridge/protocol.js'
+import type { Merges } from '../../host/carry/records.js'
 import type {
   Answers,
   Call,
@@ -40,6 +42,7 @@ export interface ConnectionListener {
   /** `successor` is set if the host has stopped and another one will come. */
   reset?(reset: Reset & { readonly locks: readonly string[] }, successor: Successor | null): void
   testament?(event: Extract<HostEvent, { type: 'testament' }>): void
+  merges?(merges: Merges): void
   signal?(from: string, text: string): void
   /** Something has changed that certainty depends on, so states must be computed again. */
   clocks?(): void
@@ -77,6 +80,9 @@ export class RoomConnection {
    * yet, ms. Null if there was none since the last host ended.
    */
   missedSince: number | null = null
+
+  /** The page has asked for `ready`, or a call was refused for want of a quorum, since the room was last ready. */
+  isWanted = false
 
   /** What this page watches in its host. */
   readonly watches = new HostWatches((notice) => this.notify(notice))
@@ -118,6 +124,11 @@ export class RoomConnection {
    */
   get isHolding(): boolean {
     return [...this.#requests.values()].some(({ isHolding }) => isHolding)
+  }
+
+  /** True if the page needs the room: for a call, a request, or to be certain of what it holds. */
+  get isWaiting(): boolean {
+    return this.isWanted || this.#waiting.size + this.#attached.length + this.#requests.size > 0
   }
 
   get status(): HostStatus | null {
@@ -344,6 +355,9 @@ export class RoomConnection {
         break
       case 'reset':
         this.#reset(event.reset, event.successor)
+        break
+      case 'merges':
+        for (const listener of this.#listeners) listener.merges?.(event.merges)
         break
       case 'signal':
         for (const listener of this.#listeners) listener.signal?.(event.from, event.text)

@@ -50,3 +50,12 @@ export function rememberIdentity(room: string, peerId: string): void {
     // Without it, a reload takes any free identity.
   }
 }
+
+export function forgetIdentity(room: string): void {
+  remembered.delete(room)
+  try {
+    sessionStorage.removeItem(key(room))
+  } catch {
+    // The browser allows no storage, so nothing was stored.
+  }
+}

@@ -1,9 +1,11 @@
 /** One life of a page's peer: a worker, an identity, the life lock, and links (L1, L3). */
+
 import type { Claimed } from '../../bridge/protocol.js'
-import type { Goodbye } from '../../host/page/protocol.js'
+import type { Goodbye, MemberRecord } from '../../host/page/protocol.js'
 import { errorOf } from '../error-of.js'
 import type { Joining } from '../options.js'
 import type { OpenLinks, PageLinks, PagePlatform, PeerPort } from './platform.js'
+import type { PageRegistrar } from './registrar.js'
 
 export interface StartedLife {
   readonly port: PeerPort
@@ -16,6 +18,10 @@ export class PageLife {
   links: PageLinks | null = null
   /** What the worker has prepared for the page's last moment (M1). */
   goodbyes: readonly Goodbye[] = []
+  /** Null without signaling servers. */
+  registrar: PageRegistrar | null = null
+  /** As this life's host has told them: empty while it has no log. Null until it has an identity. */
+  members: readonly MemberRecord[] | null = null
   readonly #platform: PagePlatform
   #port: PeerPort | null = null
   #releaseLock: () => void = () => {}

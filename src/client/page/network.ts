@@ -40,6 +40,9 @@ export class PageNetwork {
   readonly #topology = new Topology()
   /** The peers that signaling shows, with their browsers. */
   readonly #visible = new Map<string, string>()
+  /** The peers with an open connection, and those to which this page wants one. */
+  readonly #connected = new Set<string>()
+  #wanted: readonly string[] = []
   readonly #unlisten: () => void
   #members: readonly MemberRecord[] = []
   /** Resolves with the id of the room that the first server has named, or null. */
@@ -91,6 +94,12 @@ export class PageNetwork {
         return reply
       },
     }
+  }
+
+  /** The peers that signaling shows, and those of them to which no connection has come up. */
+  get peers(): { readonly shown: readonly string[]; readonly dialing: readonly string[] } {
+    const shown = this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
+    return { shown, dialing: shown.filter((peerId) => this.#wanted.includes(peerId) && !this.#connected.has(peerId)) }
   }
 
   /** Uses the token and the ICE servers of a later `join` from the next connection on. */
@@ -145,6 +154,7 @@ export class PageNetwork {
       events: {
         onConnection: (connection) => this.#passOn(connection),
         onClosed: ({ connectionId, reason }) => this.#port.disconnect(connectionId, reason),
+        onState: (other, state) => (state === 'connected' ? this.#connected.add(other) : this.#connected.delete(other)),
         onPageFrame: (from, bytes) => this.#connection.pageFrame(from, bytes),
         onForeign: (from, version) => this.#connection.foreign(from, version),
         onFailure: (failure) => this.#events.failed(failure),
@@ -264,6 +274,7 @@ export class PageNetwork {
     const { peers, againIn } = this.#topology.wanted({ self, members, visible, seesAll }, performance.now())
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = againIn === null ? null : setTimeout(() => this.#updateConnections(), againIn)
+    this.#wanted = peers.filter(({ isPassive }) => !isPassive).map(({ peerId }) => peerId)
     this.#mesh.setPeers(peers)
   }
 }

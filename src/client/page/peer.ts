@@ -2,9 +2,11 @@
  * The peer of a page in one room: its worker, its links, its goodbye, and its return from the
  * back/forward cache. Uses no browser API: `join` and the simulator each give it a `PagePlatform`.
  */
+
 import type { Claimed } from '../../bridge/protocol.js'
+import type { Merges } from '../../host/carry/records.js'
 import type { Shared } from '../../host/history/losses.js'
-import type { MemberRecord, Successor } from '../../host/page/protocol.js'
+import type { Founding, MemberRecord, Successor } from '../../host/page/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
 import type { Value } from '../../shared/value.js'
@@ -12,6 +14,7 @@ import { errorOf } from '../error-of.js'
 import { ComityError, RoomLeftError } from '../errors.js'
 import type { Joining } from '../options.js'
 import type { RoomHandle, SharedRoom } from '../room-handle.js'
+import { PageUnmerged } from '../unmerged.js'
 import { authorMarkOf } from '../variables/author.js'
 import { PageVariables, type VariablesPort } from '../variables/page-variables.js'
 import { RoomConnection } from './connection.js'
@@ -19,6 +22,8 @@ import { Handles } from './handles.js'
 import { PageLife, type StartedLife } from './life.js'
 import { PatientPort } from './patient-port.js'
 import type { PagePlatform, PeerPort } from './platform.js'
+import { PageRegistrar } from './registrar.js'
+import { WaitWatch } from './waiting.js'
 
 /**
  * Longest wait for the answer to a goodbye, ms. After that the other peers notice the absence by
@@ -30,10 +35,17 @@ const leaveWithin = 1_000
  * begins a new life. A second lost write within this time means that the disk does not work, ms.
  */
 const badDiskWithin = 60_000
+/**
+ * With `until: 'local'` the worker starts without the signaling servers after this long, ms. They
+ * usually answer sooner, and a later answer costs a founder a second start.
+ */
+const lookUpWithin = 2_000
 
 export class PagePeer implements SharedRoom {
   readonly connection: RoomConnection
   readonly variables: PageVariables
+  readonly waiting: WaitWatch
+  readonly unmerged: PageUnmerged
   settings: RoomSettings
   members: readonly MemberRecord[] = []
   suspended = false
@@ -53,6 +65,8 @@ export class PagePeer implements SharedRoom {
   #tokenFloor = 0
   /** What the ended history has in common with the next one. Used for the next start only. */
   #shared: Shared | null = null
+  /** What a worker without a disk has of ended histories, for the next one (N4). */
+  #merges: Merges | null = null
   /** When the browser last lost a write, ms of monotonic time. */
   #lastLostWrite = -badDiskWithin
   #isClosed = false
@@ -65,8 +79,28 @@ export class PagePeer implements SharedRoom {
     this.#joining = joining
     this.#onClosed = onClosed
     this.settings = joining.settings
+    const warn = (text: string) => platform.warn(`comity: the room ${JSON.stringify(joining.room)} ${text}`)
+    this.unmerged = new PageUnmerged(this.connection, warn)
+    this.waiting = new WaitWatch({
+      connection: this.connection,
+      surroundings: () => ({
+        hasIdentity: Boolean(this.#life?.members),
+        others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
+        ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
+      }),
+      continuesAfter: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
+      goOn: () => {
+        this.#life?.registrar?.skipAll()
+        return this.recover('at-once')
+      },
+      warn,
+    })
     this.connection.listen({
+      merges: (merges) => {
+        this.#merges = this.storage === 'memory' ? merges : null
+      },
       members: (members) => {
+        if (this.#life) this.#life.members = members
         this.members = members
         const others = members.filter(({ peerId }) => peerId !== this.peerId)
         if (members.length > 0) this.variables.savedByPeers.setMembers(others.map(({ peerId }) => peerId))
@@ -99,6 +133,20 @@ export class PagePeer implements SharedRoom {
 
   get isPersisted(): boolean {
     return this.storage === 'indexeddb' && this.#platform.siteStorage.isPersisted
+  }
+
+  get partition(): Joining['partition'] {
+    return this.#joining.partition
+  }
+
+  /** True if this browser has nothing of the room, and waits for the signaling servers. */
+  get needsSignaling(): boolean {
+    return this.#life?.registrar?.isNeeded ?? false
+  }
+
+  /** True if logs of other tabs may give this peer a quorum (L4). */
+  get hasOtherLogs(): boolean {
+    return this.#claimed?.hasOtherLogs ?? false
   }
 
   /** True if no handle is left, and the peer only lingers. */
@@ -141,6 +189,10 @@ export class PagePeer implements SharedRoom {
     return this.storage === 'indexeddb' && (await this.#platform.siteStorage.persist())
   }
 
+  async recover(founds: Founding = 'after-search'): Promise<void> {
+    await this.connection.call({ type: 'recover', founds: this.#joining.create ? founds : 'never' })
+  }
+
   hold(handle: RoomHandle<Value>): void {
     this.#handles.add(handle)
     this.#life?.links?.beginAgain()
@@ -169,7 +221,8 @@ export class PagePeer implements SharedRoom {
   }
 
   /** Begins a life. If that fails, the room ends with the error. */
-  async #enter(): Promise<void> {
+  async #enter(waitsForServers = this.#joining.until === 'ready'): Promise<void> {
+    this.waiting.start(this.#shared !== null)
     const life = new PageLife(this.#platform)
     this.#life = life
     const lost = (failure: Failure | null) => {
@@ -181,7 +234,8 @@ export class PagePeer implements SharedRoom {
       if (this.#life !== life) return
       const { port, claimed } = started
       this.#claimed = claimed
-      this.#startLinks(life, started)
+      life.members = []
+      this.#startLinks(life, started, waitsForServers)
       this.#startVariables(life, started, leftovers)
       void this.#begin(life, port)
       port.whenLost(lost)
@@ -194,10 +248,20 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker find or found the room. */
   async #begin(life: PageLife, port: PeerPort): Promise<void> {
-    const { learnerOnly, state, settings, links } = this.#joining
-    const request = { links, learnerOnly, state, settings, tokenFloor: this.#tokenFloor, shared: this.#shared }
+    const { learnerOnly, state, settings, links, create } = this.#joining
+    const request = {
+      links,
+      learnerOnly,
+      state,
+      settings,
+      create,
+      continues: this.partition === 'continue',
+      merges: this.#merges,
+      tokenFloor: this.#tokenFloor,
+      shared: this.#shared,
+    }
     this.#shared = null
-    const begun = await port.begin(request, life.links?.registrar ?? null)
+    const begun = await port.begin(request, life.registrar)
     if (this.#life !== life) return
     if (begun.ok) this.#attach(new PatientPort(port))
     else this.#end(errorOf(begun.failure))
@@ -214,14 +278,18 @@ export class PagePeer implements SharedRoom {
     })
   }
 
-  #startLinks(life: PageLife, { claimed, openLinks }: StartedLife): void {
+  #startLinks(life: PageLife, { claimed, openLinks }: StartedLife, waitsForServers: boolean): void {
     if (!openLinks) return
     life.links = openLinks(this.#joining, claimed, this.connection, {
       failed: (failure) => {
+        if (failure.code === 'signaling' && this.#joining.until === 'local') life.registrar?.skipLookUp()
         for (const tell of this.#failures) tell(failure)
       },
-      forgotten: () => this.#startAgain(),
+      forgotten: () => this.#startAgain(life),
     })
+    const { registrar } = life.links
+    life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))
+    if (registrar && !waitsForServers) this.#platform.clock.after(lookUpWithin, () => life.registrar?.skipLookUp())
   }
 
   #attach(calls: PatientPort): void {
@@ -236,11 +304,11 @@ export class PagePeer implements SharedRoom {
    * (N1). This peer has joined no room yet, so it starts again, and finds or founds the present
    * one.
    */
-  #startAgain(): void {
-    if (this.connection.status?.phase === 'ready') return
+  #startAgain(life: PageLife): void {
+    if (this.#life !== life || life.members?.length) return
     this.#calls?.endHost()
     this.#disconnect()
-    void this.#enter()
+    void this.#enter(true)
   }
 
   #leaveOnce(before?: Promise<void>): Promise<void> {
@@ -296,6 +364,7 @@ export class PagePeer implements SharedRoom {
   suspend(): void {
     if (this.suspended) return
     this.suspended = true
+    this.waiting.stop()
     this.#endThisLife()
     for (const tell of this.#peerChanged) tell()
   }

@@ -11,7 +11,7 @@ import type { PageNetwork, PageNetworkEvents } from './network.js'
 import type { PagePeer } from './peer.js'
 
 /** The port to a worker, without the transfer of channels. */
-export type PeerPort = Omit<WorkerPort, 'connect' | 'disconnect' | 'onended'>
+export type PeerPort = Omit<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'forget'>
 
 /** A page's signaling, and its connections to other browsers. */
 export type PageLinks = Pick<PageNetwork, keyof PageNetwork>
@@ -45,6 +45,8 @@ export interface PagePlatform {
   beginLife(claimed: Claimed, onlost: () => void): Promise<() => void>
   /** Sends those of the goodbyes that are for tabs of this browser, synchronously (M1). */
   postTabGoodbyes(room: string, claimed: Claimed, goodbyes: readonly Goodbye[]): void
+  /** Shows a warning to the developer. */
+  warn(text: string): void
   leftovers(room: string): VariablesPort['leftovers']
   /** Passes the events of the page's life cycle to the peer. Returns a function that ends this. */
   listen(peer: PagePeer): () => void

@@ -228,6 +228,8 @@ export class OwnHistory {
     // C1: the new room has its own time.
     actions.timeBegins()
     raft.propose(0, [encodeInstruction({ type: 'found', roomId: lineage.roomId, tokenBase, settings })])
+    const { canApply: version } = this.#context.abilities
+    if (version > 1) raft.propose(0, [encodeInstruction({ type: 'raise', version })])
   }
 
   #begin(lineage: Lineage): void {

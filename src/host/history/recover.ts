@@ -12,7 +12,7 @@ import type { EntryId, PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
-import type { Reply } from '../page/protocol.js'
+import type { Founding, Reply } from '../page/protocol.js'
 import type { Item } from '../wire/frame.js'
 
 /**
@@ -45,6 +45,7 @@ interface Attempt {
   readonly since: Instant
   readonly positions: Map<PeerId, Position>
   readonly unanswered: Set<PeerId>
+  readonly founds: Founding
   isDecided: boolean
 }
 
@@ -90,14 +91,14 @@ export class Recovery {
   }
 
   /** The page calls `recover()`. */
-  begin(done: Done): void {
+  begin(done: Done, founds: Founding = 'after-search'): void {
     const { raft, self, peers, now } = this.#context
     if (raft.hasQuorum) {
       done(refused('the room has its quorum: there is nothing to recover'))
       return
     }
     const isOutside = raft.configuration.voters.length === 0
-    if (isOutside && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {
+    if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {
       done(refused(`this peer has not reached the room yet, and looks for it for ${foundAnewAfter} ms`))
       return
     }
@@ -106,7 +107,7 @@ export class Recovery {
     if (this.#attempt || this.isStandingBy) return
     const others = peers.all().filter(({ founded }) => founded)
     if (!this.#lineage() && others.length === 0) {
-      this.#actions.foundAnew(raft.term + 2)
+      this.#foundAnew(raft.term + 2, founds)
       return
     }
     this.#attempt = {
@@ -114,6 +115,7 @@ export class Recovery {
       since: now,
       positions: new Map(),
       unanswered: new Set(others.map(({ peerId }) => peerId)),
+      founds,
       isDecided: false,
     }
     const { forkId } = this.#attempt
@@ -210,10 +212,16 @@ export class Recovery {
     // One more than the term of a promised vote (M2).
     const term = Math.max(...[...positions.values()].map((position) => position.term)) + 2
     if (positions.get(best)?.last.index === 0) {
-      this.#actions.foundAnew(term)
+      this.#foundAnew(term, attempt.founds)
       return
     }
     this.#context.send(best, { type: 'lead', forkId: attempt.forkId, term, members: positions.size })
+  }
+
+  #foundAnew(term: number, founds: Founding): void {
+    if (founds === 'never')
+      this.fail(refused('no peer in reach has the room, and this page has joined with create: false'))
+    else this.#actions.foundAnew(term)
   }
 
   #lead({ forkId, term, members }: Extract<Item, { type: 'lead' }>): void {

@@ -10,8 +10,16 @@ export interface ExtraWrite {
 
 /** A delayed write begins at the latest when this many entries wait for it. */
 const lingerEntries = 32
-/** The stored commit index may be behind by this much. */
-const commitStride = 64
+/**
+ * A commit index that no write has taken along is stored after this long, ms. A peer that reopens
+ * alone reads up to there (R2). In a busy room the next write comes sooner.
+ */
+const commitWithin = 100
+/**
+ * The same after a write of this peer's page, which may close right after its answer, ms. The next
+ * write of a loop still comes sooner.
+ */
+const ownCommitWithin = 4
 
 export interface WriteQueueListener {
   /** How long entries that no commit needs may wait for more of them, ms. */
@@ -49,6 +57,9 @@ export class WriteQueue {
   #stopped = false
   /** When it fires, the delayed writes begin. */
   #lingering: Timer | null = null
+  /** The highest committed index of each group, and the timer that stores them. */
+  readonly #commits = new Map<GroupId, number>()
+  #committing: Timer | null = null
   #writes = 0
   #writeMs: number | null = null
 
@@ -70,7 +81,15 @@ export class WriteQueue {
   /** Takes over the disk part of a Ready. A Ready without a write waits for those before it. */
   add(group: GroupId, ready: Ready): void {
     this.#queue.push({ group, ready })
+    const committed = ready.committed.at(-1)
+    if (committed) this.#commits.set(group, committed.index)
+    if (committed && !this.#committing) this.#storeCommitAfter(commitWithin)
     this.#next()
+  }
+
+  /** The page has been told of a commit. */
+  storeCommitSoon(): void {
+    if (this.#committing) this.#storeCommitAfter(ownCommitWithin)
   }
 
   addExtra(extra: ExtraWrite): void {
@@ -86,6 +105,7 @@ export class WriteQueue {
   stop(): void {
     this.#stopped = true
     this.#lingering?.cancel()
+    this.#committing?.cancel()
   }
 
   #next(): void {
@@ -140,12 +160,14 @@ export class WriteQueue {
   #write(): void {
     this.#lingering?.cancel()
     this.#lingering = null
+    this.#committing?.cancel()
+    this.#committing = null
     const items = this.#queue
     const extras = this.#extras
     this.#queue = []
     this.#extras = []
     const lineage = extras.filter((extra) => extra.lineage !== undefined).at(-1)?.lineage
-    const groups = new Map<GroupId, GroupWrite>()
+    const groups = new Map<GroupId, GroupWrite>(this.#unstored().map((group) => [group, { group, entries: [] }]))
     for (const { group, ready } of items)
       if (ready.write) groups.set(group, merge(groups.get(group), group, ready.write))
     for (const { compacted } of extras) {
@@ -158,7 +180,7 @@ export class WriteQueue {
     }
     this.#busy = true
     const begun = this.#clock.now().monotonic
-    const writes = [...groups.values()].map((write) => this.#sparing(write))
+    const writes = [...groups.values()].map((write) => this.#withCommit(write))
     this.#storage.write({ ...(lineage && { lineage }), groups: writes }).then(
       () => {
         this.#measure(this.#clock.now().monotonic - begun)
@@ -174,23 +196,32 @@ export class WriteQueue {
     )
   }
 
-  /**
-   * Leaves out a hard state that only moves the commit index by a little, since a restarted peer
-   * learns that again. It would cost a request of its own.
-   */
-  #sparing(write: GroupWrite): GroupWrite {
-    const { hardState, ...rest } = write
-    const kept = this.#kept.get(write.group)
-    if (!hardState) return write
-    if (
-      kept &&
-      !this.#isVote(write.group, hardState) &&
-      !write.installed &&
-      hardState.commitIndex - kept.commitIndex < commitStride
-    )
-      return rest
+  /** Adds the newest commit index. Its entries are on the disk, or in this very write. */
+  #withCommit(write: GroupWrite): GroupWrite {
+    const known = write.hardState ?? this.#kept.get(write.group)
+    if (!known) return write
+    const hardState = { ...known, commitIndex: Math.max(known.commitIndex, this.#commits.get(write.group) ?? 0) }
     this.#kept.set(write.group, hardState)
-    return write
+    return { ...write, hardState }
+  }
+
+  /** The groups whose commit index is ahead of the stored one. */
+  #unstored(): GroupId[] {
+    return [...this.#kept].flatMap(([group, kept]) =>
+      kept.commitIndex < (this.#commits.get(group) ?? 0) ? [group] : [],
+    )
+  }
+
+  /** Stores the commit indexes after that many ms, unless a write begins before. */
+  #storeCommitAfter(ms: number): void {
+    this.#committing?.cancel()
+    this.#committing = this.#clock.after(ms, () => {
+      this.#committing = null
+      if (this.#stopped || this.#unstored().length === 0) return
+      // An extra that waits here must be written together with the next Ready.
+      if (this.#busy || this.#extras.length > 0) this.#storeCommitAfter(Math.min(2 * ms, commitWithin))
+      else this.#write()
+    })
   }
 
   /** The term, the vote or the promised vote has changed. */

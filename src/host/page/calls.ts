@@ -10,17 +10,24 @@ import type { Applied, LockView, Outcome } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
 import { defaultSettings } from '../../machine/settings.js'
+import { originsSince } from '../../machine/store/origins.js'
 import { listStore } from '../../machine/store/view.js'
 import { viewWaits } from '../../machine/waits.js'
 import type { Entry, PeerId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
 import { unreachable } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
+import type { Lineage } from '../../storage/storage.js'
+import { exportOf, planImport } from '../backup/backup.js'
+import { decodeBackup } from '../backup/format.js'
+import { Carrier } from '../carry/carrier.js'
+import type { MergeRecords } from '../carry/records.js'
 import type { HostContext } from '../context.js'
+import { HostFailure } from '../failure.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
 import { OwnLease } from './lease.js'
-import type { Answers, Call, HostMetrics, LockHandle, Notice, Reply } from './protocol.js'
+import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply } from './protocol.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
 import { OwnSession } from './session.js'
@@ -33,7 +40,13 @@ export interface PageSideOptions {
   readonly state: Uint8Array | null
   readonly tokenFloor: number
   readonly metrics: () => Omit<HostMetrics, 'session' | 'pendingCommands'>
-  readonly recover: (reply: (reply: Reply<null>) => void) => void
+  readonly recover: (reply: (reply: Reply<null>) => void, founds?: Founding) => void
+  readonly merges: MergeRecords | null
+  readonly lineage: () => Lineage | null
+  /** The page has chosen `partition: 'continue'`. */
+  readonly continues: boolean
+  /** A write of the page was answered. */
+  readonly wrote: () => void
   /** The peer that should lead if this one leaves, or null. */
   readonly heir: () => PeerId | null
 }
@@ -49,6 +62,12 @@ export class PageSide {
   readonly #storeWatches: StoreWatches
   readonly #status: RoomStatus
   readonly #testament: Testament
+  readonly #carrier: Carrier | null
+  /**
+   * What the page has asked while the writes of its last history are carried; null afterwards.
+   * Else it would miss its own writes, and its next write would conflict with them (N4).
+   */
+  #deferred: (() => void)[] | null
 
   constructor(context: HostContext, options: PageSideOptions) {
     this.#context = context
@@ -63,6 +82,9 @@ export class PageSide {
         this.#requests.sessionEnded(isSeen)
       },
     })
+    const { merges, lineage } = options
+    this.#carrier = merges && new Carrier(context, this.#session, merges, lineage)
+    this.#deferred = merges?.current.ended.length ? [] : null
     this.#requests = new PageRequests(context, this.#session)
     this.#lease = new OwnLease(
       context,
@@ -75,7 +97,7 @@ export class PageSide {
     this.#storeWatches = new StoreWatches(context, whenCurrent)
     this.#status = new RoomStatus(
       context,
-      () => this.#session.id !== null && this.#lease.heardSession === this.#session.id,
+      () => !this.#deferred && this.#session.id !== null && this.#lease.heardSession === this.#session.id,
     )
     this.#testament = new Testament(
       context,
@@ -93,13 +115,20 @@ export class PageSide {
     this.#lease.ask()
   }
 
-  call(call: Call, reply: (reply: Reply<never>) => void): void {
+  call(call: HostCall, reply: (reply: Reply<never>) => void): void {
+    if (this.#deferred && needsRoom(call)) {
+      this.#deferred.push(() => this.call(call, reply))
+      return
+    }
     switch (call.type) {
       case 'write':
         this.#session.submit(call.command, {
           // `task.done()` is such a deletion. If it were refused, finished work would run again.
           exempt: call.command.type === 'store.delete' && call.command.fence !== null,
-          settle: (result) => result && answerTo<'write'>(reply)(replyOf(result)),
+          settle: (result) => {
+            this.#options.wrote()
+            if (result) answerTo<'write'>(reply)(replyOf(result))
+          },
         })
         break
       case 'view':
@@ -126,7 +155,18 @@ export class PageSide {
         answerTo<'metrics'>(reply)({ ok: true, value: this.#metrics() })
         break
       case 'recover':
-        this.#options.recover(answerTo<'recover'>(reply))
+        this.#options.recover(answerTo<'recover'>(reply), call.founds)
+        break
+      case 'export':
+        this.#read(answerTo<'export'>(reply), (machine) => exportOf(machine, call.variables), call.consistency)
+        break
+      case 'import.check':
+        this.#read(answerTo<'import.check'>(reply), () => decodeBackup(call.data) && null, call.consistency)
+        break
+      case 'import.plan':
+        this.#read(answerTo<'import.plan'>(reply), (machine) =>
+          planImport(machine, call.variables, decodeBackup(call.data), call.overwrite),
+        )
         break
       case 'leave':
         this.#session.close()
@@ -138,6 +178,10 @@ export class PageSide {
   }
 
   notice(notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' }>): void {
+    if (this.#deferred && followsCarry(notice)) {
+      this.#deferred.push(() => this.notice(notice))
+      return
+    }
     switch (notice.type) {
       case 'request':
         if ('lease' in notice.command) this.#lease.askFor(notice.command.lease)
@@ -205,7 +249,8 @@ export class PageSide {
 
   /** This peer has moved to a new history, with its session and its locks (N3). */
   enteredNewHistory(): void {
-    this.#session.enteredNewHistory()
+    // A write that goes on may be in both histories. Only origins tell that apart at their merge (N4).
+    if (!this.#options.continues || this.#context.machine.version < originsSince) this.#session.enteredNewHistory()
     this.#context.emit({
       type: 'reset',
       reset: { cause: 'forked', store: [], deleted: [], counters: [], complete: true },
@@ -225,6 +270,8 @@ export class PageSide {
 
   /** Called within a turn, after each batch of entries: answers what waited for them. */
   serve(): void {
+    this.#carrier?.serve()
+    if (this.#deferred && this.#carrier?.isDone) this.#resume()
     this.#reads.serve()
     this.#lease.deliver()
   }
@@ -275,6 +322,12 @@ export class PageSide {
     this.#reads.fail(failure)
   }
 
+  #resume(): void {
+    const deferred = this.#deferred ?? []
+    this.#deferred = null
+    for (const run of deferred) run()
+  }
+
   /**
    * A linearizable read sees everything that this page submitted before (R1). A local one is
    * answered at once from this peer's own state.
@@ -284,7 +337,7 @@ export class PageSide {
     view: (machine: MachineState) => T,
     consistency: 'linearizable' | 'local' = 'linearizable',
   ): void {
-    const read = () => reply({ ok: true, value: view(this.#context.machine) })
+    const read = () => reply(attempt(() => view(this.#context.machine)))
     if (consistency === 'local') read()
     else this.#reads.read(this.#session.whenAnswered(), read, (failure) => reply({ ok: false, failure }))
   }
@@ -313,6 +366,30 @@ export class PageSide {
 
   #metrics(): HostMetrics {
     return { ...this.#options.metrics(), session: this.#session.id, pendingCommands: this.#session.pending }
+  }
+}
+
+/** The calls that reach the host. */
+export type HostCall = Exclude<Call, { type: 'dismiss' }>
+
+function needsRoom(call: Call): boolean {
+  if ('consistency' in call) return call.consistency !== 'local'
+  return call.type !== 'metrics' && call.type !== 'recover' && call.type !== 'leave'
+}
+
+/** Requests keep their order with calls. A watch that has shown a value does not go back to an older one. */
+function followsCarry(notice: Notice): boolean {
+  if (notice.type === 'watch') return 'current' in notice.what
+  return ['request', 'about', 'amend', 'unwatch'].includes(notice.type)
+}
+
+/** Turns a refusal into a reply. Any other exception stops the host. */
+function attempt<T>(run: () => T): Reply<T> {
+  try {
+    return { ok: true, value: run() }
+  } catch (error) {
+    if (error instanceof HostFailure) return { ok: false, failure: error.failure }
+    throw error
   }
 }
 

@@ -3,12 +3,16 @@
  * `Call` and gets a `Reply`, or sends a `Notice` without one. The host sends a `HostEvent`. Each of
  * the two directions keeps its order.
  */
+
 import type { Command, RoomSettings, SessionId } from '../../machine/command.js'
 import type { Outcome, Recall } from '../../machine/outcome.js'
 import type { LinkKind } from '../../network/link.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Instant } from '../../shared/instant.js'
+import type { ImportPlan } from '../backup/backup.js'
+import type { NamedValues } from '../backup/format.js'
+import type { Merges } from '../carry/records.js'
 import type {
   ChangesRecord,
   EntryRecord,
@@ -60,9 +64,27 @@ export type Call =
   | { readonly type: 'release'; readonly handle: LockHandle; readonly name?: string }
   | { readonly type: 'metrics' }
   /** Begins a new history with the peers that are left (N3). Answered when these have a quorum. */
-  | { readonly type: 'recover' }
+  | { readonly type: 'recover'; readonly founds?: Founding }
+  /** Removes unmerged writes (N5). The tab answers it, since they belong to the browser. */
+  | { readonly type: 'dismiss'; readonly ids: readonly string[] }
+  | { readonly type: 'export'; readonly consistency: 'linearizable' | 'local'; readonly variables: NamedValues }
+  /** Refuses bytes that are no export, without a quorum. */
+  | { readonly type: 'import.check'; readonly consistency: 'local'; readonly data: Uint8Array }
+  /** Changes nothing. `variables`: those of the room. */
+  | {
+      readonly type: 'import.plan'
+      readonly data: Uint8Array
+      readonly overwrite: boolean
+      readonly variables: NamedValues
+    }
   /** Sends goodbyes, ends the session and stops. The host answers nothing after it. */
   | { readonly type: 'leave' }
+
+/**
+ * When a recovery may found the room anew, if no peer in reach has its log. By default it does so
+ * `after-search`: once this peer has looked for the room for 10 s.
+ */
+export type Founding = 'never' | 'after-search' | 'at-once'
 
 export type CallType = Call['type']
 
@@ -81,6 +103,10 @@ export interface Answers {
   release: null
   metrics: HostMetrics
   recover: null
+  dismiss: null
+  export: Uint8Array
+  'import.check': null
+  'import.plan': ImportPlan
   leave: null
 }
 
@@ -239,6 +265,8 @@ export type HostEvent =
   | { readonly type: 'refused'; readonly peerId: PeerId; readonly failure: Failure }
   /** The peer has moved to a new history, or the room's history has ended (N2, N3). */
   | { readonly type: 'reset'; readonly reset: Reset; readonly successor: Successor | null }
+  /** What the browser keeps of ended histories (N5). The stores are sent only to a page without a disk. */
+  | { readonly type: 'merges'; readonly merges: Merges }
   /** New declarations of another page. Null: that page has gone, and its declarations with it. */
   | { readonly type: 'declared'; readonly peerId: PeerId; readonly declarations: readonly Declaration[] | null }
   /**

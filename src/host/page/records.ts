@@ -1,9 +1,11 @@
 /** What a host tells its page of the room: locks, the store, members, status and metrics. */
+
 import type { SessionId } from '../../machine/command.js'
 import type { LockMode, LockScope } from '../../machine/lock/command.js'
 import type { LinkKind } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Role } from '../../raft/ready.js'
+import type { EndedStore } from '../carry/records.js'
 import type { Shared } from '../history/losses.js'
 import type { DropReason } from '../wire/refusals.js'
 
@@ -153,6 +155,8 @@ export interface Successor {
   readonly tokenFloor: number
   /** Passed to the new peer. */
   readonly shared: Shared | null
+  /** To be saved before the identity is archived (N4). */
+  readonly ended?: EndedStore | null
 }
 
 export interface StoreLoss {

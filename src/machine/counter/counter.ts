@@ -3,6 +3,7 @@ import { compareStrings } from '../../shared/codec.js'
 import { type CommandOf, type Definition, definePrimitive, type Failed, type Shapes } from '../define.js'
 import { integer } from '../schema.js'
 import { limitExceeded, type MachineState } from '../state.js'
+import { noteCounter } from '../store/origins.js'
 import { counterNameMax, countersMax } from './limits.js'
 
 const name = v.string()
@@ -47,20 +48,20 @@ const savedCounters = v.array(
 export const counter: Definition<'counter', Counters, typeof commands> = definePrimitive('counter', commands, {
   create: () => new Map(),
   apply: {
-    'counter.add': ({ state }, { name, by }) => {
+    'counter.add': ({ state, machine }, { name, by }) => {
       const refused = overlong(name)
       if (refused) return refused
       const value = state.get(name) ?? 0
       const sum = value + by
       if (!Number.isSafeInteger(sum)) return { type: 'counter.overflowed', value }
-      return write(state, name, sum) ?? { type: 'counter.added', value: sum }
+      return write(machine, state, name, sum) ?? { type: 'counter.added', value: sum }
     },
-    'counter.compareAndSet': ({ state }, { name, expected, next }) => {
+    'counter.compareAndSet': ({ state, machine }, { name, expected, next }) => {
       const refused = overlong(name)
       if (refused) return refused
       const value = state.get(name) ?? 0
       if (value !== expected) return { type: 'counter.compared', value, swapped: false }
-      return write(state, name, next) ?? { type: 'counter.compared', value: next, swapped: true }
+      return write(machine, state, name, next) ?? { type: 'counter.compared', value: next, swapped: true }
     },
   },
   view: (state, name) => state.get(name) ?? 0,
@@ -84,9 +85,10 @@ function overlong(name: string): Failed | null {
  * Null if it was written, else the refusal. Zero is deleted, also -0: equal states must have equal
  * bytes.
  */
-function write(counters: Counters, name: string, value: number): Failed | null {
+function write(machine: MachineState, counters: Counters, name: string, value: number): Failed | null {
   if (value === 0) counters.delete(name)
   else if (counters.has(name) || counters.size < countersMax) counters.set(name, value)
   else return limitExceeded('counters', countersMax, `${countersMax} counters of the room are not at 0 already`)
+  noteCounter(machine, name)
   return null
 }

@@ -1,7 +1,9 @@
 import { unreachable } from '../../shared/assert.js'
+import { isHeldUnder } from '../lock/fence.js'
 import type { Outcome } from '../outcome.js'
 import type { Caller, Context } from '../state.js'
-import type { Expected, StoreCommand } from './command.js'
+import { carry } from './carry.js'
+import type { Expected, FenceCheck, Guard, StoreCommand } from './command.js'
 import { overlong, oversize, remove, staleness, write } from './items.js'
 import type { Item } from './state.js'
 import { transact } from './transact.js'
@@ -20,6 +22,8 @@ export function applyStore(context: Context, caller: Caller, command: StoreComma
       return compareAndSet(context, command)
     case 'store.transact':
       return transact(context, caller, command)
+    case 'store.carry':
+      return carry(context, command)
     default:
       return unreachable(command)
   }
@@ -29,13 +33,24 @@ function set(context: Context, caller: Caller, { key, value, fence, ephemeral }:
   const refusal =
     overlong(key) ??
     (fence && staleness(context, fence, caller.session)) ??
-    write(context, key, { value, fence, session: ephemeral ? caller.session : null })
+    write(context, key, { value, fence, session: ephemeral ? caller.session : null }, guardOf(context, fence))
   return refusal ?? { type: 'store.set', revision: context.index }
 }
 
 function erase(context: Context, caller: Caller, { key, fence }: StoreDelete): Outcome {
   const refusal = overlong(key) ?? (fence && staleness(context, fence, caller.session))
-  return refusal ?? { type: 'store.deleted', revision: context.index, existed: remove(context, key) }
+  return (
+    refusal ?? {
+      type: 'store.deleted',
+      revision: context.index,
+      existed: remove(context, key, guardOf(context, fence)),
+    }
+  )
+}
+
+function guardOf({ state }: Context, fence: FenceCheck | null): Guard {
+  if (!fence) return 'none'
+  return isHeldUnder(state, fence.name, fence.token) ? { lock: fence.name } : 'condition'
 }
 
 /**

@@ -1,3 +1,5 @@
+import type { Dots } from '../../shared/dots.js'
+
 /** Longest key, in UTF-16 code units. */
 export const storeKeyMax = 1024
 /** The write is applied only if this lock is held under exactly this token at that entry (T2). */
@@ -34,6 +36,23 @@ export type StoreCommand =
       /** For the whole transaction. An operation may have a fence of its own besides. */
       readonly fence: FenceCheck | null
     }
+  /** Since version 4. `basis`: the index of the state with which the sender has compared the changes. */
+  | { readonly type: 'store.carry'; readonly basis: number; readonly changes: readonly CarriedChange[] }
+
+/**
+ * What a write relied on: nothing, the lock of its fence, or a `condition` that cannot be checked
+ * again, as in a transaction or under the fence of another hold.
+ */
+export type Guard = 'none' | 'condition' | { readonly lock: string }
+
+/** The last write of a key in a history that has ended (N4). */
+export interface CarriedChange {
+  readonly key: string
+  /** Null for a deletion. */
+  readonly value: Uint8Array | null
+  readonly dots: Dots
+  readonly guard: Guard
+}
 
 /**
  * Compares one key, like `Expected`. If the key does not exist, neither `=` nor `!=` a value holds,

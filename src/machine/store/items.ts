@@ -1,12 +1,14 @@
 /** How the commands of the store change its items, and why they refuse to. */
 import { compareStrings } from '../../shared/codec.js'
+import type { Dots } from '../../shared/dots.js'
 import { valueBytesMax } from '../../shared/value.js'
 import type { SessionId } from '../command.js'
 import { currentToken, isHeldUnder } from '../lock/fence.js'
 import type { Outcome } from '../outcome.js'
 import { type Context, limitExceeded } from '../state.js'
-import { type FenceCheck, storeKeyMax } from './command.js'
+import { type FenceCheck, type Guard, storeKeyMax } from './command.js'
 import { itemSize, storeBytesMax, storeKeysMax } from './limits.js'
+import { noteKey } from './origins.js'
 import type { Item, StoreState } from './state.js'
 
 /**
@@ -69,29 +71,37 @@ export function overfull({ keys, bytes }: Fill): Outcome | null {
 }
 
 /** Null if it was written, else the refusal. */
-export function write(context: Context, key: string, item: Omit<Item, 'revision'>): Outcome | null {
+export function write(context: Context, key: string, item: Omit<Item, 'revision'>, guard?: Guard): Outcome | null {
   const { store } = context.state
   const refusal = oversize(item.value) ?? overfull(filled(fillOf(store), key, item.value, store.items.get(key)))
-  if (!refusal) place(context, key, item)
+  if (!refusal) place(context, key, item, guard)
   return refusal
 }
 
-/** Writes an item without checking the limits. */
-export function place(context: Context, key: string, { value, fence, session }: Omit<Item, 'revision'>): void {
+/** Writes an item without checking the limits. `carried`: see `noteKey`. */
+export function place(
+  context: Context,
+  key: string,
+  { value, fence, session }: Omit<Item, 'revision'>,
+  guard: Guard = 'condition',
+  carried?: Dots,
+): void {
   const { store } = context.state
   const old = store.items.get(key)
   store.size = filled(fillOf(store), key, value, old).bytes
   const item = { value, revision: context.index, fence: newer(old?.fence ?? null, fence), session }
   store.items.set(key, item)
+  if (session === null || old?.session === null) noteKey(context.state, key, guard, carried)
   changed(context, key, item, old ?? null)
 }
 
-export function remove(context: Context, key: string): boolean {
+export function remove(context: Context, key: string, guard: Guard = 'condition', carried?: Dots): boolean {
   const { store } = context.state
   const old = store.items.get(key)
   if (!old) return false
   store.size = emptied(fillOf(store), key, old).bytes
   store.items.delete(key)
+  if (old.session === null) noteKey(context.state, key, guard, carried)
   changed(context, key, null, old)
   return true
 }

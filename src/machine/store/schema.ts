@@ -1,7 +1,11 @@
 import * as v from 'valibot'
-import { bytes, natural, positive } from '../schema.js'
+import { bytes, id, natural, positive } from '../schema.js'
 
 const fence = v.nullable(v.strictObject({ name: v.string(), token: natural }))
+
+const dot = v.strictTuple([id, positive])
+const dots = v.tupleWithRest([dot], dot)
+const guard = v.union([v.picklist(['none', 'condition']), v.strictObject({ lock: v.string() })])
 
 const operations = v.array(
   v.variant('type', [
@@ -42,9 +46,15 @@ export const storeCommandSchema = v.variant('type', [
     failure: operations,
     fence,
   }),
+  v.strictObject({
+    type: v.literal('store.carry'),
+    basis: natural,
+    changes: v.array(v.strictObject({ key: v.string(), value: v.nullable(bytes), dots, guard })),
+  }),
 ])
 
 export const storeOutcomeSchema = v.variant('type', [
+  v.strictObject({ type: v.literal('store.carried'), isApplied: v.boolean() }),
   v.strictObject({ type: v.literal('store.set'), revision: positive }),
   v.strictObject({ type: v.literal('store.deleted'), revision: positive, existed: v.boolean() }),
   v.strictObject({ type: v.literal('store.compared'), revision: positive, swapped: v.boolean() }),
@@ -69,3 +79,15 @@ export const storeOutcomeSchema = v.variant('type', [
 export const savedStoreSchema = v.array(
   v.strictObject({ key: v.string(), value: bytes, revision: positive, fence, session: v.nullable(positive) }),
 )
+
+const origins = v.array(v.strictTuple([v.string(), v.strictObject({ dots, guard, revision: positive })]))
+
+/** The store in a snapshot from version 4 on. Its maps are lists of entries. */
+export const savedWithOriginsSchema = v.strictObject({
+  items: savedStoreSchema,
+  clock: v.array(dot),
+  keys: origins,
+  deleted: origins,
+  forgotten: v.array(dot),
+  counters: v.array(v.strictTuple([v.string(), dot])),
+})

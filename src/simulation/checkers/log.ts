@@ -101,6 +101,10 @@ export class LogChecker {
     return this.#sizes.get(token) ?? null
   }
 
+  entryAt(index: number): Entry | undefined {
+    return this.#entries[index - 1]
+  }
+
   termAt(index: number): number | null {
     return this.#terms[index - 1] ?? null
   }

@@ -1,0 +1,38 @@
+/** Deletes all databases and records that this browser has of a room. */
+import { failureIn, HostFailure } from '../host/failure.js'
+import type { Reply } from '../host/page/protocol.js'
+import { forgettingLockName, identityLockName } from '../shared/life.js'
+import { storageFailure } from '../shared/storage-fault.js'
+import { systemClock } from '../shared/system-clock.js'
+import { Identities } from '../storage/identities.js'
+import { LockSet } from '../tabs/lock-set.js'
+import { BrowserLocks } from './worker-locks.js'
+
+/** Longest wait for the locks of a tab that has just been closed, ms. The same as for a reload. */
+const freeWithin = 1_000
+
+/** Fails with `conflict` while a tab has the room open. */
+export async function forget(room: string): Promise<Reply<null>> {
+  const locks = new BrowserLocks()
+  const held = new LockSet(locks)
+  const take = async (name: string): Promise<void> => {
+    if (await held.take(name, { clock: systemClock, ms: freeWithin })) return
+    const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
+    throw new HostFailure({ code: 'conflict', message })
+  }
+  try {
+    await take(forgettingLockName(room))
+    // Tabs without a disk are in no registry, so the locks tell which tabs there are. A peer id has
+    // no colon, which tells this room from one with a longer name.
+    const prefix = identityLockName(room, '')
+    for (const name of await locks.heldNames())
+      if (name.startsWith(prefix) && !name.includes(':', prefix.length)) await take(name)
+    const identities = await Identities.openRegistry(room)
+    await identities.forgetRoom().finally(() => identities.close())
+    return { ok: true, value: null }
+  } catch (error) {
+    return { ok: false, failure: failureIn(error) ?? storageFailure(error, 'the room could not be deleted') }
+  } finally {
+    held.release()
+  }
+}

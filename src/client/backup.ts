@@ -1,0 +1,90 @@
+/** `room.export()` and `room.import()`. The worker writes and checks the bytes (`host/backup`). */
+import type { ImportCommand } from '../host/backup/backup.js'
+import type { NamedValues } from '../host/backup/format.js'
+import { decodeValue, encodeValue, type Value } from '../shared/value.js'
+import { checkMembers } from './arguments.js'
+import { LimitExceededError } from './errors.js'
+import type { Scope } from './scope.js'
+import { checkConsistency } from './store/arguments.js'
+import type { VariableMap } from './variables/map.js'
+
+/** What `room.import()` has done. */
+export interface ImportResult {
+  /** The number of keys, counters and variables that were written. */
+  readonly written: number
+  /** The names of those that existed, and were left as they are. */
+  readonly skipped: readonly string[]
+}
+
+/** Largest export, bytes: above that of a room at all its limits. Larger data is not sent to the worker. */
+const exportBytesMax = 48 * 1024 * 1024
+
+export async function exportRoom(
+  scope: Scope,
+  all: VariableMap<Value>,
+  options: unknown,
+): Promise<Uint8Array<ArrayBuffer>> {
+  const consistency = checkConsistency(checkMembers(options, 'options')['consistency'] ?? 'linearizable')
+  const isLocal = consistency === 'local'
+  const variables = await (isLocal ? valuesOf(all, all.loaded) : currentValues(scope, all))
+  return (await scope.ask(
+    { type: 'export', consistency, variables },
+    isLocal ? 'wait' : undefined,
+  )) as Uint8Array<ArrayBuffer>
+}
+
+export async function importRoom(
+  scope: Scope,
+  all: VariableMap<Value>,
+  given: unknown,
+  options: unknown,
+): Promise<ImportResult> {
+  const data = given instanceof ArrayBuffer ? new Uint8Array(given) : given
+  if (!(data instanceof Uint8Array)) throw new TypeError('data: expected a Uint8Array or an ArrayBuffer')
+  if (data.length > exportBytesMax)
+    throw new LimitExceededError(`data: an export has at most ${exportBytesMax} bytes`, 'exportBytes', exportBytesMax)
+  const { overwrite = false } = checkMembers(options, 'options')
+  if (typeof overwrite !== 'boolean') throw new TypeError('options.overwrite: expected a boolean')
+  await scope.ask({ type: 'import.check', consistency: 'local', data }, 'wait')
+  const plan = await scope.ask({ type: 'import.plan', data, overwrite, variables: await currentValues(scope, all) })
+  const skipped = [...plan.skipped]
+  let written = 0
+
+  /** A comparison fails if another page has written meanwhile. */
+  const write = async (command: ImportCommand): Promise<void> => {
+    if (command.type === 'counter.compareAndSet') {
+      const { swapped, value } = await scope.write<typeof command.type>(command)
+      if (swapped) written += 1
+      else if (overwrite) await write({ ...command, expected: value })
+      else skipped.push(command.name)
+    } else if ((await scope.write<typeof command.type>(command)).succeeded) written += command.success.length
+    else {
+      for (const [i, set] of command.success.entries()) {
+        if (command.success.length === 1) skipped.push(set.key)
+        else await write({ ...command, compare: command.compare.slice(i, i + 1), success: [set] })
+      }
+    }
+  }
+  await Promise.all(plan.commands.map(write))
+
+  const present = all.current
+  await Promise.all(
+    plan.variables.map(([name, value]) => {
+      if (!overwrite && present.has(name)) return skipped.push(name)
+      written += 1
+      return all.get(name).set(decodeValue(value))
+    }),
+  )
+  return { written, skipped }
+}
+
+/** The variables, once this page is in touch with the room and has those of its linked peers. */
+async function currentValues(scope: Scope, all: VariableMap<Value>): Promise<NamedValues> {
+  await scope.view('store', '')
+  return valuesOf(all, all.synced)
+}
+
+async function valuesOf(all: VariableMap<Value>, known: Promise<void>): Promise<NamedValues> {
+  await known
+  return [...all.current].map(([name, value]) => [name, encodeValue(value)])
+}

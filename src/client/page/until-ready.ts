@@ -1,0 +1,58 @@
+/** Decides whether a failure of signaling or WebRTC fails `join`, or becomes an `error` event. */
+import type { Failure } from '../../shared/failure.js'
+import type { Timer } from '../../shared/instant.js'
+import { errorOf } from '../error-of.js'
+import { type ComityError, SignalingError } from '../errors.js'
+import type { Room } from '../room.js'
+import type { PagePeer } from './peer.js'
+
+/** Time between two looks at a peer that tries to start without the network, ms: too short to notice. */
+const lookEvery = 100
+/** How long the logs of other tabs get to form a quorum, ms. Taking over a suspended tab needs 8 s (L4). */
+const otherLogsWithin = 12_000
+
+/**
+ * Resolves when the room is ready. Rejects with a failure of the network only once it is clear
+ * that this browser cannot go on without it.
+ */
+export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dispatchEvent'>): Promise<void> {
+  const { clock } = peer.connection
+  const survived: ComityError[] = []
+  let timer: Timer | undefined
+  let stop = (): void => {}
+  const failed = new Promise<never>((_resolve, reject) => {
+    const look = (error: ComityError, since: number): void => {
+      timer?.cancel()
+      if (isStuck(peer, clock.now().monotonic - since)) reject(error)
+      else timer = clock.after(lookEvery, () => look(error, since))
+    }
+    stop = peer.onfailure((failure: Failure) => {
+      const error = errorOf(failure)
+      // Connections are tried all the same. The page cannot have an `error` listener yet.
+      if (failure.code === 'ice-servers') console.warn(`comity: ${failure.message}`)
+      else if (failure.code !== 'signaling' && failure.code !== 'unsupported') reject(error)
+      else {
+        survived.push(error)
+        const isOffline = error instanceof SignalingError && error.reason === 'unreachable'
+        if (!isOffline || peer.partition === 'pause') look(error, clock.now().monotonic)
+      }
+    })
+  })
+  try {
+    await Promise.race([room.ready, failed])
+  } finally {
+    stop()
+    timer?.cancel()
+  }
+  // In a later task, so that the caller of `join` can add its listener.
+  for (const detail of survived) clock.after(0, () => room.dispatchEvent(new CustomEvent('error', { detail })))
+}
+
+function isStuck(peer: PagePeer, triedFor: number): boolean {
+  const { status } = peer.connection
+  // Another tab may connect this one to the room. The link to a closed tab's log is in memory.
+  if (status?.raftLeader || peer.members.some(({ link }) => link && link !== 'memory')) return false
+  if (peer.needsSignaling) return true
+  if (peer.hasOtherLogs) return triedFor >= otherLogsWithin
+  return status?.phase === 'no-quorum'
+}

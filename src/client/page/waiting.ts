@@ -1,0 +1,161 @@
+/**
+ * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
+ * the missing members (N6).
+ */
+import type { MemberRecord } from '../../host/page/protocol.js'
+import type { Timer } from '../../shared/instant.js'
+import type { RoomConnection } from './connection.js'
+
+/** Why the room is not ready. */
+export interface Waiting {
+  /**
+   * - `no-quorum`: too few of the room's voters are online.
+   * - `no-member`: this browser does not have the room, and has found no peer that has it.
+   * - `unreachable`: signaling shows a peer, and no link to it comes up.
+   * - `loading`: the worker is starting, or receives the room from a member.
+   */
+  readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
+  /** The ids of the absent voters, or of the unreachable peers. */
+  readonly missing: readonly string[]
+}
+
+/** What the page knows of the others in its present life. */
+export interface Surroundings {
+  readonly hasIdentity: boolean
+  /** Without this page's own peer. */
+  readonly others: readonly MemberRecord[]
+  /** The peers that signaling shows, and those of them to which a connection is still tried. */
+  readonly shown: readonly string[]
+  readonly dialing: readonly string[]
+}
+
+export interface WaitWatchOptions {
+  readonly connection: RoomConnection
+  surroundings(): Surroundings
+  /** The room's lease, ms, if the page has chosen `'continue'`; else null. */
+  continuesAfter(): number | null
+  /** Begins a new history with the peers in reach. */
+  goOn(): Promise<unknown>
+  warn(text: string): void
+}
+
+/** A page hears why it waits this long after its start, ms. An ordinary join takes less. */
+const tellAfter = 2_500
+/** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
+const lookEvery = 250
+/** A page that has seen no other peer goes on this long after its start, ms. Signaling answers well before. */
+const aloneAfter = 3_000
+/** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
+const beyondLease = 5_000
+
+type Obstacle = Exclude<Waiting['reason'], 'loading'>
+
+const remedies: Readonly<Record<Obstacle, string>> = {
+  'no-quorum': `too few of its members are online. until: 'local' reads the last known state, and partition: 'continue' works on alone`,
+  'no-member': 'no member that has it is online, or no signaling server answers',
+  unreachable: 'no connection to a member comes up. Peers in different networks need iceServers',
+}
+
+interface Wait {
+  /** Its beginning, and the earliest time for the next attempt to go on: ms of monotonic time. */
+  readonly since: number
+  retryAt: number
+  isAlone: boolean
+  hasWarned: boolean
+  timer: Timer
+}
+
+export class WaitWatch {
+  readonly #options: WaitWatchOptions
+  /** Each listener, with what it has heard last. */
+  readonly #listeners = new Map<(why: Waiting) => void, string>()
+  #wait: Wait | null = null
+
+  constructor(options: WaitWatchOptions) {
+    this.#options = options
+    const { connection } = options
+    connection.listen({
+      status: ({ phase }) => {
+        if (phase === 'ready') {
+          connection.isWanted = false
+          this.stop()
+        } else if (!this.#wait) this.#begin(0, false)
+      },
+      ended: () => this.stop(),
+    })
+  }
+
+  /** Calls the listener with each new reason. Returns a function that ends this. */
+  listen(listener: (why: Waiting) => void): () => void {
+    this.#listeners.set(listener, '')
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** A life of the peer begins. `expectsPeers`: it comes from a merge, so other peers are near. */
+  start(expectsPeers: boolean): void {
+    if (expectsPeers) this.stop()
+    if (!this.#wait) this.#begin(tellAfter, !expectsPeers)
+  }
+
+  stop(): void {
+    this.#wait?.timer.cancel()
+    this.#wait = null
+    for (const listener of this.#listeners.keys()) this.#listeners.set(listener, '')
+  }
+
+  #begin(tellIn: number, isAlone: boolean): void {
+    const { clock } = this.#options.connection
+    const since = clock.now().monotonic
+    const timer = clock.after(tellIn, () => this.#look())
+    this.#wait = { since, retryAt: since, isAlone, hasWarned: false, timer }
+  }
+
+  #look(): void {
+    const wait = this.#wait
+    if (!wait) return
+    const { connection } = this.#options
+    wait.timer = connection.clock.after(lookEvery, () => this.#look())
+    const surroundings = this.#options.surroundings()
+    const why = this.#why(surroundings)
+    // The log of a closed tab runs in this page's own worker, over a link in memory.
+    const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
+    wait.isAlone &&= !seesPeer
+    if (connection.isWaiting && why.reason !== 'loading') this.#act(wait, why.reason)
+    const text = JSON.stringify(why)
+    for (const [listener, told] of [...this.#listeners]) {
+      if (told === text || !this.#listeners.has(listener)) continue
+      this.#listeners.set(listener, text)
+      listener(why)
+    }
+  }
+
+  #why({ hasIdentity, others, shown, dialing }: Surroundings): Waiting {
+    const { status } = this.#options.connection
+    if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
+    const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
+    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked }
+    if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
+    const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
+    return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }
+  }
+
+  /** A call waits: goes on if the page has chosen that, else warns a page that does not listen. */
+  #act(wait: Wait, reason: Obstacle): void {
+    const { connection, continuesAfter, goOn, warn } = this.#options
+    const lease = continuesAfter()
+    const now = connection.clock.now().monotonic
+    const hasTried = wait.retryAt > wait.since
+    if (
+      lease !== null &&
+      now >= Math.max(wait.retryAt, wait.since + (wait.isAlone ? aloneAfter : lease + beyondLease))
+    ) {
+      wait.retryAt = now + lease
+      // The next attempt follows a refusal.
+      goOn().catch(() => {})
+      if (!hasTried) return
+    } else if (lease !== null && wait.isAlone) return
+    if (wait.hasWarned || this.#listeners.size > 0) return
+    wait.hasWarned = true
+    warn(`is not ready (${reason}): ${remedies[reason]}. Pass onWaiting to join() to tell the user.`)
+  }
+}

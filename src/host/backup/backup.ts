@@ -1,0 +1,122 @@
+/** Makes an export of the machine, and turns an export into ordinary commands. */
+import type { Command } from '../../machine/command.js'
+import { counter, readCounter } from '../../machine/counter/counter.js'
+import { counterNameMax, countersMax } from '../../machine/counter/limits.js'
+import type { MachineState } from '../../machine/machine.js'
+import { storeKeyMax } from '../../machine/store/command.js'
+import {
+  itemSize,
+  storeBytesMax,
+  storeKeysMax,
+  transactionBytesMax,
+  transactionOpsMax,
+} from '../../machine/store/limits.js'
+import { listStore } from '../../machine/store/view.js'
+import { nameMax, variablesBytesMax, variablesMax } from '../../replica/limits.js'
+import { compareStrings } from '../../shared/codec.js'
+import { valueBytesMax } from '../../shared/value.js'
+import { HostFailure } from '../failure.js'
+import { type Backup, encodeBackup, type NamedValues } from './format.js'
+
+/** What an import has to write. The page sends it like its own writes. */
+export interface ImportPlan {
+  readonly commands: readonly ImportCommand[]
+  readonly variables: NamedValues
+  /** The names that exist, and stay as they are. */
+  readonly skipped: readonly string[]
+}
+
+export type ImportCommand = Extract<Command, { type: 'store.transact' | 'counter.compareAndSet' }>
+
+export function exportOf(machine: MachineState, variables: NamedValues): Uint8Array {
+  const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)
+  return encodeBackup({
+    revision: machine.appliedIndex,
+    keys: lasting.map(({ key, value }) => [key, value]),
+    counters: [...counter.in(machine)].sort(([a], [b]) => compareStrings(a, b)),
+    variables,
+  })
+}
+
+/**
+ * `present`: the room's variables. Throws a `HostFailure` with the code `limit-exceeded` unless
+ * the room can take all of it.
+ */
+export function planImport(
+  machine: MachineState,
+  present: NamedValues,
+  backup: Backup,
+  overwrite: boolean,
+): ImportPlan {
+  const skipped: string[] = []
+  /** The entries to write, and all entries of the room afterwards. */
+  const choose = <T>(entries: readonly (readonly [string, T])[], existing: Iterable<readonly [string, T]>) => {
+    const after = new Map(existing)
+    const chosen = entries.filter(([name]) => overwrite || !after.has(name))
+    if (!overwrite) skipped.push(...entries.map(([name]) => name).filter((name) => after.has(name)))
+    for (const [name, value] of chosen) after.set(name, value)
+    return { chosen, after: [...after] }
+  }
+  const { items } = machine.store
+  const keys = choose(
+    backup.keys,
+    [...items].map(([key, { value }]) => [key, value] as const),
+  )
+  const counters = choose(backup.counters, counter.in(machine))
+  const variables = choose(backup.variables, present)
+
+  check('storeKeys', keys.after.length, storeKeysMax)
+  check(
+    'storeBytes',
+    keys.after.reduce((sum, entry) => sum + itemSize(...entry), 0),
+    storeBytesMax,
+  )
+  check('counters', counters.after.length, countersMax)
+  if (variables.chosen.length > 0) {
+    check('variables', variables.after.length, variablesMax)
+    check(
+      'variablesBytes',
+      variables.after.reduce((sum, [name, value]) => sum + name.length + value.length, 0),
+      variablesBytesMax,
+    )
+  }
+  for (const [name] of keys.chosen) check('storeKey', name.length, storeKeyMax)
+  for (const [name] of counters.chosen) check('counterName', name.length, counterNameMax)
+  for (const [name] of variables.chosen) check('variableName', name.length, nameMax)
+  for (const [, value] of [...keys.chosen, ...variables.chosen]) check('valueBytes', value.length, valueBytesMax)
+
+  // Values that shrink go first, so that a store that fits in the end fits on the way.
+  const grows = ([key, value]: NamedValues[number]): number =>
+    Number(value.length >= (items.get(key)?.value.length ?? 0))
+  const commands: ImportCommand[] = inBatches(keys.chosen.sort((a, b) => grows(a) - grows(b))).map((batch) => ({
+    type: 'store.transact',
+    compare: overwrite ? [] : batch.map(([key]) => ({ key, is: '=', revision: 0 })),
+    success: batch.map(([key, value]) => ({ type: 'set', key, value, fence: null, ephemeral: false })),
+    failure: [],
+    fence: null,
+  }))
+  for (const [name, next] of counters.chosen)
+    commands.push({ type: 'counter.compareAndSet', name, expected: readCounter(machine, name), next })
+  return { commands, variables: variables.chosen, skipped }
+}
+
+/** Splits the entries into transactions, in which each key counts twice: compared and set. */
+function inBatches(entries: NamedValues): NamedValues[] {
+  const batches: NamedValues[number][][] = []
+  let bytes = 0
+  for (const entry of entries) {
+    const size = itemSize(...entry) + 2 * entry[0].length
+    const last = batches.at(-1)
+    const fits = last && last.length < transactionOpsMax && bytes + size <= transactionBytesMax
+    if (fits) last.push(entry)
+    else batches.push([entry])
+    bytes = fits ? bytes + size : size
+  }
+  return batches
+}
+
+function check(limit: string, needed: number, value: number): void {
+  if (needed <= value) return
+  const message = `the limit ${limit} is ${value}, and with this export the room would need ${needed}: nothing was imported`
+  throw new HostFailure({ code: 'limit-exceeded', message, details: { limit, value } })
+}

@@ -1,0 +1,121 @@
+/**
+ * Carries the stores of ended histories into the room, one command at a time (N4). It keeps no
+ * progress on the disk: after a reload it begins again, and finds what the room has already.
+ */
+import { counter } from '../../machine/counter/counter.js'
+import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
+import { isLocked } from '../../machine/store/carry.js'
+import { beginOrigins, originsSince } from '../../machine/store/origins.js'
+import type { Lineage } from '../../storage/storage.js'
+import type { HostContext } from '../context.js'
+import type { OwnSession } from '../page/session.js'
+import { sameLineage } from '../wire/frame.js'
+import { type Batch, Judge } from './judge.js'
+import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
+
+/** One pass over an ended store. */
+interface Pass {
+  readonly id: string
+  readonly judge: Judge
+  readonly batches: Batch[]
+}
+
+/** What the pending writes of a finished pass wait for. */
+interface Obstacles {
+  readonly version: number
+  readonly locks: readonly string[]
+}
+
+export class Carrier {
+  readonly #context: Pick<HostContext, 'machine'>
+  readonly #session: Pick<OwnSession, 'id' | 'submit'>
+  readonly #records: MergeRecords
+  readonly #lineage: () => Lineage | null
+  readonly #passed = new Map<string, Obstacles>()
+  #pass: Pass | null = null
+  /** A command or a write of the records is under way. */
+  #isBusy = false
+
+  constructor(
+    context: Pick<HostContext, 'machine'>,
+    session: Pick<OwnSession, 'id' | 'submit'>,
+    records: MergeRecords,
+    lineage: () => Lineage | null,
+  ) {
+    this.#context = context
+    this.#session = session
+    this.#records = records
+    this.#lineage = lineage
+  }
+
+  /** True if each write is carried or listed as unmerged. */
+  get isDone(): boolean {
+    return !this.#isBusy && !this.#pass && !this.#due()
+  }
+
+  /** Called in each turn. With an open session this peer has applied a recent state of the room. */
+  serve(): void {
+    if (this.#isBusy || this.#session.id === null) return
+    const ended = this.#pass ? undefined : this.#due()
+    if (!this.#pass && !ended) return
+    const machine = withOrigins(this.#context.machine)
+    if (ended)
+      this.#pass = { id: ended.id, judge: new Judge(ended, machine, this.#records.current.unmerged), batches: [] }
+    if (this.#pass) this.#send(this.#pass, machine)
+  }
+
+  #due(): EndedStore | undefined {
+    const { machine } = this.#context
+    return this.#records.current.ended.find(({ id, lineage }) => {
+      const own = this.#lineage()
+      // Another tab has left this history, and this one will follow.
+      if (own && sameLineage(own, lineage)) return false
+      const passed = this.#passed.get(id)
+      return !passed || passed.version !== machine.version || passed.locks.some((name) => !isLocked(machine, name))
+    })
+  }
+
+  #send(pass: Pass, machine: MachineState): void {
+    const batch = pass.judge.batch(machine, pass.batches.at(-1)?.next ?? 0)
+    const accept = (): void => {
+      pass.batches.push(batch)
+      if (batch.next === null) this.#finish(pass, machine.version)
+    }
+    if (batch.changes.length === 0) {
+      accept()
+      return
+    }
+    this.#isBusy = true
+    this.#session.submit(
+      { type: 'store.carry', basis: machine.appliedIndex, changes: batch.changes },
+      {
+        exempt: true,
+        // After any other result the same revisions are judged again, by the room's newer state.
+        settle: (result) => {
+          this.#isBusy = false
+          if (result && 'isApplied' in result && result.isApplied) accept()
+        },
+      },
+    )
+  }
+
+  #finish({ id, batches }: Pass, version: number): void {
+    const left: UnmergedRecord[] = batches.flatMap((batch) => batch.left)
+    const locks = version < originsSince ? [] : [...new Set(batches.flatMap((batch) => batch.locks))]
+    if (left.some(({ reason }) => reason === 'pending')) this.#passed.set(id, { version, locks })
+    else this.#passed.delete(id)
+    this.#pass = null
+    this.#isBusy = true
+    void this.#records.settle(id, left).then(() => {
+      this.#isBusy = false
+    })
+  }
+}
+
+/** A room with a member of an older release records no origins, so a copy gets those that it will have. */
+function withOrigins(machine: MachineState): MachineState {
+  if (machine.version >= originsSince) return machine
+  const copy = decodeMachine(encodeMachine(machine))
+  beginOrigins(copy, counter.in(copy).keys())
+  return copy
+}

@@ -1,0 +1,28 @@
+import { counter, readCounter } from '../../machine/counter/counter.js'
+import type { MachineState } from '../../machine/machine.js'
+import { beginOrigins, lastChange, originsSince } from '../../machine/store/origins.js'
+import type { Lineage } from '../../storage/storage.js'
+import type { EndedStore } from './records.js'
+
+/**
+ * What a peer takes along from a history that has ended (N4), or null if nothing was ever written.
+ * `machine` has to be a copy, since a machine of an older version is changed.
+ */
+export function endedStoreOf(machine: MachineState, lineage: Lineage): EndedStore | null {
+  const inUse = [...counter.in(machine).keys()]
+  if (machine.version < originsSince) beginOrigins(machine, inUse)
+  const { origins, items } = machine.store
+  const last = lastChange(origins)
+  if (!last) return null
+  const changes = [...origins.deleted, ...origins.keys]
+    .sort(([, a], [, b]) => a.revision - b.revision)
+    .map(([key, { dots, guard }]) => {
+      const item = items.get(key)
+      // A copy, since a view would take its whole buffer to the disk.
+      return { key, value: item?.session === null ? item.value.slice() : null, dots, guard }
+    })
+  const counters = [...new Set([...origins.counters.keys(), ...inUse])].map((name) => {
+    return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
+  })
+  return { id: last.join('.'), lineage, clock: origins.clock, changes, counters }
+}

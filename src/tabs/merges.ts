@@ -1,0 +1,91 @@
+/**
+ * Keeps the stores of ended histories and the unmerged writes on the browser's disk, for all its
+ * tabs (N4, N5).
+ */
+import type { EndedStore, MergeRecords, Merges, UnmergedRecord } from '../host/carry/records.js'
+import { dotsCover } from '../shared/dots.js'
+import type { SharedRecord } from '../storage/storage.js'
+
+/** Most dismissed records that are remembered: one for each key of a full store. */
+const dismissedMax = 4_096
+
+const none: Merges = { ended: [], unmerged: [] }
+
+export interface MergeListener {
+  changed(merges: Merges): void
+  /** The disk has failed in work for which no caller waits. */
+  failed(error: unknown): void
+}
+
+export class BrowserMerges implements MergeRecords {
+  current: Merges = none
+  readonly #record: SharedRecord<Merges>
+  readonly #listener: MergeListener
+
+  constructor(record: SharedRecord<Merges>, listener: MergeListener) {
+    this.#record = record
+    this.#listener = listener
+    record.onchange = () => void this.load().catch(listener.failed)
+  }
+
+  /** Reads the disk. `kept`: what the page has kept for a worker without a disk. */
+  async load(kept: Merges | null = null): Promise<void> {
+    if (kept) await this.#update((merges) => joined(merges, kept))
+    else this.#show((await this.#record.read()) ?? none)
+  }
+
+  /** Resolves when the store is durable. Only then may its log be archived. */
+  save(store: EndedStore): Promise<void> {
+    return this.#update((merges) => joined(merges, { ended: [store], unmerged: [] }))
+  }
+
+  settle(id: string, left: readonly UnmergedRecord[]): Promise<void> {
+    return this.#update((merges) => {
+      // Another tab has finished this store.
+      if (!merges.ended.some((store) => store.id === id)) return merges
+      const others = merges.unmerged.filter(({ from, reason }) => from !== id || reason !== 'pending')
+      const isPending = left.some(({ reason }) => reason === 'pending')
+      return { ended: merges.ended.filter((store) => isPending || store.id !== id), unmerged: newest(others, left) }
+    }).catch(this.#listener.failed)
+  }
+
+  dismiss(ids: readonly string[]): Promise<void> {
+    const chosen = new Set(ids)
+    return this.#update(({ ended, unmerged }) => {
+      const all = unmerged.map((record): UnmergedRecord => {
+        return chosen.has(record.id) ? { ...record, value: null, reason: 'dismissed' } : record
+      })
+      const dismissed = all.filter(({ reason }) => reason === 'dismissed').slice(-dismissedMax)
+      return { ended, unmerged: [...dismissed, ...all.filter(({ reason }) => reason !== 'dismissed')] }
+    })
+  }
+
+  async #update(change: (merges: Merges) => Merges): Promise<void> {
+    this.#show(await this.#record.update((merges = none) => change(merges)))
+  }
+
+  #show(merges: Merges): void {
+    this.current = merges
+    this.#listener.changed(merges)
+  }
+}
+
+function joined({ ended, unmerged }: Merges, more: Merges): Merges {
+  const others = ended.filter(({ id }) => !more.ended.some((store) => store.id === id))
+  return { ended: [...others, ...more.ended], unmerged: newest(unmerged, more.unmerged) }
+}
+
+/**
+ * Each log of a browser brings its own state of a key. A write is listed once, and not beside a
+ * write that replaced it. A pending record gives way to a decision on the same write.
+ */
+function newest(listed: readonly UnmergedRecord[], added: readonly UnmergedRecord[]): UnmergedRecord[] {
+  const byKey = new Map<string, UnmergedRecord[]>()
+  for (const record of [...listed, ...added]) {
+    const key = `${record.kind === 'counter'} ${record.key}`
+    const others = (byKey.get(key) ?? []).filter(({ id, reason }) => id !== record.id || reason !== 'pending')
+    if (others.some(({ dots }) => dotsCover(dots, record.dots[0]))) continue
+    byKey.set(key, [...others.filter(({ dots }) => !dotsCover(record.dots, dots[0])), record])
+  }
+  return [...byKey.values()].flat()
+}
