@@ -90,17 +90,22 @@ export class Watches {
     for (const lockWatch of this.#lockWatches.values()) lockWatch.reconcile(this.#context.machine)
   }
 
-  /** States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. */
+  /**
+   * States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. Keys
+   * do not wait while this peer has a copy and no leader, as after a start alone (R2).
+   */
   flush(hasRoom = true): void {
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
-    if (!hasRoom) return
+    const { machine, raft } = this.#context
+    if (!hasRoom && (machine.settings === null || raft.leader !== null)) return
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
+      if (!hasRoom && what?.type !== 'store' && what?.type !== 'entries') continue
+      this.#dirty.delete(id)
       if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
     }
-    this.#dirty.clear()
   }
 
   #view(id: WatchId, what: StateTarget): Extract<HostEvent, { type: 'watched' }>['value'] {
