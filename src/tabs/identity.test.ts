@@ -509,7 +509,13 @@ describe('[N1] settling a room', () => {
     const [first, second, third] = [await claim(), await claim(), await claim()]
     const never = new Promise<string>(() => {})
     void settle(first, { lookUp: () => never, register: () => never })
-    void settle(second, { lookUp: async () => null, register: () => never })
+    await new Promise<void>((registering) => {
+      const register = () => {
+        registering()
+        return never
+      }
+      void settle(second, { lookUp: async () => null, register })
+    })
     expect(roomOf(await settle(third))).toEqual(['room2', 'room2'])
   })
 

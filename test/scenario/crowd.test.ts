@@ -26,8 +26,10 @@ describe(`${size} tabs of one browser`, () => {
   }, 120_000)
 
   it('the last one joins, and each of the others sends a few dozen frames for it', async () => {
-    const before = sum(tabs.map((tab) => metricsOf(tab).framesSent))
     const newcomer = story.sim.openTab(browser)
+    // What the others send while it looks for a free identity is not for it.
+    await story.until(() => Boolean(newcomer.page.worker?.record), 1_000, 'its host')
+    const before = sum(tabs.map((tab) => metricsOf(tab).framesSent))
     await story.until(() => newcomer.page.room.status === 'ready', 2_000, 'the last tab')
     tabs.push(newcomer)
     const frames = sum(tabs.map((tab) => metricsOf(tab).framesSent)) - before

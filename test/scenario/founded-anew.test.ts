@@ -51,7 +51,7 @@ describe('[N1] [N2] the room that goes on ends for good', () => {
     await story.until(() => room.status === 'no-quorum', unheard, 'no-quorum')
     await story.settle(room.recover(accepted))
     await story.until(() => room.status === 'ready', 2_000, 'ready')
-    expect(await get(story, tab, 'of')).toBeUndefined()
+    expect(await get(story, tab, 'of')).toBe('younger')
     await set(story, tab, 'anew', 'written')
     const next = await story.acquire(tab, 'doc')
     // The older room raises its tokens by 2^32 for peers that come over to it, and may have granted
@@ -59,8 +59,12 @@ describe('[N1] [N2] the room that goes on ends for good', () => {
     expect(next.token).toBeGreaterThan(lock.token + 2 ** 33)
     elder.reload()
     await allInOne(story, [elder, tab])
-    expect([await get(story, tab, 'of'), await get(story, tab, 'anew')]).toEqual(['elder', undefined])
-    expect(resets[0]?.[1]).toMatchObject({ cause: 'merged', lost: { store: [{ key: 'anew', value: 'written' }] } })
+    expect([await get(story, tab, 'of'), await get(story, tab, 'anew')]).toEqual(['elder', 'written'])
+    expect(room.unmerged.current).toMatchObject([{ key: 'of', value: 'younger', reason: 'changed' }])
+    expect(resets[0]?.[1]).toMatchObject({
+      cause: 'merged',
+      lost: { store: [{ key: 'of' }, { key: 'anew', value: 'written' }] },
+    })
     expect((await story.acquire(elder, 'doc')).token).toBeGreaterThan(next.token)
   })
 

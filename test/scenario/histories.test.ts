@@ -125,7 +125,7 @@ describe('[N3] a peer that has reported how far its log reaches', () => {
 })
 
 describe('[N3] lost writes', () => {
-  it('an acknowledged write is reported as lost, also by a peer that has restarted since and does not know that it was acknowledged', async () => {
+  it('an acknowledged write is reported and carried, also by a peer that has restarted since and does not know that it was acknowledged', async () => {
     const story = new Story('told after a restart', abroad)
     const tabs = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
     await story.until(() => votersOf(story) === 3, 30_000, 'three voters')
@@ -142,7 +142,7 @@ describe('[N3] lost writes', () => {
     first.reload()
     const resets = resetsOf(first)
     await allInOne(story, [first, alone])
-    expect(await get(story, first, 'main')).toBeUndefined()
+    expect(await get(story, first, 'main')).toBe('acknowledged')
     expect(resets).toMatchObject([{ cause: 'merged', lost: { store: [{ key: 'main', value: 'acknowledged' }] } }])
   })
 })

@@ -321,7 +321,9 @@ describe('a disk', () => {
       if (!group || !disk || !lineage) throw new Error('two disks')
       other.close()
       await story.pass(500)
-      const { hardState, entries } = group
+      const { entries } = group
+      // Only the founding is applied, since the checkers know nothing of the other room's time.
+      const hardState = { ...group.hardState, commitIndex: 3 }
       disk.overwrite({ reset: true, groups: [] })
       disk.overwrite({ lineage, groups: [{ group: 0, hardState, entries }] })
       other.reload()

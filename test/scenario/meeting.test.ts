@@ -72,12 +72,12 @@ describe('[N3] a fork meets the history that it left', () => {
       { name: 'gone', value: 0 },
     ])
     expect(await story.settle(alone.page.room.counter('changed').get())).toBe(1)
-    // The key that was deleted in the fork exists again.
+    // N4: the deletion and the key are reported, and then carried.
     expect(resets[0]?.lost.deleted.map(({ key }) => key)).toEqual(['shared'])
-    expect(await get(story, alone, 'shared')).toBe('before')
+    expect(await get(story, alone, 'shared')).toBeUndefined()
     expect([lock.state, (lock.signal.reason as { reason?: string } | undefined)?.reason]).toEqual(['lost', 'reset'])
     for (const tab of tabs)
-      expect([await get(story, tab, 'main'), await get(story, tab, 'fork')]).toEqual(['kept', undefined])
+      expect([await get(story, tab, 'main'), await get(story, tab, 'fork')]).toEqual(['kept', 'lost'])
     // T1: new tokens are above all tokens of the fork.
     const next = await story.acquire(second, 'doc')
     expect(next.token).toBeGreaterThan(lock.token)

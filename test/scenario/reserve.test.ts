@@ -1,7 +1,9 @@
 /**
  * A voter whose acknowledgement is not needed writes seldom, and writes at once when it is needed.
  */
+
 import { expect, it } from 'vitest'
+import { fairWeather } from '../../src/simulation/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from './story.js'
 
@@ -16,12 +18,14 @@ function diskOf(tab: SimTab) {
  * is not waited for.
  */
 async function roomWithReserve(seed: string) {
-  const story = new Story(seed, { registrar: true })
+  const story = new Story(seed, { registrar: true, weather: { ...fairWeather, remoteDelay: 0.5 } })
   const tabs = await story.open(1, 1, 1)
   await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 3, 10_000, 'three voters')
   const leader = story.leaderOf(tabs)
   const [quick, slow] = tabs.filter((tab) => tab !== leader)
   if (!quick || !slow) throw new Error('three tabs')
+  // Equal links, so that the disks alone decide which follower is late.
+  for (const tab of [quick, slow]) story.sim.ether.slowDown(story.peerOf(leader), story.peerOf(tab), 4)
   for (const tab of [leader, quick]) diskOf(tab).condition.writeMs = 0.1
   diskOf(slow).condition.stallMs = 12
   const holdAndRelease = async (times: number) => {

@@ -199,8 +199,9 @@ export class WriteQueue {
   /** Adds the newest commit index. Its entries are on the disk, or in this very write. */
   #withCommit(write: GroupWrite): GroupWrite {
     const known = write.hardState ?? this.#kept.get(write.group)
-    if (!known) return write
-    const hardState = { ...known, commitIndex: Math.max(known.commitIndex, this.#commits.get(write.group) ?? 0) }
+    const commitIndex = this.#commits.get(write.group) ?? 0
+    const hardState = known && known.commitIndex < commitIndex ? { ...known, commitIndex } : write.hardState
+    if (!hardState) return write
     this.#kept.set(write.group, hardState)
     return { ...write, hardState }
   }
