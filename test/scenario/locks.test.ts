@@ -124,7 +124,7 @@ it('[T2][S10] an upgrade that was granted and taken back within the entries of a
   story.cutOff(away, [leader, other])
   for (let i = 0; i < 60; i += 1) await story.settle(leader.page.room.store.set(`key ${i}`, i))
   story.heal()
-  await story.pass(1_500)
+  await story.settle(away.page.room.store.get('key 59'))
   expect(upgrade.error).toMatchObject({ name: 'AbortError' })
   expect([lock.state, lock.mode]).toEqual(['held', 'shared'])
   const { held } = await story.settle(other.page.room.locks.query())

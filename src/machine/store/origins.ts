@@ -2,6 +2,7 @@
  * Records which write gave each key its state, and which writes it replaced. When two histories
  * meet, this tells a newer value from a conflicting one (N4). Since version 4.
  */
+import { compareStrings } from '../../shared/codec.js'
 import { clockCovers, type Dot, type Dots } from '../../shared/dots.js'
 import type { MachineState } from '../state.js'
 import type { Guard } from './command.js'
@@ -81,7 +82,7 @@ export function beginOrigins(state: MachineState, counters: Iterable<string>): v
     origins.keys.set(key, { dots: [dot], guard: 'condition', revision })
     raise(origins.clock, dot)
   }
-  for (const name of [...counters].sort()) origins.counters.set(name, dotAt(lastCommand.index))
+  for (const name of [...counters].sort(compareStrings)) origins.counters.set(name, dotAt(lastCommand.index))
 }
 
 /** The dots of both lists, in their order, with the highest index of each writer. */
