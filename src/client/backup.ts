@@ -81,7 +81,7 @@ export async function importRoom(
 /** The variables, once this page is in touch with the room and has those of its linked peers. */
 async function currentValues(scope: Scope, all: VariableMap<Value>): Promise<NamedValues> {
   await scope.view('store', '')
-  return valuesOf(all, all.loaded)
+  return valuesOf(all, all.synced)
 }
 
 async function valuesOf(all: VariableMap<Value>, known: Promise<void>): Promise<NamedValues> {
