@@ -253,7 +253,7 @@ test.describe('where rooms differ', () => {
     const left = expect.objectContaining({ name: 'RoomLeftError', code: 'room-left' })
     expect(seen).toEqual({
       state: 'released',
-      aborted: false,
+      aborted: true,
       waiting: left,
       free: 'free',
       pending: [],
