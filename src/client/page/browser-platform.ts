@@ -32,9 +32,14 @@ export const browserPlatform: PagePlatform = {
     const started = await startWorker(worker ?? undefined)
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
-    const opening = loading?.then(({ PageNetwork }): OpenLinks => {
-      return (joining, claimed, connection, events) => new PageNetwork(joining, claimed, port, connection, events)
-    })
+    const opening = loading?.then(
+      ({ PageNetwork }): OpenLinks => {
+        return (joining, claimed, connection, events) => new PageNetwork(joining, claimed, port, connection, events)
+      },
+      (error: unknown) => {
+        throw errorOf({ code: 'signaling', message: `the script that connects browsers could not be loaded: ${error}` })
+      },
+    )
     return { port, links: opening ?? null }
   },
 
