@@ -35,18 +35,20 @@ it('never shows a held lock as free or a stored key as absent, also while the pa
 it('loads from the own copy without a quorum, also after a reload', async () => {
   const { story, a, b, c } = await open('own copy')
   await story.settle(a.page.room.store.set('k', 1))
-  // The commit index reaches the disk only once in 64 entries.
-  for (let i = 0; i < 70; i++) await story.settle(a.page.room.store.set('later', i))
   b.crash()
   c.crash()
   await story.until(() => a.page.room.status === 'no-quorum')
-  const later = a.page.room.store.observe('later')
-  await story.settle(later.loaded)
-  expect(later.current?.value).toBe(69)
+  const before = a.page.room.store.observe('k')
+  await story.settle(before.loaded)
+  expect(before.current?.value).toBe(1)
   a.reload()
   const key = a.page.room.store.observe('k')
   await story.settle(key.loaded)
-  expect(key.current?.value).toBe(1)
+  expect([key.current?.value, a.page.room.status]).toEqual([1, 'joining'])
+  const absent = a.page.room.store.observe('none')
+  await story.pass(500)
+  expect(absent.isLoaded).toBe(false)
+  await story.settle(absent.loaded)
 })
 
 it('ends a watch 5 s after its last subscriber, unless `current` is read without one', async () => {

@@ -92,7 +92,8 @@ export class Watches {
 
   /**
    * States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. Keys
-   * do not wait while this peer has a copy and no leader, as after a start alone (R2).
+   * that this peer's copy has do not wait while there is no leader, as after a start alone (R2).
+   * An absent key waits, since each reload begins without a leader.
    */
   flush(hasRoom = true): void {
     for (const [id, lockWatch] of this.#lockWatches)
@@ -102,7 +103,7 @@ export class Watches {
     if (!hasRoom && (machine.settings === null || raft.leader !== null)) return
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
-      if (!hasRoom && what?.type !== 'store' && what?.type !== 'entries') continue
+      if (!hasRoom && !hasKeys(machine, what)) continue
       this.#dirty.delete(id)
       if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
     }
@@ -121,6 +122,11 @@ export class Watches {
     const { holders, waiters } = observeLock(machine, what.name)
     return { type: 'lock', holders: holders.map(this.#record), waiters: waiters.map(this.#record) }
   }
+}
+
+function hasKeys({ store }: MachineState, what: StateTarget | undefined): boolean {
+  if (what?.type === 'entries') return [...store.items.keys()].some((key) => key.startsWith(what.prefix))
+  return what?.type === 'store' && store.items.has(what.key)
 }
 
 function entryOf({ store }: MachineState, key: string): EntryRecord | null {
