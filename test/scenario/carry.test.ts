@@ -1,0 +1,131 @@
+/** What becomes of the writes of a history that ends. `src/host/carry` tests each rule by itself. */
+import { describe, expect, it } from 'vitest'
+import { storeKeysMax } from '../../src/machine/store/limits.js'
+import type { SimulationOptions } from '../../src/simulation/simulation.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { abroad, allInOne, get, night, ready, resetsOf, set, storeOf, visit } from './apart.js'
+import { Story } from './story.js'
+
+/** Two foundings of one room that cannot meet yet. That of `a` is the older one. */
+async function twoRooms(seed: string, options: Partial<SimulationOptions> = {}) {
+  const story = new Story(seed, { ...abroad, ...options })
+  const a = await ready(story, visit(story))
+  await set(story, a, 'title', 'of a')
+  await story.pass(2_000)
+  story.sim.registrar?.forget()
+  story.sim.ether.estrange('a', 'b')
+  const b = await ready(story, visit(story))
+  const connect = () => story.sim.ether.reconcile('a', 'b')
+  const meet = (...more: SimTab[]) => {
+    connect()
+    return allInOne(story, [a, b, ...more])
+  }
+  return { story, a, b, connect, meet }
+}
+
+describe('[N4] a carry', () => {
+  it('comes before the next calls of its page, which never sees its own key vanish', async () => {
+    const { story, a, b, meet } = await twoRooms('own writes')
+    await set(story, b, 'draft', 'one')
+    const { room } = b.page
+    const seen: unknown[] = []
+    room.store.observe('draft').subscribe((found) => seen.push(found?.value))
+    await story.pass(100)
+    room.addEventListener('reset', async () => {
+      await room.store.set('draft', `${(await room.store.get('draft'))?.value} two`)
+    })
+    await meet()
+    await story.until(() => seen.includes('one two'))
+    expect(seen).not.toContain(undefined)
+    expect([await get(story, a, 'draft'), room.unmerged.current]).toEqual(['one two', []])
+  })
+
+  it('waits for the lock of a fenced write, also over a reload', async () => {
+    const { story, a, b, meet } = await twoRooms('locked')
+    await story.settle(b.page.room.locks.request('p1', (fence) => b.page.room.store.set('p1', 'of b', { fence })))
+    const lock = await story.acquire(a, 'p1')
+    await meet()
+    b.reload()
+    await ready(story, b)
+    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'p1', reason: 'pending' }])
+    expect(await get(story, a, 'p1')).toBeUndefined()
+    await story.settle(lock.release())
+    await story.until(() => b.page.room.unmerged.current.length === 0)
+    expect(await get(story, a, 'p1')).toBe('of b')
+  })
+
+  it('goes on after a crash in the middle, and writes each key once', async () => {
+    const { story, a, b, connect, meet } = await twoRooms('interrupted')
+    for (let i = 0; i < 20; i++) await set(story, b, `page ${i}`, `${i}`.padEnd(50_000))
+    const { store } = story.hostOf(a).host.machine
+    connect()
+    await story.until(() => store.items.size > 1)
+    b.crash()
+    await set(story, a, 'page 0', 'edited')
+    expect(store.items.size).toBeLessThan(21)
+    b.reload()
+    await meet()
+    expect([store.items.size, story.sim.log.changes.all.length]).toEqual([21, 22])
+    expect([await get(story, b, 'page 0'), b.page.room.unmerged.current]).toEqual(['edited', []])
+    expect(b.browser.merges?.ended).toEqual([])
+  })
+
+  it('lists what a full store cannot take', async () => {
+    const { story, a, b, meet } = await twoRooms('full')
+    const fill = Array.from({ length: storeKeysMax - 2 }, (_, i) => ({ set: `k${i}`, value: i }))
+    while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
+    for (const key of ['fits', 'too many']) await set(story, b, key, 'of b')
+    await meet()
+    expect(await get(story, a, 'fits')).toBe('of b')
+    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'too many', value: 'of b', reason: 'limit' }])
+  })
+
+  it('[F5] waits until the last member of an older release has updated', async () => {
+    let isOld = true
+    const abilities = ({ browserId }: { browserId: string }) => (browserId === 'a' && isOld ? { canApply: 3 } : {})
+    const { story, a, b, meet } = await twoRooms('older release', { surgery: { abilities } })
+    await set(story, b, 'note', 'of b')
+    await meet()
+    expect(b.page.room.unmerged.current).toMatchObject([{ key: 'note', reason: 'pending' }])
+    isOld = false
+    a.reload()
+    await story.until(() => b.page.room.unmerged.current.length === 0, 20_000)
+    expect(await storeOf(story, a)).toEqual({ title: 'of a', note: 'of b' })
+  })
+
+  it('finds the log of a closed tab that no page claims', async () => {
+    const { story, a, b, connect } = await twoRooms('stray')
+    await set(story, b, 'note', 'of b')
+    // A second tab that never hears the first one enters the other room.
+    b.page.worker?.thread.die()
+    b.browser.roomId = null
+    connect()
+    const second = visit(story, { create: false }, b)
+    await allInOne(story, [a, second])
+    b.crash()
+    await story.until(() => story.hostOf(a).host.machine.store.items.has('note'), 20_000)
+  })
+})
+
+describe('[N5] room.unmerged', () => {
+  it('has a conflict once for all tabs, over a night, until one tab dismisses it', async () => {
+    const { story, a, b, meet } = await twoRooms('conflict')
+    const second = await ready(story, visit(story, {}, b))
+    await set(story, b, 'title', 'of b')
+    const resets = resetsOf(b)
+    await meet(second)
+    expect(resets[0]?.lost.store).toMatchObject([{ key: 'title' }])
+    const listed = second.page.room.unmerged.current
+    expect(listed).toEqual([{ id: expect.any(String), kind: 'key', key: 'title', value: 'of b', reason: 'changed' }])
+    await story.pass(4_000)
+    expect([b.page.warnings, second.page.warnings]).toEqual([[expect.stringContaining('room.unmerged')], []])
+    await night(story, b, second, a)
+    const [one, other] = [visit(story, {}, b).page.room, visit(story, {}, b).page.room]
+    await story.settle(other.unmerged.loaded)
+    expect(other.unmerged.current).toEqual(listed)
+    await expect(one.dismiss('id' as never)).rejects.toThrow(TypeError)
+    await story.settle(one.dismiss([...listed.map(({ id }) => id), 'unknown']))
+    expect(one.unmerged.current).toEqual([])
+    await story.until(() => other.unmerged.current.length === 0, 100)
+  })
+})
