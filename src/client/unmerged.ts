@@ -62,6 +62,7 @@ export class PageUnmerged {
       if (reason === 'dismissed') return []
       return [known?.reason === reason ? known : { id, kind, key, ...(value && { value: decodeValue(value) }), reason }]
     })
+    list.sort((a, b) => Number(a.reason === 'pending') - Number(b.reason === 'pending'))
     const hasNews = list.some((item) => before.get(item.id) !== item)
     if (!hasNews && list.length === this.#list?.length) return false
     this.#list = list

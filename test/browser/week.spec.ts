@@ -183,6 +183,35 @@ test('[N6] an invited page hears that no member is there, and then that it canno
   await hears(guest, { reason: 'unreachable', missing: [host.peerId] })
 })
 
+test('[N4] a reload during a carry loses no key and writes none twice', async ({ profile, server }) => {
+  const [a, c] = [await visit(profile(), {}), await profile().open()]
+  const from = await save(a, 'title', 'of Ann')
+  await nextSecond()
+  await c.join(name, { signaling: server.url })
+  const keys = Array.from({ length: 80 }, (_, i) => `page ${i}`)
+  await c.page.evaluate(
+    (keys) => Promise.all(keys.map((key) => window.kit.room.store.set(key, key.padEnd(40_000)))),
+    keys,
+  )
+  await a.reload(name, { signaling: server.url })
+  const changesUntil = (last: string) =>
+    a.page.evaluate(
+      async ({ from, last }) => {
+        const seen: string[] = []
+        for await (const change of window.kit.room.store.watch('', { from })) {
+          seen.push(change.type === 'set' ? change.key : change.type)
+          if (seen.at(-1) === last) break
+        }
+        return seen
+      },
+      { from, last },
+    )
+  await changesUntil('page 0')
+  await c.reload(name, { signaling: server.url })
+  await save(c, 'end', 'of Cat')
+  expect([await changesUntil('end'), await unmergedOf(c)]).toEqual([[...keys, 'end'], []])
+})
+
 test('[N4] a room that release 0.2.0 has stored takes the writes of a newcomer', async ({ profile, server }) => {
   const options = { signaling: server.url }
   const a = await profile().open()

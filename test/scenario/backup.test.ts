@@ -33,8 +33,14 @@ describe('an export', () => {
     expect(await story.settle(room.import(data))).toEqual({ written: 3, skipped: [] })
     expect(await storeOf(story, tab)).toEqual({ doc })
     expect([await story.settle(room.counter('visits').get()), room.variable('theme').current]).toEqual([7, 'dark'])
-    await story.settle(Promise.all([room.store.set('doc', 1), room.counter('visits').add(1)]))
     expect(await story.settle(room.import(data))).toEqual({ written: 0, skipped: ['doc', 'visits', 'theme'] })
+  })
+
+  it('replaces what exists with overwrite', async () => {
+    const { story, tab, room } = await emptyRoom('overwritten')
+    await story.settle(
+      Promise.all([room.store.set('doc', 1), room.counter('visits').add(1), room.variable('theme').set('light')]),
+    )
     expect(await story.settle(room.import(data.slice().buffer, { overwrite: true }))).toEqual({
       written: 3,
       skipped: [],

@@ -1,5 +1,5 @@
 /** What becomes of the writes of a history that ends. `src/host/carry` tests each rule by itself. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { storeKeysMax } from '../../src/machine/store/limits.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -68,6 +68,21 @@ describe('[N4] a carry', () => {
     expect([store.items.size, story.sim.log.changes.all.length]).toEqual([21, 22])
     expect([await get(story, b, 'page 0'), b.page.room.unmerged.current]).toEqual(['edited', []])
     expect(b.browser.merges?.ended).toEqual([])
+  })
+
+  it('stops the peer with its log intact if the disk cannot take the store', async () => {
+    const { story, a, b, connect, meet } = await twoRooms('full disk')
+    await set(story, b, 'note', 'of b')
+    const refusing = vi.spyOn(b.browser, 'merges', 'set').mockImplementation(() => {
+      throw new DOMException('full', 'QuotaExceededError')
+    })
+    connect()
+    await story.until(() => b.page.room.status === 'failed')
+    expect(b.page.room.error).toMatchObject({ name: 'StorageError', reason: 'quota' })
+    refusing.mockRestore()
+    b.reload()
+    await meet()
+    expect(await get(story, a, 'note')).toBe('of b')
   })
 
   it('lists what a full store cannot take', async () => {

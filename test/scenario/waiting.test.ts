@@ -111,6 +111,8 @@ describe('[R2] the last known state', () => {
     story.sim.registrar?.goDown()
     const tab = visit(story, { until: 'local' })
     expect(await storeOf(story, tab, 'local')).toEqual({})
+    await story.pass(1_000)
+    expect(tab.page.warnings).toEqual([expect.stringContaining('no-member')])
     const written = tab.page.room.counter('visits').add(1)
     await story.pass(5_000)
     story.sim.registrar?.comeUp(false)

@@ -88,7 +88,7 @@ export class PagePeer implements SharedRoom {
         others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
         ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
       }),
-      continuesAfter: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
+      leaseIfContinuing: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
       goOn: () => {
         this.#life?.registrar?.skipAll()
         return this.recover('at-once')

@@ -33,7 +33,7 @@ export interface WaitWatchOptions {
   readonly connection: RoomConnection
   surroundings(): Surroundings
   /** The room's lease, ms, if the page has chosen `'continue'`; else null. */
-  continuesAfter(): number | null
+  leaseIfContinuing(): number | null
   /** Begins a new history with the peers in reach. */
   goOn(): Promise<unknown>
   warn(text: string): void
@@ -47,13 +47,14 @@ const lookEvery = 250
 const aloneAfter = 3_000
 /** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
 const beyondLease = 5_000
+/** A wait that usually ends by itself gets a warning after this long, ms: several times its usual length. */
+const slowAfter = 10_000
 
-type Obstacle = Exclude<Waiting['reason'], 'loading'>
-
-const remedies: Readonly<Record<Obstacle, string>> = {
+const remedies: Readonly<Record<Waiting['reason'], string>> = {
   'no-quorum': `too few of its members are online. until: 'local' reads the last known state, and partition: 'continue' works on alone`,
   'no-member': 'no member that has it is online, or no signaling server answers',
   unreachable: 'no connection to a member comes up. Peers in different networks need iceServers',
+  loading: 'the disk or the link to its leader is slow',
 }
 
 interface Wait {
@@ -120,7 +121,8 @@ export class WaitWatch {
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer
-    if (connection.isWaiting && why.reason !== 'loading') this.#act(wait, why.reason)
+    // Without a copy of the room, `loaded` and `synced` wait too.
+    if (connection.isWaiting || surroundings.others.length === 0) this.#act(wait, why)
     const text = JSON.stringify(why)
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
@@ -139,22 +141,21 @@ export class WaitWatch {
     return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }
   }
 
-  /** A call waits: goes on if the page has chosen that, else warns a page that does not listen. */
-  #act(wait: Wait, reason: Obstacle): void {
-    const { connection, continuesAfter, goOn, warn } = this.#options
-    const lease = continuesAfter()
+  #goOnIfDue(wait: Wait, lease: number, now: number): void {
+    if (now < Math.max(wait.retryAt, wait.since + (wait.isAlone ? aloneAfter : lease + beyondLease))) return
+    wait.retryAt = now + lease
+    // The next attempt follows a refusal.
+    this.#options.goOn().catch(() => {})
+  }
+
+  /** Goes on if the page has chosen that, and warns a page that does not listen. */
+  #act(wait: Wait, { reason }: Waiting): void {
+    const { connection, leaseIfContinuing, warn } = this.#options
+    const lease = leaseIfContinuing()
     const now = connection.clock.now().monotonic
-    const hasTried = wait.retryAt > wait.since
-    if (
-      lease !== null &&
-      now >= Math.max(wait.retryAt, wait.since + (wait.isAlone ? aloneAfter : lease + beyondLease))
-    ) {
-      wait.retryAt = now + lease
-      // The next attempt follows a refusal.
-      goOn().catch(() => {})
-      if (!hasTried) return
-    } else if (lease !== null && wait.isAlone) return
-    if (wait.hasWarned || this.#listeners.size > 0) return
+    if (lease !== null && reason !== 'loading' && connection.isWaiting) this.#goOnIfDue(wait, lease, now)
+    const endsByItself = reason === 'loading' || (lease !== null && wait.isAlone)
+    if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
     warn(`is not ready (${reason}): ${remedies[reason]}. Pass onWaiting to join() to tell the user.`)
   }

@@ -26,6 +26,7 @@ import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
+import { servesLastKnown } from './last-known.js'
 import { OwnLease } from './lease.js'
 import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply } from './protocol.js'
 import { Reads } from './reads.js'
@@ -178,7 +179,7 @@ export class PageSide {
   }
 
   notice(notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' }>): void {
-    if (this.#deferred && followsCarry(notice)) {
+    if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {
       this.#deferred.push(() => this.notice(notice))
       return
     }
@@ -281,7 +282,7 @@ export class PageSide {
     this.#reads.serve()
     this.#lease.deliver()
     this.#watches.flush(this.#status.hasRoom)
-    this.#storeWatches.flush()
+    if (!this.#deferred || servesLastKnown(this.#context)) this.#storeWatches.flush()
     this.#status.flush()
     this.#testament.flush()
   }
@@ -375,12 +376,6 @@ export type HostCall = Exclude<Call, { type: 'dismiss' }>
 function needsRoom(call: Call): boolean {
   if ('consistency' in call) return call.consistency !== 'local'
   return call.type !== 'metrics' && call.type !== 'recover' && call.type !== 'leave'
-}
-
-/** Requests keep their order with calls. A watch that has shown a value does not go back to an older one. */
-function followsCarry(notice: Notice): boolean {
-  if (notice.type === 'watch') return 'current' in notice.what
-  return ['request', 'about', 'amend', 'unwatch'].includes(notice.type)
 }
 
 /** Turns a refusal into a reply. Any other exception stops the host. */

@@ -4,12 +4,14 @@
  * a resync. The page gets one message at a time, and the next after it has handled that. So a slow
  * page costs no memory but its position.
  */
+
 import type { MachineEvent } from '../../machine/outcome.js'
 import { storeKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'
 import { listStore } from '../../machine/store/view.js'
 import { compareStrings } from '../../shared/codec.js'
 import type { HostContext } from '../context.js'
+import { servesLastKnown } from './last-known.js'
 import type { ChangeRecord, ChangesRecord, EntryRecord, StoreRecord, WatchId, WatchPosition } from './protocol.js'
 import { type Change, Changes, type ChangesBounds } from './store-changes.js'
 
@@ -72,7 +74,7 @@ export class StoreWatches {
       place,
       isReady: true,
       isPositionCertain,
-      isOutdated: false,
+      isOutdated: isFromStart,
       hasBegun: false,
       gone: new Set(),
     }
@@ -82,6 +84,7 @@ export class StoreWatches {
     // what a room had agreed on, so after a read from the quorum a higher revision must be of
     // another history.
     this.#whenCurrent(() => {
+      if (watch.isPositionCertain) return
       watch.isPositionCertain = true
       watch.isOutdated = isFromStart || watch.revision > this.#context.machine.appliedIndex
     })
@@ -117,6 +120,7 @@ export class StoreWatches {
 
   flush(): void {
     for (const [id, watch] of this.#watches) {
+      watch.isPositionCertain ||= watch.isOutdated && servesLastKnown(this.#context)
       if (!watch.isReady || !watch.isPositionCertain) continue
       const isOutdated = watch.isOutdated || this.#changes.since > watch.revision
       const value = isOutdated ? this.#presentEntries(watch) : this.#next(watch)

@@ -1,0 +1,63 @@
+import { expect, it, vi } from 'vitest'
+import type { JoinOptions } from '../../src/index.js'
+import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
+import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory } from './harness.js'
+
+const page = 'docs/alone.md'
+
+/** Two browsers have worked together, and `b` has left first. */
+async function yesterday(seed: string) {
+  const story = new RecipeStory(seed, abroad)
+  const [a, b] = [await ready(story, visit(story)), await ready(story, visit(story))]
+  for (const key of ['title', 'note']) await set(story, a, key, 'old')
+  await story.pass(3_000)
+  await night(story, b)
+  for (const key of ['title', 'note']) await set(story, a, key, 'of a')
+  await night(story, a)
+  return { story, a, b }
+}
+
+it('a lone page shows its last title and why it waits, until the other returns', async () => {
+  const { story, a, b } = await yesterday('waits')
+  const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn() }
+  const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
+  await evaluate(blockOf(page, 'showWaiting'), { ...shown, join })
+  await story.pass(3_000)
+  expect(shown.showWaiting.mock.calls).toEqual([['no-quorum', [a.page.peerId]]])
+  expect([shown.showTitle.mock.calls, shown.hideWaiting.mock.calls]).toEqual([[['old']], []])
+  visit(story, {}, a)
+  await story.until(() => shown.hideWaiting.mock.calls.length > 0)
+  expect(shown.showTitle).toHaveBeenLastCalledWith('of a')
+})
+
+it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {
+  const { story, a, b } = await yesterday('conflicts')
+  const alone = await ready(story, visit(story, { partition: 'continue' }, b))
+  await set(story, alone, 'title', 'of b')
+  await story.settle(alone.page.room.store.delete('note'))
+  await allInOne(story, [alone, visit(story, {}, a)])
+  const block = blockOf(page, 'askToKeep')
+  await expect(story.run(alone, block, { askToKeep: failing() })).rejects.toBe(failure)
+  await story.reload(alone)
+  const askToKeep = vi.fn(() => true)
+  const loop = story.start(alone, block, { askToKeep })
+  await story.until(() => alone.page.room.unmerged.current.length === 0)
+  expect([await storeOf(story, alone), askToKeep.mock.calls.length]).toEqual([{ title: 'of b' }, 2])
+  await story.leave(alone)
+  await story.end(loop)
+})
+
+it('a backup fills another room', async () => {
+  const { story, a } = await yesterday('backup')
+  story.sim.ether.estrange('a', 'c')
+  const other = await ready(story, visit(story))
+  const result = await story.run(
+    visit(story, {}, a),
+    blockOf(page, 'other.import'),
+    { other: other.page.room },
+    '[written, skipped]',
+  )
+  expect([result, await storeOf(story, other)]).toEqual([[2, []], { title: 'of a', note: 'of a' }])
+})
+
+itRunsEveryBlock(page, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts makes these calls' })

@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest'
+import { runNights } from '../../src/simulation/nights.js'
+import { isThorough } from '../thorough.js'
+
+/** A seed takes about a second of one core. */
+const seeds = Array.from({ length: isThorough ? 200 : 10 }, (_, i) => i + 1)
+let merged = 0
+
+it.each(seeds)('[N4] [N5] no acknowledged write disappears in week %i', async (seed) => {
+  const { violation, histories, unmerged } = await runNights(seed)
+  expect(violation, `replay: npm run soak -- --nights --seed ${seed} --trace`).toBeNull()
+  if (histories > 1 && unmerged > 0) merged += 1
+})
+
+it('most of these weeks had merges with conflicts', () => {
+  expect(merged).toBeGreaterThan(seeds.length / 2)
+})
