@@ -1,12 +1,38 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { emptyConfiguration } from '../raft/entry.js'
+import { awakeLockName, identityLockName } from '../shared/life.js'
 import { systemClock } from '../shared/system-clock.js'
 import { MemoryDisk, MemoryStorage } from '../storage/memory.js'
 import type { Storage } from '../storage/storage.js'
-import { type Resident, Residents } from './adopt.js'
+import { lookEvery, type OwnHost, type Resident, Residents } from './adopt.js'
 import type { IdentityStore, LockService } from './browser.js'
 
 /** Every lock is free: all of these died. */
 const locks: LockService = { hold: async () => ({ release() {}, onlost: null }), heldNames: async () => [] }
+
+const resident: Resident = {
+  configuration: null,
+  unreachableVoters: [],
+  isOver: false,
+  archiving: null,
+  stop() {},
+  kill() {},
+}
+
+function identitiesOf(peerIds: readonly string[], open: IdentityStore['open']): IdentityStore {
+  return {
+    browserId: async () => 'browser',
+    create: async () => ({ peerId: 'another' }),
+    roomId: async () => null,
+    setRoomId: async () => {},
+    archive: async () => {},
+    tokenFloor: async () => 0,
+    archived: async () => [],
+    list: async () => peerIds.map((peerId) => ({ peerId })),
+    lastIncarnation: async () => ({ counter: 1, nonce: 'n' }),
+    open,
+  }
+}
 
 describe('[L4] residents', () => {
   it('closes a resident that cannot start, does not try it again, and starts the others', async () => {
@@ -22,27 +48,8 @@ describe('[L4] residents', () => {
       opened.push(peerId)
       return storage
     }
-    const identities: IdentityStore = {
-      browserId: async () => 'browser',
-      create: async () => ({ peerId: 'another' }),
-      roomId: async () => null,
-      setRoomId: async () => {},
-      archive: async () => {},
-      tokenFloor: async () => 0,
-      archived: async () => [],
-      list: async () => [{ peerId: 'newer' }, { peerId: 'sound' }],
-      lastIncarnation: async () => ({ counter: 1, nonce: 'n' }),
-      open: async (peerId) => open(peerId),
-    }
+    const identities = identitiesOf(['newer', 'sound'], async (peerId) => open(peerId))
     const started: string[] = []
-    const resident: Resident = {
-      configuration: null,
-      unreachableVoters: [],
-      isOver: false,
-      archiving: null,
-      stop() {},
-      kill() {},
-    }
     const residents = new Residents({
       room: 'room',
       locks,
@@ -62,5 +69,46 @@ describe('[L4] residents', () => {
     expect(opened).toEqual(['newer', 'sound'])
     // The failure is reported once.
     expect(failures).toHaveLength(1)
+  })
+
+  it('takes over from other suspended tabs while one keeps its database locked', async () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const voters = ['locked', 'suspended', 'suspended later']
+    const held = new Set(voters.flatMap((peerId) => [identityLockName('room', peerId), awakeLockName('room', peerId)]))
+    const hold: LockService['hold'] = async (name, options) => {
+      if (held.has(name) && !options?.steal) return null
+      held.add(name)
+      return { release: () => void held.delete(name), onlost: null }
+    }
+    const opened: string[] = []
+    const started: string[] = []
+    const residents = new Residents({
+      room: 'room',
+      locks: { hold, heldNames: async () => [...held] },
+      identities: identitiesOf(voters, async (peerId) => {
+        opened.push(peerId)
+        return peerId === 'locked' ? new Promise<never>(() => {}) : new MemoryStorage(new MemoryDisk(), 'n')
+      }),
+      clock: systemClock,
+      onDead: () => {},
+      start: (peerId) => {
+        started.push(peerId)
+        return resident
+      },
+    })
+    const heard = new Set(['suspended later'])
+    const host: OwnHost = {
+      status: { leader: null, configuration: { ...emptyConfiguration, voters } },
+      unreachableVoters: [],
+      isHeard: (peerId) => heard.has(peerId),
+    }
+    setInterval(() => void residents.look(host, 5_000), lookEvery)
+    await vi.advanceTimersByTimeAsync(7_000)
+    expect(started).toEqual(['suspended'])
+    heard.clear()
+    await vi.advanceTimersByTimeAsync(10_000)
+    expect(started).toEqual(['suspended', 'suspended later'])
+    expect(opened).toEqual(voters)
   })
 })

@@ -62,6 +62,11 @@ const adoptAllAfter = 3_000
  * leader speak several times a second.
  */
 const silentFor = 1_000
+/**
+ * How long a takeover keeps other attempts waiting, ms. It takes about 6 s. But a tab that WebKit
+ * has suspended in a transaction keeps its database locked until it runs again.
+ */
+const takeOverWithin = 8_000
 
 /**
  * A dead voter's log is reopened after this many reports of its death, one for each `look`. A
@@ -146,28 +151,34 @@ export class Residents {
    * hold locks. So no death is reported, and other pages get these locks after their leases.
    */
   async #takeOver(peerIds: readonly PeerId[], isSilent: (peerId: PeerId) => boolean): Promise<void> {
-    const all = await Promise.all(peerIds.map((peerId) => this.#takeIfStandingStill(peerId, isSilent)))
-    const taken = all.filter((one) => one !== null)
-    if (taken.length > 0) await this.#startLater(taken)
+    const takeovers = peerIds.map(async (peerId) => {
+      const taken = await this.#takeIfStandingStill(peerId, isSilent)
+      if (taken) await this.#startLater(taken)
+    })
+    // A takeover that lasts longer goes on. Its kept lock keeps later attempts off that identity.
+    await new Promise<unknown>((resolve, reject) => {
+      const timer = this.#options.clock.after(takeOverWithin, () => resolve(null))
+      void Promise.all(takeovers)
+        .then(resolve, reject)
+        .finally(() => timer.cancel())
+    })
   }
 
-  async #startLater(taken: readonly Taken[]): Promise<void> {
+  async #startLater({ peerId, storage, locks }: Taken): Promise<void> {
     const { clock } = this.#options
     const since = clock.now()
     // Until then the earlier life may still answer from its memory (F3).
     while (elapsedAtLeast(since, clock.now()) < trustedFor * (1 + driftRate))
       await new Promise<void>((resolve) => clock.after(lookEvery, resolve))
-    for (const { peerId, storage, locks } of taken) {
-      const kept = this.#kept.get(peerId)
-      if (kept?.locks !== locks) {
-        // Its own tab runs again, and has asked for it.
-        storage.close()
-        continue
-      }
-      const resident = this.#start(peerId, storage)
-      if (resident) this.#kept.set(peerId, { ...kept, resident })
-      else this.release(peerId)
+    const kept = this.#kept.get(peerId)
+    if (kept?.locks !== locks) {
+      // Its own tab runs again, and has asked for it.
+      storage.close()
+      return
     }
+    const resident = this.#start(peerId, storage)
+    if (resident) this.#kept.set(peerId, { ...kept, resident })
+    else this.release(peerId)
   }
 
   async #takeIfStandingStill(peerId: PeerId, isSilent: (peerId: PeerId) => boolean): Promise<Taken | null> {
@@ -256,7 +267,7 @@ export class Residents {
     await dead.locks.take(lifeLockName(dead.peerId, storage.incarnation))
     if (dead.hasPage) {
       this.#kept.set(dead.peerId, { resident: null, locks: dead.locks, pageBefore: dead.incarnation })
-      await this.#startLater([{ peerId: dead.peerId, storage, locks: dead.locks }])
+      await this.#startLater({ peerId: dead.peerId, storage, locks: dead.locks })
       return 'kept'
     }
     const resident = this.#start(dead.peerId, storage)
