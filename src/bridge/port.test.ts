@@ -1,8 +1,9 @@
 import { setImmediate as quiet } from 'node:timers/promises'
 import { build } from 'esbuild'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import type { startWorker } from './client.js'
+import { WorkerPort } from './port.js'
 import { type BeginRequest, bridgeVersion, type RegistrarApi, type WorkerApi } from './protocol.js'
 
 /**
@@ -101,5 +102,26 @@ describe("the page's port to its worker", () => {
     port.call({ type: 'metrics' }).then(late, late)
     await quiet()
     expect(late, 'a closed port answers nothing').not.toHaveBeenCalled()
+  })
+})
+
+describe('a port that is closed', () => {
+  const event = { comity: 'event', event: { type: 'members', members: [] } }
+  const lost = { comity: 'lost', failure: null }
+
+  it.each([
+    ['ends a running worker at once', [event], 1],
+    ['ends a worker at once that has lost its identity while it starts', [lost], 1],
+    ['[F3] lets a worker whose log was taken over finish its transactions', [event, lost], 0],
+  ])('%s', (_title, messages, endsAtOnce) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const worker = Object.assign(new EventTarget(), { postMessage() {}, terminate: vi.fn() })
+    const port = new WorkerPort(worker as unknown as Worker)
+    for (const data of messages) worker.dispatchEvent(new MessageEvent('message', { data }))
+    port.close()
+    expect(worker.terminate).toHaveBeenCalledTimes(endsAtOnce)
+    vi.runAllTimers()
+    expect(worker.terminate).toHaveBeenCalledTimes(1)
   })
 })

@@ -17,6 +17,13 @@ import type {
   WorkerMessage,
 } from './protocol.js'
 
+/**
+ * How long a worker stays after its host has lost the identity, ms. Its last transaction may be
+ * queued behind that of the tab that took the log over, which takes up to some seconds. If WebKit
+ * ends a worker with a queued transaction, the database stays locked for all later workers.
+ */
+const drainFor = 10_000
+
 /** The worker's functions, and a function that releases comlink's proxies. */
 interface RemoteCalls extends WorkerApi {
   release(): void
@@ -58,6 +65,8 @@ export class WorkerPort implements HostPort {
   #onlost: (failure: Failure | null) => void = () => {}
   /** Must be set before the page's first notice about variables, which the worker answers here. */
   onvariables: ((event: VariablesNews) => void) | null = null
+  /** Set by the host's first event. A worker that loses its identity before that does not stop by itself. */
+  #hasHost = false
   #closed = false
 
   constructor(worker: Worker) {
@@ -129,7 +138,8 @@ export class WorkerPort implements HostPort {
   close(): void {
     if (this.#closed) return
     this.#closed = true
-    this.#worker.terminate()
+    if (this.#hasHost && this.#loss?.failure === null) setTimeout(() => this.#worker.terminate(), drainFor)
+    else this.#worker.terminate()
     this.#calls.release()
   }
 
@@ -144,6 +154,7 @@ export class WorkerPort implements HostPort {
   }
 
   #tell(event: HostEvent): void {
+    this.#hasHost = true
     if (this.#onevent) this.#onevent(event)
     else this.#early.push(event)
   }
