@@ -48,6 +48,9 @@ async function answer(path: string): Promise<{ type: string; body: string | Buff
   return body && { type: 'text/javascript', body }
 }
 
+/** The paths below `/flag/` that a page has posted to. A blocked page hears of other tabs only by synchronous requests. */
+const flags = new Set<string>()
+
 const server = createServer(async (request, response) => {
   const { pathname } = new URL(request.url ?? '/', 'http://pages')
   // A page that asks for this in a synchronous request stands still for so long, and takes no core from the others (`kit.block`).
@@ -55,6 +58,11 @@ const server = createServer(async (request, response) => {
   if (ms !== undefined) {
     await setTimeout(Number(ms))
     response.end()
+    return
+  }
+  if (pathname.startsWith('/flag/')) {
+    if (request.method === 'POST') flags.add(pathname)
+    response.writeHead(200, { 'cache-control': 'no-store' }).end(String(flags.has(pathname)))
     return
   }
   const answered = await answer(pathname).catch((error: unknown) => console.error(`${pathname}: ${error}`))

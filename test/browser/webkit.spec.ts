@@ -1,7 +1,8 @@
 /** Safari's engine. This build has no WebRTC, so these are tabs of one browser. */
 import { findWebKit } from '../../scripts/webkit.js'
-import { test as base, expect, until } from './kit.js'
+import { test as base, expect, more, until } from './kit.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
+import { prepareStall, stall } from './webkit-stall.js'
 
 const webkit = findWebKit()
 
@@ -92,40 +93,46 @@ test('[F3][L3] a page stands still for long: the other tab takes its part over, 
   open,
 }) => {
   const [a, b] = [await open(), await open()]
+  await prepareStall(a)
   await joinAll('standing still', [a, b])
   expect((await a.acquire('of the first')).ok).toBe(true)
   expect((await b.acquire('of the other')).ok).toBe(true)
-  // By itself: the driver may speak to no tab while one stands still.
-  await b.evaluate(() => {
-    const writes: { at: number; state: string }[] = Object.assign(window, { writes: [] }).writes
-    const write = async () => {
-      await window.kit.room.store.set('meanwhile', 'by the other tab')
-      writes.push({ at: Date.now(), state: window.kit.lock('of the other').state })
-      setTimeout(write, 200)
-    }
-    // Once the first page stands still: a write that it had begun would keep its database locked.
-    setTimeout(write, 3_000)
-  })
-  await a.evaluate(() => {
-    setTimeout(() => {
-      const from = Date.now()
-      // The browser ends a request after 10 s.
-      for (let i = 0; i < 2; i += 1) window.kit.block(8_000)
-      Object.assign(window, { stood: { from, until: Date.now() } })
-    })
-  })
+  // A room's time-outs grow with the machine's load. test/scenario/taken-over.test.ts has the bound in virtual time.
+  const { hasWritten } = await stall(a, b, { begins: 'between transactions', atMost: 60_000, lock: 'of the other' })
+  expect(hasWritten, 'the other tab has written under its lock during the stall').toBe(true)
   await until('its loss', async () => (await a.lockState('of the first')) === 'lost')
-  const { from, until: end } = await a.evaluate(() => (window as unknown as { stood: Record<string, number> }).stood)
-  const writes = await b.evaluate(() => (window as unknown as { writes: { at: number; state: string }[] }).writes)
-  const meanwhile = writes.filter(({ at }) => at > Number(from) + 1_000 && at < Number(end))
-  // On a busy machine the takeover outlasts a lease, so the lock is `unsure` before it is `held` again.
-  expect(meanwhile.map(({ state }) => state)).toContain('held')
   expect(await a.get('meanwhile')).toBe('by the other tab')
   expect((await b.acquire('of the first')).ok).toBe(true)
   expect(await b.lockState('of the other')).toBe('held')
   await a.close()
   await b.close()
 })
+
+test(
+  '[F3] a page is suspended in a transaction: the other tab is told, and writes once that page runs again',
+  more,
+  async ({ open }) => {
+    const [a, b] = [await open(), await open()]
+    await prepareStall(a)
+    await joinAll('in a transaction', [a, b])
+    expect((await a.set('before', 'agreed')).ok).toBe(true)
+    expect((await b.acquire('of the other')).ok).toBe(true)
+    const { hasWritten, statuses } = await stall(a, b, {
+      begins: 'in a transaction',
+      atMost: 16_000,
+      lock: 'of the other',
+    })
+    expect(hasWritten, 'WebKit keeps the database locked').toBe(false)
+    expect(statuses).toContain('no-quorum')
+    for (const tab of [b, a]) {
+      await until('the write that waited', async () => (await tab.get('meanwhile')) === 'by the other tab')
+      expect(await tab.get('before')).toBe('agreed')
+    }
+    await until('its lock is held', async () => (await b.lockState('of the other')) === 'held')
+    await a.close()
+    await b.close()
+  },
+)
 
 test('a worker that is ended in the middle of a write leaves its database usable', async ({ open }) => {
   const tab = await open()

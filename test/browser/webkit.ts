@@ -54,7 +54,12 @@ export class WebKitBrowser {
     })
     const url = `http://127.0.0.1:${port}`
     while (!(await send('GET', `${url}/status`).catch(() => null))) await setTimeout(pollEvery)
-    const capabilities = { alwaysMatch: { 'webkitgtk:browserOptions': { binary, args: [...args, profile] } } }
+    const capabilities = {
+      alwaysMatch: {
+        timeouts: { script: answerWithin },
+        'webkitgtk:browserOptions': { binary, args: [...args, profile] },
+      },
+    }
     const { sessionId } = (await send('POST', `${url}/session`, { capabilities })) as { sessionId: string }
     const session = `${url}/session/${sessionId}`
     return new WebKitBrowser(processes, profile, session, String(await send('GET', `${session}/window`)))

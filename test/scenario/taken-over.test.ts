@@ -4,6 +4,8 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, withLease } from './story.js'
 
 const lease = 30_000
+/** The longest takeover, ms. docs/failures.md promises about 8 s. */
+const takeoverWithin = 10_000
 
 /** The only voter of two tabs holds a lock and stops. Resolves when the other tab runs its log. */
 async function takenOver(seed: string) {
@@ -15,7 +17,7 @@ async function takenOver(seed: string) {
   if (!other) throw new Error('two tabs')
   const lock = await story.acquire(holder, 'doc')
   holder.freeze(10 * lease)
-  await story.until(() => story.sim.leader?.thread === other.page.worker?.thread, lease, 'the takeover')
+  await story.until(() => story.sim.leader?.thread === other.page.worker?.thread, takeoverWithin, 'the takeover')
   return { story, holder, other, lock }
 }
 
