@@ -15,6 +15,7 @@ export const sectionNames = [
   'hand-over',
   'rejoin',
   'joining',
+  'transfer',
   'idle',
 ] as const
 export type SectionName = (typeof sectionNames)[number]
@@ -30,7 +31,7 @@ export interface BenchArguments {
   readonly places: readonly PlaceName[]
   readonly sections: readonly SectionName[]
   /**
-   * Rounds of failover, hand-over, rejoining and joining. All other sample counts are multiples of
+   * Rounds of failover, hand-over, rejoining, joining and transfer. All other sample counts are multiples of
    * it.
    */
   readonly rounds: number

@@ -26,6 +26,7 @@ import { BenchRoom } from './room.js'
 import { median, summarize } from './samples.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
+import { benchTransfer } from './transfer.js'
 import { benchVariables } from './variables.js'
 import { reasonOf } from './waiting.js'
 
@@ -113,7 +114,9 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
     wants('rejoin') && ((place) => benchRejoin(place, rounds)),
     wants('joining') && ((place) => benchJoining(place, rounds)),
+    wants('transfer') && id === 'three-browsers' && ((place) => benchTransfer(place, rounds)),
   ])
+  if (wants('transfer') && id === 'one-browser') add({ notes: ['transfer is measured in three-browsers only'] })
   await run(true, [
     wants('variables') && benchPouring,
     wants('failover') && ((place) => benchFailover(place, rounds, ['freeze'])),

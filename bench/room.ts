@@ -15,12 +15,12 @@ export interface Joined {
 
 export class BenchRoom {
   readonly #place: Place
-  readonly #name: string
+  readonly name: string
   readonly tabs: Tab[] = []
 
   constructor(place: Place) {
     this.#place = place
-    this.#name = `bench ${crypto.randomUUID()}`
+    this.name = `bench ${crypto.randomUUID()}`
   }
 
   /** Opens a room of three voting tabs. */
@@ -55,7 +55,7 @@ export class BenchRoom {
   }
 
   async #join(tab: Tab): Promise<Joined> {
-    const { peerId, joinMs, lockMs } = await tab.call('join', this.#name, this.#place.joinOptions)
+    const { peerId, joinMs, lockMs } = await tab.call('join', this.name, this.#place.joinOptions)
     tab.peerId = peerId
     return { tab, joinMs, lockMs }
   }

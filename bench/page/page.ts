@@ -6,6 +6,7 @@ import { join, type Lock, type Party, type Room } from '../../src/index.js'
 import { Probe } from './probe.js'
 import type { BenchApi, Failover, Hold, Means, PageJoinOptions, Rejoined, TurnPlan } from './protocol.js'
 import { StopWatch, variablesOf } from './shared-values.js'
+import { fill, timeExport, timeImport, untilFilled } from './transfer.js'
 import type { YjsValues } from './yjs.js'
 
 declare global {
@@ -169,6 +170,15 @@ window.bench = {
       links: members.current.flatMap(({ link }) => link ?? []).join(),
     }
   },
+  fill: (count) => fill(room(), count),
+  filled: (count) => untilFilled(room(), count).then(clock),
+  async meet(options) {
+    await room().leave()
+    joined = await join(room().name, { ...options, until: 'local' })
+    return new Promise((resolve) => room().addEventListener('reset', () => resolve(clock())))
+  },
+  export: () => timeExport(room()),
+  import: (data) => timeImport(room(), data),
   acquireAndRelease,
   takeTurns,
   async acquire(name, lease) {

@@ -12,6 +12,14 @@ export interface BenchApi {
   /** From the call of `join` until it resolves, and until a lock asked for then is granted. */
   join(room: string, options: PageJoinOptions): Promise<{ peerId: string; joinMs: number; lockMs: number }>
   state(): Promise<PageState>
+  /** Writes that many keys. */
+  fill(count: number): Promise<void>
+  /** When this page had seen that many keys of `fill`. */
+  filled(count: number): Promise<number>
+  /** Leaves the room and joins it again with these options. Returns the time of its `reset`. */
+  meet(options: PageJoinOptions): Promise<number>
+  export(): Promise<{ ms: number; data: Uint8Array }>
+  import(data: Uint8Array): Promise<{ ms: number; written: number }>
   /** Takes locks one after the other. Returns the duration of each acquire and each release. */
   acquireAndRelease(count: number): Promise<{ acquire: number[]; release: number[] }>
   /** `lease`: how long the lock outlives a silent page, ms; the room's own by default. */
