@@ -5,7 +5,7 @@ const defaults: readonly string[] = [
   'Each paragraph has a lock, so one page edits it at a time. While another page edits it, “Wait to edit” puts you in line. You get the paragraph as soon as that page presses “Done” or closes.',
   'The pages elect one of them as their leader, and the leader puts all requests in order (with Raft). Close the leader’s tab: the others elect a new one within a second, and the order stays as it was.',
   'A page may fall asleep while it holds a lock. So the grants of a lock are numbered, as in “3rd lock” below a paragraph that is being edited. Every write carries the number of its grant, the fencing token, and the room refuses a write with an old one.',
-  'A change counts when a majority of the voters has it on disk. While no majority can be reached, this page says which members are missing. What you have typed is kept until they are back.',
+  'A change counts when a majority of the voters has it on disk. While no majority can be reached, this page says which members are missing. You can edit without them: your changes are merged when you meet again.',
   'The text is stored in the browsers of its readers. Close all the tabs and open one again: the text is still there.',
 ]
 
@@ -14,6 +14,8 @@ export interface Part {
   readonly number: number
   readonly lock: string
   readonly key: string
+  /** Where the grants of the lock are counted. Not in `key`: opening a paragraph must not conflict with an edit made apart. */
+  readonly grantKey: string
   readonly text: string
 }
 
@@ -21,5 +23,6 @@ export const parts: readonly Part[] = defaults.map((text, index) => ({
   number: index + 1,
   lock: `paragraph/${index + 1}`,
   key: `paragraph/${index + 1}`,
+  grantKey: `grant/${index + 1}`,
   text,
 }))

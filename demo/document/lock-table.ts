@@ -13,6 +13,7 @@ export class LockTable {
   constructor(room: Room<Person>, onChange: () => void) {
     this.#room = room
     this.#onChange = onChange
+    room.addEventListener('statuschange', () => this.refresh())
   }
 
   get held(): number {
@@ -36,7 +37,8 @@ export class LockTable {
   async #ask(): Promise<void> {
     this.#isAsking = true
     try {
-      while (this.#isStale) {
+      // A call that waits would split the room's history, although the person only reads.
+      while (this.#isStale && this.#room.status === 'ready') {
         this.#isStale = false
         const { held, pending } = await this.#room.locks.query()
         this.#tokens = new Map(held.map(({ name, token }) => [name, token]))

@@ -1,11 +1,10 @@
 /** The document page: paragraphs that the members of a room edit, one member at a time. */
-import type { Value } from '../../src/index.js'
-import { byId, setText } from '../frame/dom.js'
+import { byId, messageOf, setText } from '../frame/dom.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
 import { workersEnded } from '../frame/workers.js'
 import { parts } from './content.js'
 import { LockTable } from './lock-table.js'
-import { Paragraph, parseStored } from './paragraph.js'
+import { Paragraph } from './paragraph.js'
 import { CardView } from './paragraph-view.js'
 
 /** The certainty of a lock ends without an event: the paragraphs are rendered anew this often, ms. */
@@ -17,7 +16,7 @@ function render(): void {
   for (const paragraph of paragraphs) paragraph.render()
 }
 
-function showDocument({ room, self, directory, log, panel }: RoomPage): () => Promise<unknown> {
+function showDocument({ room, self, directory, log, panel, status }: RoomPage): () => Promise<unknown> {
   const live = byId('announce', HTMLElement)
   const table = new LockTable(room, () => {
     panel.showLocks(table.held, table.pending)
@@ -28,7 +27,7 @@ function showDocument({ room, self, directory, log, panel }: RoomPage): () => Pr
     self,
     directory,
     lockChanged: () => table.refresh(),
-    isPresent: () => (room.status === 'ready' || room.status === 'no-quorum') && !workersEnded(),
+    isPresent: () => (room.status === 'ready' || status.lacksPeers) && !workersEnded(),
     tokenOf: (lock: string) => table.tokenOf(lock),
     log,
     announce: (text: string) => setText(live, text),
@@ -37,6 +36,15 @@ function showDocument({ room, self, directory, log, panel }: RoomPage): () => Pr
   paragraphs = parts.map((part) => new Paragraph(part, context))
   byId('paragraphs', HTMLElement).replaceChildren(...paragraphs.map(({ element }) => element))
   room.members.subscribe(render)
+  room.unmerged.subscribe((unmerged) => {
+    render()
+    // The count of grants is no person's work.
+    const counts = unmerged.filter(
+      ({ key, reason }) => reason !== 'pending' && parts.some(({ grantKey }) => grantKey === key),
+    )
+    if (counts.length === 0) return
+    room.dismiss(counts.map(({ id }) => id)).catch((error: unknown) => log.add(`Error: ${messageOf(error)}`))
+  })
   setInterval(render, renderEvery)
   table.refresh()
   warnOfUnsaved(() => paragraphs.some(({ unsaved }) => unsaved))
@@ -96,16 +104,8 @@ function keepFieldInSight(): void {
   })
 }
 
-function describe(name: string, value?: Value): string | null {
-  const part = parts.find(({ key, lock }) => name === key || name === lock)
-  if (!part) return null
-  if (value === undefined) return `Paragraph ${part.number}`
-  const { text, by } = parseStored(value, part)
-  // Text that no person has changed is in every history.
-  return by && `Paragraph ${part.number}: ${text}`
-}
-
 keepFieldInSight()
 showSkeletons()
-const pause = 'Nothing can be edited now, and what you have typed stays here.'
-void openRoomPage({ rooms: '', show: showDocument, render, describe, pause })
+const pause =
+  'This is the last text that this browser knows. You can edit it: your changes are merged when you meet again.'
+void openRoomPage({ rooms: '', show: showDocument, render, pause, partition: 'continue' })

@@ -2,26 +2,25 @@
 import { button, el, ordinal, setText } from '../frame/dom.js'
 import { chip, type Person, paint, type Shown } from '../frame/person.js'
 import type { WriterState } from './latest-writer.js'
+import type { Grant } from './stored.js'
 
 export interface Notice {
   readonly text: string
   /** What the person typed and the room has not. */
   readonly unsaved?: string
-  /** The notice goes away by itself when the room has a majority again. */
-  readonly untilMajority?: boolean
 }
 
 export interface Card {
   /** 'away': this page is not in the room, so it does not know. */
   readonly mode: 'away' | 'free' | 'taken' | 'waiting' | 'opening' | 'held' | 'unsure' | 'closing'
-  /** Without a majority no lock can be granted. */
+  /** Without a majority a lock is granted only after the room has gone on without the missing members. */
   readonly hasMajority: boolean
   readonly text: string
   /** The last person who changed it; null for the text that the page came with. */
   readonly by: Person | null
   readonly holder: Shown | null
   /** Which grant of this lock the holder has, counted from 1, and its fencing token; null while it is not known. */
-  readonly grant: { readonly number: number; readonly token: number } | null
+  readonly grant: Grant | null
   readonly queue: readonly Shown[]
   /** Own place in the queue from 1. */
   readonly place: number | null
@@ -96,6 +95,10 @@ export class CardView {
     })
   }
 
+  addBelowText(element: HTMLElement): void {
+    this.#notice.before(element)
+  }
+
   /** The lock has come: the text under it, and the keyboard, unless the person is busy elsewhere. */
   startEditing(text: string): void {
     this.#input.value = text
@@ -125,7 +128,7 @@ export class CardView {
     setText(this.#edit, mode === 'taken' ? 'Wait to edit' : 'Edit')
     setText(this.#done, mode === 'closing' ? 'Saving…' : 'Done')
     this.#edit.hidden = mode !== 'free' && mode !== 'taken' && mode !== 'away'
-    this.#edit.disabled = mode === 'away' || !card.hasMajority
+    this.#edit.disabled = mode === 'away'
     this.#cancel.hidden = mode !== 'waiting'
     this.#done.hidden = !isEditing && mode !== 'opening'
     // Not disabled, which would take the keyboard away from it.
@@ -209,15 +212,13 @@ const savingWords = {
   saved: 'saved',
   saving: 'saving…',
   retrying: 'trying again…',
-  stuck: 'waiting for a majority',
+  stuck: 'going on without the others…',
 } as const
 
 function stateText({ mode, hasMajority, place, saving }: Card): string {
   switch (mode) {
-    case 'free':
-    case 'taken':
-      return hasMajority ? '' : 'needs a majority'
     case 'waiting':
+      if (!hasMajority) return 'going on without the others…'
       return place === null ? 'asking…' : `waiting, ${ordinal(place)} in line`
     case 'opening':
       return 'granted, opening…'

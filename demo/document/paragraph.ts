@@ -6,7 +6,6 @@ import {
   type Lock,
   LockLostError,
   type LockObservation,
-  NoQuorumError,
   type Revised,
   type Room,
   StaleFenceError,
@@ -14,10 +13,12 @@ import {
 } from '../../src/index.js'
 import { messageOf } from '../frame/dom.js'
 import type { EventLog } from '../frame/event-log.js'
-import { type Directory, type Person, parsePerson } from '../frame/person.js'
+import type { Directory, Person } from '../frame/person.js'
+import { Conflict } from './conflict.js'
 import type { Part } from './content.js'
 import { LatestWriter, type WriterState } from './latest-writer.js'
 import { type Card, CardView, type Notice } from './paragraph-view.js'
+import { type Grant, parseGrant, parseStored, type Stored } from './stored.js'
 
 export interface ParagraphContext {
   readonly room: Room<Person>
@@ -43,21 +44,12 @@ type Doing =
   | { readonly type: 'editing'; readonly lock: Lock; readonly writer: LatestWriter; readonly saving: WriterState }
   | { readonly type: 'closing'; readonly lock: Lock; readonly writer: LatestWriter; readonly saving: WriterState }
 
-/** What the store has of a paragraph. */
-interface Stored {
-  readonly text: string
-  /** The last person who changed the text; null for the text that the page came with. */
-  readonly by: Person | null
-  /** How often the lock was granted for editing. */
-  readonly grants: number
-  /** The token of the last of these grants. */
-  readonly token: number | null
-}
-
 export class Paragraph {
   readonly #part: Part
   readonly #context: ParagraphContext
   readonly #view: CardView
+  readonly #conflict: Conflict
+  #grant: Grant | null = null
   #doing: Doing = { type: 'nothing' }
   #notice: Notice | null = null
   #lock: LockObservation | null = null
@@ -76,6 +68,12 @@ export class Paragraph {
       input: (text) => this.#input(text),
       dismiss: () => this.#setNotice(null),
     })
+    this.#conflict = new Conflict(context.room, part)
+    this.#view.addBelowText(this.#conflict.element)
+    context.room.store.observe(part.grantKey).subscribe((record) => {
+      this.#grant = parseGrant(record?.value)
+      this.render()
+    })
     context.room.locks.observe(part.lock).subscribe((lock) => this.#observed(lock))
     context.room.store.observe(part.key).subscribe((record) => this.#show(record))
     this.render()
@@ -93,10 +91,11 @@ export class Paragraph {
 
   /** Also called by the clock: the certainty of a lock ends without an event. */
   render(): void {
-    const { status } = this.#context.room
-    this.#isLoaded ||= status !== 'joining'
-    if (this.#notice?.untilMajority && status === 'ready') this.#notice = null
-    this.#view.render(this.#card())
+    const { isPresent } = this.#context
+    this.#isLoaded ||= isPresent()
+    const card = this.#card()
+    this.#view.render(card)
+    this.#conflict.render(this.#stored, card.mode === 'free')
   }
 
   #card(): Card {
@@ -107,15 +106,15 @@ export class Paragraph {
     const mine = 'lock' in doing ? doing.lock : null
     const place = waiters.indexOf(room.peerId) + 1
     const token = mine ? mine.token : holder === null ? null : tokenOf(this.#part.lock)
-    const { text, by, grants, token: counted } = this.#stored
+    const { text, by } = this.#stored
     return {
       mode,
-      hasMajority: room.status !== 'no-quorum',
+      hasMajority: room.status === 'ready',
       text,
       by,
       holder: mine ? directory.show(room.peerId) : holder === null ? null : directory.show(holder),
       // Until its holder has counted it, the number of the new grant is not known.
-      grant: token !== null && token === counted ? { number: grants, token } : null,
+      grant: token === this.#grant?.token ? this.#grant : null,
       queue: waiters.map((peerId) => directory.show(peerId)),
       place: place > 0 ? place : null,
       saving: 'saving' in doing ? this.#savingOf(doing.saving) : null,
@@ -152,10 +151,10 @@ export class Paragraph {
     let lock: Lock
     try {
       const { signal } = controller
-      lock = await room.locks.acquire(this.#part.lock, { signal, attributes: self, whenNoQuorum: 'reject' })
+      lock = await room.locks.acquire(this.#part.lock, { signal, attributes: self })
     } catch (error) {
       this.#do({ type: 'nothing' })
-      if (!controller.signal.aborted) this.#setNotice(refusalNotice(error))
+      if (!controller.signal.aborted) this.#setNotice({ text: `The lock was not granted: ${messageOf(error)}.` })
       return
     }
     this.#do({ type: 'opening', lock })
@@ -169,12 +168,13 @@ export class Paragraph {
    */
   async #open(lock: Lock): Promise<void> {
     const { room, self, granted } = this.#context
-    const { key } = this.#part
+    const { key, grantKey } = this.#part
     let stored: Stored
     try {
-      const before = parseStored((await room.store.get(key))?.value, this.#part)
-      stored = { ...before, grants: before.grants + 1, token: lock.token }
-      await room.store.set(key, stored, { fence: lock })
+      const [text, grant] = await Promise.all([room.store.get(key), room.store.get(grantKey)])
+      stored = parseStored(text?.value, this.#part)
+      const number = (parseGrant(grant?.value)?.number ?? 0) + 1
+      await room.store.set(grantKey, { number, token: lock.token }, { fence: lock })
     } catch (error) {
       if (this.#has(lock)) this.#giveUp(lock, `The paragraph could not be opened: ${messageOf(error)}.`)
       return
@@ -182,7 +182,7 @@ export class Paragraph {
     if (!this.#has(lock)) return
     const writer = new LatestWriter({
       initial: stored.text,
-      write: (text) => room.store.set(key, { ...stored, text, by: self }, { fence: lock }),
+      write: (text) => room.store.set(key, { text, by: self }, { fence: lock }),
       // The same text may be written twice under one token, since no other page writes in between.
       mayRetry: (error) => !(error instanceof StaleFenceError) && lock.state !== 'lost' && room.status !== 'failed',
       onState: (saving) => this.#saving(lock, saving),
@@ -286,26 +286,6 @@ export class Paragraph {
   }
 }
 
-/** Other peers wrote it, so it is checked. Without a valid text the paragraph is as the page came with it. */
-export function parseStored(value: Value, part: Part): Stored {
-  const { text, by, grants, token } = (typeof value === 'object' && value !== null ? value : {}) as Record<
-    string,
-    unknown
-  >
-  return {
-    ...(typeof text === 'string' ? { text, by: parsePerson(by) } : { text: part.text, by: null }),
-    grants: typeof grants === 'number' && Number.isSafeInteger(grants) && grants > 0 ? grants : 0,
-    token: typeof token === 'number' ? token : null,
-  }
-}
-
-function refusalNotice(error: unknown): Notice {
-  if (!(error instanceof NoQuorumError)) return { text: `The lock was not granted: ${messageOf(error)}.` }
-  const text =
-    'No majority of the members can be reached, so no lock can be granted. “Edit” works again when they are back.'
-  return { text, untilMajority: true }
-}
-
 function lossSentence(error: unknown): string {
   if (error instanceof StaleFenceError) return 'The room refused a write: its token is not current any more.'
   if (!(error instanceof LockLostError)) return `The lock is gone: ${messageOf(error)}.`
@@ -316,8 +296,9 @@ function lossSentence(error: unknown): string {
     case 'stolen':
     case 'revoked':
       return 'Another member took the lock.'
-    case 'left':
     case 'reset':
+      return 'You have met the others again, and a lock from the time apart does not count there.'
+    case 'left':
       return 'This page is not in the room any more, so it holds nothing.'
   }
 }

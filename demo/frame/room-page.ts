@@ -7,7 +7,8 @@ import { connectFaults, connectLinksSwitch, SignalingSwitch } from './faults.js'
 import { MemberNews } from './member-news.js'
 import { Panel } from './panel.js'
 import { chip, claimPerson, Directory, type Person } from './person.js'
-import { connectRecovery, type Describe } from './recovery.js'
+import { connectRecovery } from './recovery.js'
+import { type Describe, listUnmerged, tellOfResets } from './reset-notice.js'
 import { connectShare } from './share.js'
 import { StatusLine } from './status-line.js'
 import { endWorkers, rememberWorkers } from './workers.js'
@@ -20,6 +21,7 @@ export interface RoomPage {
   readonly directory: Directory
   readonly log: EventLog
   readonly panel: Panel
+  readonly status: StatusLine
 }
 
 export interface Content {
@@ -29,7 +31,10 @@ export interface Content {
   readonly show: (page: RoomPage) => () => Promise<unknown>
   /** Called when the name or the colour of a member has changed, and when this page's worker was ended. */
   readonly render: () => void
-  readonly describe: Describe
+  /** Names what a merge has not carried over. Without it the content shows `room.unmerged` itself. */
+  readonly describe?: Describe
+  /** `continue`: a call that waits for a majority makes the room go on without one. Default: the person is asked. */
+  readonly partition?: 'pause' | 'continue'
   /** What it means for the person that the room has no majority, in a sentence. */
   readonly pause: string
   /** False: the person can go on without one. */
@@ -38,7 +43,7 @@ export interface Content {
 
 /** Joins the room that the address names. A failure is shown in the status line. */
 export async function openRoomPage(content: Content): Promise<void> {
-  const { rooms, show, render, describe, pause, needsMajority = true } = content
+  const { rooms, show, render, describe, pause, needsMajority = true, partition = 'pause' } = content
   rememberWorkers()
   connectSkipLink()
   const name = roomName()
@@ -47,7 +52,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   // Another room is another page: nothing of this one is left behind in it.
   addEventListener('hashchange', () => location.reload())
 
-  const status = new StatusLine(pause, needsMajority)
+  const status = new StatusLine(pause, needsMajority, partition === 'continue')
   const directory = new Directory()
   const log = new EventLog(directory)
   new SignalingSwitch(log, status)
@@ -64,7 +69,14 @@ export async function openRoomPage(content: Content): Promise<void> {
   try {
     const signaling = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
     // 'local': the page shows the room from the first moment, also while the room has no majority.
-    room = await join<Person>(rooms + name, { signaling, links, state: self, until: 'local' })
+    room = await join<Person>(rooms + name, {
+      signaling,
+      links,
+      state: self,
+      until: 'local',
+      partition,
+      onWaiting: (why) => status.wait(why),
+    })
   } catch (error) {
     status.fail(error)
     return
@@ -73,7 +85,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   room.addEventListener('identitychange', ({ detail }) => showSelf(detail.peerId))
   status.follow(room, directory)
   const panel = new Panel(room, directory)
-  const finish = show({ room, self, directory, log, panel })
+  const finish = show({ room, self, directory, log, panel, status })
   agreeOnColors(room, directory, () => {
     showSelf(room.peerId)
     panel.showMembers()
@@ -82,7 +94,9 @@ export async function openRoomPage(content: Content): Promise<void> {
   })
   tellOfRoom(room, directory, log)
   inviteWhileAlone(room)
-  if (needsMajority) connectRecovery({ room, directory, log, describe })
+  if (needsMajority) tellOfResets(room, log, () => status.missing)
+  if (describe) listUnmerged(room, log, describe)
+  if (needsMajority && partition === 'pause') connectRecovery({ room, directory, log })
   const endWorker = () => {
     const isEnded = endWorkers()
     render()

@@ -1,15 +1,13 @@
 /** One line under the header that is always there: what the room is doing, and what that means for the person. */
-import type { Room } from '../../src/index.js'
+import type { Room, Waiting } from '../../src/index.js'
 import { byId, messageOf, setText } from './dom.js'
 import type { Directory, Person } from './person.js'
 
-/** A room that is not found by then may need a hint, ms. */
-const hintAfter = 4_000
 /** An election takes less, most times, and is then not worth a word, ms. */
 const leaderlessAfter = 500
 
 interface Line {
-  readonly tone: 'calm' | 'busy' | 'rest' | 'alarm'
+  readonly tone: 'calm' | 'busy' | 'rest' | 'apart' | 'alarm'
   readonly text: string
   readonly reload?: string
 }
@@ -20,18 +18,20 @@ export class StatusLine {
   readonly #reload = byId('status-reload', HTMLButtonElement)
   readonly #pause: string
   readonly #needsMajority: boolean
-  readonly #startedAt = performance.now()
+  readonly #continues: boolean
   #shown: Line = { tone: 'busy', text: 'Starting…' }
   #ledAt = Number.NEGATIVE_INFINITY
   #room: Room<Person> | null = null
   #directory: Directory | null = null
   #missing: readonly string[] = []
+  #reason: Waiting['reason'] | null = null
   #failure: unknown = null
   #hint = ''
   #isWorkerEnded = false
 
-  /** `pause`: what it means for the person that the room has no majority. */
-  constructor(pause: string, needsMajority: boolean) {
+  /** `pause`: what it means for the person that the room has no majority. `continues`: the page can go on then. */
+  constructor(pause: string, needsMajority: boolean, continues: boolean) {
+    this.#continues = continues
     this.#pause = pause
     this.#needsMajority = needsMajority
     for (const change of ['offline', 'online']) addEventListener(change, () => this.render())
@@ -44,11 +44,30 @@ export class StatusLine {
     this.#room = room
     this.#directory = directory
     room.addEventListener('statuschange', ({ detail }) => {
-      this.#missing = detail.missing
+      if (detail.missing.length > 0) this.#missing = detail.missing
+      if (detail.status === 'ready') this.#reason = null
       this.render()
     })
     room.addEventListener('leaderchange', () => this.render())
     room.members.subscribe(() => this.render())
+  }
+
+  /** The room says why it is not ready. */
+  wait({ reason, missing }: Waiting): void {
+    this.#reason = reason
+    if (reason !== 'loading') this.#missing = missing
+    this.render()
+  }
+
+  /** Whether the room waits for other peers, as opposed to starting or loading. */
+  get lacksPeers(): boolean {
+    const status = this.#room?.status
+    return status === 'no-quorum' || (status === 'joining' && this.#reason !== null && this.#reason !== 'loading')
+  }
+
+  /** The names of the members that the room waits for, or has last waited for, with commas between them. */
+  get missing(): string {
+    return this.#missing.map((peerId) => this.#directory?.name(peerId) ?? peerId).join(', ')
   }
 
   /** `join` was refused. */
@@ -86,14 +105,14 @@ export class StatusLine {
     const room = this.#room
     if (!room) return { tone: 'busy', text: 'Starting…' }
     const isApart = !navigator.onLine || room.status === 'joining' || room.status === 'no-quorum'
-    if (isApart && !this.#needsMajority) return { tone: 'rest', text: `${this.#apart(room)} ${this.#pause}` }
+    if (isApart && !this.#needsMajority) return { tone: 'rest', text: `${this.#apart()} ${this.#pause}` }
     switch (room.status) {
       case 'joining':
-        return { tone: 'busy', text: this.#joining() }
+        return this.lacksPeers ? this.#lacking() : { tone: 'busy', text: 'Opening the room…' }
       case 'ready':
         return this.#ready(room)
       case 'no-quorum':
-        return { tone: 'alarm', text: this.#noQuorum() }
+        return this.#lacking()
       case 'suspended':
         return { tone: 'busy', text: 'This page was put aside by the browser and comes back to the room.' }
       case 'failed':
@@ -103,17 +122,9 @@ export class StatusLine {
     }
   }
 
-  #apart({ status }: Room<Person>): string {
+  #apart(): string {
     if (!navigator.onLine) return 'This browser is offline.'
-    const names = this.#missing.map((peerId) => this.#directory?.name(peerId) ?? peerId)
-    return status === 'joining' || names.length === 0
-      ? 'Looking for the others…'
-      : `Not connected to ${names.join(', ')}.`
-  }
-
-  #joining(): string {
-    const isLong = performance.now() - this.#startedAt > hintAfter
-    return isLong && this.#hint !== '' ? `Still looking for the room. ${this.#hint}` : 'Looking for the room…'
+    return this.lacksPeers && this.missing ? `Not connected to ${this.missing}.` : 'Looking for the others…'
   }
 
   #ready({ leader, members }: Room<Person>): Line {
@@ -130,9 +141,13 @@ export class StatusLine {
     return { tone: 'calm', text: `${who} · ${count}${links}` }
   }
 
-  #noQuorum(): string {
-    const names = this.#missing.map((peerId) => this.#directory?.name(peerId) ?? peerId)
-    const who = names.length > 0 ? ` Missing: ${names.join(', ')}.` : ''
-    return `No majority can be reached.${who} ${this.#pause}`
+  #lacking(): Line {
+    return { tone: this.#continues ? 'apart' : 'alarm', text: `${this.#why()} ${this.#pause}` }
+  }
+
+  #why(): string {
+    if (this.#reason === 'no-member') return `No member of this room was found. ${this.#hint}`
+    if (this.#reason === 'unreachable') return `No connection to ${this.missing} comes up.`
+    return `No majority can be reached.${this.missing && ` Missing: ${this.missing}.`}`
   }
 }

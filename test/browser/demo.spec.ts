@@ -126,17 +126,14 @@ async function scan(page: Page, link: string): Promise<string> {
   return decodeQR({ width: size, height: size, data: Uint8Array.from(pixels) })
 }
 
-test('two browsers, the one that leads crashes: the other names the missing peer, offers no edit, and goes on when it is told to', async ({
+test('the game’s leader crashes: the other browser names the missing peer, and goes on when it is told to', async ({
   browser,
   context,
   demo,
 }) => {
   const other = await browser.newContext()
-  const [a, b] = await enterBoth([context, other], demo)
-  await a.getByTestId('edit-1').click()
-  await a.getByTestId('input-1').fill('Agreed by both.')
-  await a.getByTestId('done-1').click()
-  await expect(b.getByTestId('text-1')).toHaveText('Agreed by both.')
+  const game = demo.replace('/document#', '/game#')
+  const [a, b] = await enterBoth([context, other], game)
   const [leader, rest] = (await a.getByTestId('leader').textContent()) === (await nameOf(a)) ? [a, b] : [b, a]
   const missing = await nameOf(leader)
 
@@ -146,8 +143,6 @@ test('two browsers, the one that leads crashes: the other names the missing peer
   await crashed
   await expect(rest.getByTestId('status')).toHaveText('no-quorum')
   await expect(rest.locator('#status-text')).toContainText(missing)
-  await expect(rest.getByTestId('edit-1')).toBeDisabled()
-  await expect(rest.getByTestId('paragraph-1')).toContainText('needs a majority')
   await rest.getByTestId('recover').click()
   await expect(rest.locator('#recovery')).toContainText(missing)
   await rest.getByTestId('recover-wait').click()
@@ -157,15 +152,67 @@ test('two browsers, the one that leads crashes: the other names the missing peer
   await expect(rest.getByTestId('status')).toHaveText('ready')
   await expect(rest.locator('#recovery')).toBeHidden()
   await expect(rest.getByTestId('recover')).toBeHidden()
-  await expect(rest.getByTestId('reset')).toContainText('goes on without those who were missing')
-  await expect(rest.getByTestId('text-1')).toHaveText('Agreed by both.')
-  await rest.getByTestId('edit-1').click()
-  await rest.getByTestId('input-1').fill('And by one alone.')
+  await expect(rest.getByTestId('reset')).toContainText(`goes on without ${missing}`)
 
-  const back = await enter(await leader.context().newPage(), demo)
-  await expect(back.getByTestId('text-1')).toHaveText('And by one alone.')
+  const back = await enter(await leader.context().newPage(), game)
+  await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
   await other.close()
 })
+
+test('a lone visitor reads the last text, is told who is missing, works on, and later chooses between two texts', async ({
+  launch,
+  demo,
+}) => {
+  let [ann, bob] = await enterBoth([await launch('ann'), await launch('bob')], demo)
+  const missing = await nameOf(ann)
+  await write(ann, 1, 'We meet on Monday.')
+  await expect(bob.getByTestId('text-1')).toHaveText('We meet on Monday.')
+  await bob.close({ runBeforeUnload: true })
+  await expect(ann.getByTestId(/^member-/)).toHaveCount(1)
+  await bob.context().close()
+  await write(ann, 1, 'We meet on Tuesday.')
+  await write(ann, 2, 'Ann brings the cake.')
+  // Opening a paragraph is no change of it.
+  await write(ann, 3, await ann.getByTestId('text-3').innerText())
+  await ann.context().close()
+
+  bob = await (await launch('bob')).newPage()
+  await bob.goto(demo)
+  await expect(bob.getByTestId('text-1')).toHaveText('We meet on Monday.')
+  await expect(bob.locator('#status-text')).toContainText(`Missing: ${missing}.`)
+  await write(bob, 1, 'We meet on <b>Friday</b>.')
+  await expect(bob.getByTestId('reset')).toContainText(`goes on without ${missing}`)
+  await write(bob, 2, 'Bob brings the cake.')
+  await write(bob, 3, 'Only Bob has changed this.')
+
+  ann = await enter(await (await launch('ann')).newPage(), demo)
+  await expect(ann.getByTestId('text-3')).toHaveText('Only Bob has changed this.')
+  const conflicts = bob.getByTestId(/^conflict-/).filter({ visible: true })
+  await expect(conflicts).toHaveCount(2)
+  await bob.reload()
+  await expect(bob.getByTestId('conflict-1').getByRole('blockquote')).toHaveText([
+    'We meet on Tuesday.',
+    'We meet on <b>Friday</b>.',
+  ])
+  await bob.setViewportSize({ width: 390, height: 844 })
+  expect(await smallTargets(bob)).toEqual([])
+  expect(await bob.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
+  await bob.getByTestId('conflict-1').getByTestId('mine').getByRole('button').click()
+  await bob.getByTestId('conflict-2').getByTestId('theirs').getByRole('button').click()
+  await expect(conflicts).toHaveCount(0)
+  for (const page of [ann, bob]) {
+    await expect(page.getByTestId('text-1')).toHaveText('We meet on <b>Friday</b>.')
+    await expect(page.getByTestId('text-2')).toHaveText('Ann brings the cake.')
+  }
+})
+
+/** Resolves when the text is saved and the paragraph is free again. */
+async function write(page: Page, number: number, text: string): Promise<void> {
+  await page.getByTestId(`edit-${number}`).click()
+  await page.getByTestId(`input-${number}`).fill(text)
+  await page.getByTestId(`done-${number}`).click()
+  await expect(page.getByTestId(`holder-${number}`)).toHaveText('free')
+}
 
 async function nameOf(page: Page): Promise<string> {
   return (await page.locator('#me .chip-name').textContent()) ?? ''
