@@ -50,22 +50,20 @@ export async function benchTransfer(place: Place, rounds: number): Promise<Parti
 }
 
 async function measure(place: Place, keys: number): Promise<Sample> {
-  const { data, ...times } = await carryAndExport(place, keys)
+  const { data, carry } = await carryAndExport(place, keys)
   const room = await BenchRoom.open(place)
   try {
     const { leader } = await room.whole()
     const { ms, written } = await leader.call('import', data)
     if (written !== keys) throw new Error(`${written} keys were imported`)
-    return { keys, ...times, import: ms }
+    await room.whole()
+    return { keys, carry, import: ms, export: (await leader.call('export')).ms }
   } finally {
     await room.close()
   }
 }
 
-async function carryAndExport(
-  place: Place,
-  keys: number,
-): Promise<{ carry: number; export: number; data: Uint8Array }> {
+async function carryAndExport(place: Place, keys: number): Promise<{ carry: number; data: Uint8Array }> {
   const room = new BenchRoom(place)
   try {
     // The older of two foundings goes on (N2).
@@ -74,8 +72,8 @@ async function carryAndExport(
     await younger.call('join', room.name, { linger: 0 })
     await younger.call('fill', keys)
     const [filledAt, resetAt] = await Promise.all([older.call('filled', keys), younger.call('meet', place.joinOptions)])
-    const { ms, data } = await older.call('export')
-    return { carry: older.here(filledAt) - younger.here(resetAt), export: ms, data }
+    const { data } = await older.call('export')
+    return { carry: older.here(filledAt) - younger.here(resetAt), data }
   } finally {
     await room.close()
   }
