@@ -31,12 +31,15 @@ export async function buildDemo(): Promise<BuiltFiles> {
 
 async function buildPages(): Promise<BuiltFiles> {
   const input = Object.values(pages).map((file) => join(root, file))
+  // A busy machine is no reason for a warning.
+  const checks = { bundlerTimings: false }
   const result = await build({
     root,
     configFile: join(root, 'vite.config.ts'),
     logLevel: 'warn',
     plugins: [includeParts],
-    build: { write: false, sourcemap: true, rolldownOptions: { input, checks: { pluginTimings: false } } },
+    build: { write: false, sourcemap: true, rolldownOptions: { input, checks } },
+    worker: { rolldownOptions: { checks } },
   })
   if (!('output' in result)) throw new Error('Vite gave no output for the pages')
   const addresses = new Map(Object.entries(pages).map(([address, file]) => [file, address]))

@@ -106,6 +106,5 @@ function keepFieldInSight(): void {
 
 keepFieldInSight()
 showSkeletons()
-const pause =
-  'This is the last text that this browser knows. You can edit it: your changes are merged when you meet again.'
+const pause = 'You can edit this browser’s last copy; it is merged when you meet.'
 void openRoomPage({ rooms: '', show: showDocument, render, pause, partition: 'continue' })

@@ -55,6 +55,8 @@ export class Paragraph {
   #lock: LockObservation | null = null
   /** Whether the text is known: from the store, or because the room is there and its store has none. */
   #isLoaded = false
+  /** Whether this browser's copy of the store has answered. */
+  #isRead = false
   #stored: Stored
 
   constructor(part: Part, context: ParagraphContext) {
@@ -91,11 +93,13 @@ export class Paragraph {
 
   /** Also called by the clock: the certainty of a lock ends without an event. */
   render(): void {
-    const { isPresent } = this.#context
-    this.#isLoaded ||= isPresent()
+    const { room, isPresent } = this.#context
+    // A newcomer's store is empty until it has the room, and with it the members' names.
+    const hasRoom = room.members.current.some(({ self, state }) => !self && state !== undefined)
+    this.#isLoaded ||= this.#isRead && (hasRoom || isPresent())
     const card = this.#card()
     this.#view.render(card)
-    this.#conflict.render(this.#stored, card.mode === 'free')
+    if (this.#isLoaded) this.#conflict.render(this.#stored, card.mode === 'free')
   }
 
   #card(): Card {
@@ -258,6 +262,7 @@ export class Paragraph {
   }
 
   #show(record: Revised<Value> | undefined): void {
+    this.#isRead = true
     this.#isLoaded ||= record !== undefined
     this.#stored = parseStored(record?.value, this.#part)
     this.render()

@@ -35,15 +35,21 @@ export function parsePerson(value: unknown): Person | null {
 }
 
 /**
- * This tab's person: the same one after a reload, else a new one. A duplicated tab starts with a copy of the session storage and
- * would have the same name, so each tab holds a Web Lock on its name.
+ * This tab's person: the same one after a reload, else this browser's first one, so that a missing member returns under its name.
+ * Each tab holds a Web Lock on its name, and a tab that finds both taken gets a new one.
  */
 export async function claimPerson(): Promise<Person> {
-  const before = parsePerson(recall(storageKey))
-  if (before && (await claimName(before.name))) return before
+  const first = parsePerson(recall(storageKey, 'localStorage'))
+  const person = await claimAny([parsePerson(recall(storageKey)), first])
+  remember(storageKey, person)
+  if (!first) remember(storageKey, person, 'localStorage')
+  return person
+}
+
+async function claimAny(known: readonly (Person | null)[]): Promise<Person> {
+  for (const person of known) if (person && (await claimName(person.name))) return person
   const person = { name: `${any(manners)} ${any(animals)}` }
   await claimName(person.name)
-  remember(storageKey, person)
   return person
 }
 
@@ -60,20 +66,23 @@ function claimName(name: string): Promise<boolean> {
   })
 }
 
-/** What this tab remembered before a reload, null if nothing. */
-export function recall(key: string): unknown {
+/** Passed by name, since reading the property throws where storage is blocked. */
+type Area = 'sessionStorage' | 'localStorage'
+
+/** What this tab, or this browser, has remembered; null if nothing. */
+export function recall(key: string, area: Area = 'sessionStorage'): unknown {
   try {
-    return JSON.parse(sessionStorage.getItem(key) ?? 'null')
+    return JSON.parse(window[area].getItem(key) ?? 'null')
   } catch {
     return null
   }
 }
 
-export function remember(key: string, value: unknown): void {
+export function remember(key: string, value: unknown, area: Area = 'sessionStorage'): void {
   try {
-    sessionStorage.setItem(key, JSON.stringify(value))
+    window[area].setItem(key, JSON.stringify(value))
   } catch {
-    // Without session storage this tab gets a new name and colour with each reload.
+    // Without storage this tab gets a new name and colour with each reload.
   }
 }
 

@@ -15,9 +15,11 @@ export function tellOfResets(room: Room<Person>, log: EventLog, missing: () => s
     byId('reset', HTMLElement).hidden = true
   })
   room.addEventListener('reset', ({ detail: { cause } }) => {
-    const forked = `The room goes on without ${missing() || 'the missing members'}`
+    const forked = `The room went on without ${missing() || 'the missing members'}`
     log.add(cause === 'forked' ? forked : 'Two histories of the room have merged')
-    show(cause === 'forked' ? `${forked}. Your changes and theirs are merged when you meet again.` : merged)
+    show(
+      cause === 'forked' ? `${forked}. The changes of both sides are merged whenever you are online together.` : merged,
+    )
   })
 }
 

@@ -152,7 +152,7 @@ test('the game’s leader crashes: the other browser names the missing peer, and
   await expect(rest.getByTestId('status')).toHaveText('ready')
   await expect(rest.locator('#recovery')).toBeHidden()
   await expect(rest.getByTestId('recover')).toBeHidden()
-  await expect(rest.getByTestId('reset')).toContainText(`goes on without ${missing}`)
+  await expect(rest.getByTestId('reset')).toContainText(`went on without ${missing}`)
 
   const back = await enter(await leader.context().newPage(), game)
   await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
@@ -181,12 +181,13 @@ test('a lone visitor reads the last text, is told who is missing, works on, and 
   await expect(bob.getByTestId('text-1')).toHaveText('We meet on Monday.')
   await expect(bob.locator('#status-text')).toContainText(`Missing: ${missing}.`)
   await write(bob, 1, 'We meet on <b>Friday</b>.')
-  await expect(bob.getByTestId('reset')).toContainText(`goes on without ${missing}`)
+  await expect(bob.getByTestId('reset')).toContainText(`went on without ${missing}`)
   await write(bob, 2, 'Bob brings the cake.')
   await write(bob, 3, 'Only Bob has changed this.')
 
   ann = await enter(await (await launch('ann')).newPage(), demo)
   await expect(ann.getByTestId('text-3')).toHaveText('Only Bob has changed this.')
+  expect(await nameOf(ann)).toBe(missing)
   const conflicts = bob.getByTestId(/^conflict-/).filter({ visible: true })
   await expect(conflicts).toHaveCount(2)
   await bob.reload()

@@ -30,11 +30,13 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   await expect(page.getByTestId('item')).toHaveCount(2)
   await expect(page.getByTestId('signaling-state')).toHaveText('gone')
   expect([...failed]).toEqual(['/signaling'])
-  for (const unvisited of ['document', 'game']) {
+  for (const unvisited of ['game', 'document']) {
     await page.goto(`${url}?from=mail`)
     await page.locator(`a[href="/${unvisited}"]`).click()
     await expect(page.locator('#me .chip-name')).not.toBeEmpty()
   }
+  await page.getByTestId('edit-1').click()
+  await expect(page.getByTestId('input-1')).toBeEditable()
 
   let status = 502
   const next = createServer((_request, response) => {
