@@ -212,13 +212,13 @@ const savingWords = {
   saved: 'saved',
   saving: 'saving…',
   retrying: 'trying again…',
-  stuck: 'going on without the others…',
+  stuck: 'not saved yet',
 } as const
 
 function stateText({ mode, hasMajority, place, saving }: Card): string {
   switch (mode) {
     case 'waiting':
-      if (!hasMajority) return 'going on without the others…'
+      if (!hasMajority) return 'about to go on alone…'
       return place === null ? 'asking…' : `waiting, ${ordinal(place)} in line`
     case 'opening':
       return 'granted, opening…'
