@@ -109,6 +109,7 @@ export class WatchUsers {
   }
 
   #told(progress: Progress, change: Change<Value>, page: SimPage): void {
+    if (page.room.status === 'no-quorum') progress.checker.allowLastKnown()
     progress.checker.told(change, (revision) => this.#sim.gaps.isPossible(page.thread.name, revision))
     progress.position = structuredClone(change.position)
     // In a resync this is the revision of the key, and the user has seen a later state.

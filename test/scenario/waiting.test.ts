@@ -78,7 +78,7 @@ describe('[N6] a page says why it waits', () => {
 })
 
 describe('[R2] the last known state', () => {
-  it('is read, observed and watched at once, without quorum and signaling', async () => {
+  it('is read and observed at once, and watched, without quorum and signaling', async () => {
     const { story, a, b } = await pair('last known')
     await night(story, b, a)
     story.sim.registrar?.goDown()
@@ -92,7 +92,7 @@ describe('[R2] the last known state', () => {
       for await (const change of store.watch('b', { from: 0 })) if (change.type === 'set') return change.value
       return null
     }
-    expect(await story.settle(firstSet(), 500)).toBe('of b')
+    expect(await story.settle(firstSet(), 2_000)).toBe('of b')
   })
 
   it('is that of the tab that closed last', async () => {

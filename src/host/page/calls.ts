@@ -26,7 +26,6 @@ import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
-import { servesLastKnown } from './last-known.js'
 import { OwnLease } from './lease.js'
 import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply } from './protocol.js'
 import { Reads } from './reads.js'
@@ -282,7 +281,8 @@ export class PageSide {
     this.#reads.serve()
     this.#lease.deliver()
     this.#watches.flush(this.#status.hasRoom)
-    if (!this.#deferred || servesLastKnown(this.#context)) this.#storeWatches.flush()
+    const { isAlone } = this.#status
+    if (!this.#deferred || isAlone) this.#storeWatches.flush(isAlone)
     this.#status.flush()
     this.#testament.flush()
   }

@@ -41,6 +41,11 @@ export class RoomStatus {
     return this.#context.machine.settings !== null && this.#phase() !== 'joining'
   }
 
+  /** True if this peer has a copy of the room, and its page was told that there is no quorum. */
+  get isAlone(): boolean {
+    return this.#context.machine.settings !== null && this.#status?.phase === 'no-quorum'
+  }
+
   happened(entry: Entry, events: readonly MachineEvent[]): void {
     if (entry.type === 'configuration') this.#membersDirty = true
     for (const { type } of events) if (type === 'session.opened' || type === 'session.ended') this.#membersDirty = true

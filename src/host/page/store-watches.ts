@@ -11,7 +11,6 @@ import type { Item } from '../../machine/store/state.js'
 import { listStore } from '../../machine/store/view.js'
 import { compareStrings } from '../../shared/codec.js'
 import type { HostContext } from '../context.js'
-import { servesLastKnown } from './last-known.js'
 import type { ChangeRecord, ChangesRecord, EntryRecord, StoreRecord, WatchId, WatchPosition } from './protocol.js'
 import { type Change, Changes, type ChangesBounds } from './store-changes.js'
 
@@ -118,9 +117,10 @@ export class StoreWatches {
     this.#changes.restart(appliedIndex)
   }
 
-  flush(): void {
+  /** `isAlone`: there is no quorum to ask, so a watch from 0 begins with the last known state (R2). */
+  flush(isAlone = false): void {
     for (const [id, watch] of this.#watches) {
-      watch.isPositionCertain ||= watch.isOutdated && servesLastKnown(this.#context)
+      watch.isPositionCertain ||= watch.isOutdated && isAlone
       if (!watch.isReady || !watch.isPositionCertain) continue
       const isOutdated = watch.isOutdated || this.#changes.since > watch.revision
       const value = isOutdated ? this.#presentEntries(watch) : this.#next(watch)

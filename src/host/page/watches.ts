@@ -4,7 +4,6 @@ import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'
 import { changesView, viewOf } from '../../machine/registry.js'
 import { listStore, readStore } from '../../machine/store/view.js'
 import type { HostContext } from '../context.js'
-import { servesLastKnown } from './last-known.js'
 import { LockWatch } from './lock-events.js'
 import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from './protocol.js'
 
@@ -100,8 +99,8 @@ export class Watches {
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
-    const { machine } = this.#context
-    if (!hasRoom && !servesLastKnown(this.#context)) return
+    const { machine, raft } = this.#context
+    if (!hasRoom && (machine.settings === null || raft.leader !== null)) return
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
       if (!hasRoom && !hasKeys(machine, what)) continue

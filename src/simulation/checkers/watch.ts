@@ -74,6 +74,11 @@ export class WatchChecker {
     this.#begin({ type: 'anew', since })
   }
 
+  /** The page has no quorum, so a watch from 0 may begin with an older state (R2). */
+  allowLastKnown(): void {
+    if (this.#place.type === 'anew') this.#place = { type: 'anew', since: 0 }
+  }
+
   beginNow(since: number, isSameHost: () => boolean): void {
     this.#begin({ type: 'now', since, isSameHost })
   }
