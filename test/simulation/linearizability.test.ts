@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkHistory } from '../../src/simulation/linearizability/check.js'
 import { readHistory, writeHistory } from '../../src/simulation/linearizability/history.js'
 import { runSeed } from '../../src/simulation/run.js'
+import { World } from '../../src/simulation/world.js'
 import { plantedBugs } from './planted.js'
 
 it('a run without bugs has a linearizable history, which survives writing and reading', async () => {
@@ -24,7 +25,9 @@ it.each([
   async (_rule, name, model) => {
     const bug = plantedBugs.find((bug) => bug.name === name)
     if (!bug) throw new Error(`no planted bug is called ${name}`)
-    // Another checker may end the run first. The history up to then still shows the bug.
+    // Another checker would end the run before a user has seen the bug.
+    const others = vi.spyOn(World.prototype, 'convict').mockImplementation(() => {})
+    onTestFinished(() => others.mockRestore())
     for (let seed = 1; seed <= bug.within; seed++) {
       const { history } = await runSeed(seed, { surgery: bug.surgery, ...(bug.faults && { faults: bug.faults }) })
       const { failures } = checkHistory(readHistory(writeHistory(history)))

@@ -290,8 +290,7 @@ export function deleteUnfenced(port: HostPort, command: Write<'store.delete'>): 
   return write<'store.delete'>(port, { ...command, fence: null })
 }
 
-/** Books a slot without checking that the calendar is still as the page has read it. */
-export function bookUnguarded(port: HostPort, command: Write<'store.transact'>): Promise<Written<'store.transact'>> {
-  const compare = command.compare.filter(({ key }) => !key.endsWith('booking:'))
-  return write<'store.transact'>(port, { ...command, compare })
+/** Books a slot however many bookings it has. */
+export function bookUnguarded(port: HostPort, command: Write<'calendar.put'>): Promise<Written<'calendar.put'>> {
+  return write<'calendar.put'>(port, { ...command, capacity: 1_000 })
 }

@@ -92,7 +92,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     surgery: { port: hidingLossOf('lock') },
     faults: { isolate: 30, freeze: 30 },
     within: 12,
-    shows: ['belief', 'fence'],
+    // The upgrade of a lock that is lost unnoticed waits for ever.
+    shows: ['belief', 'fence', 'leftovers'],
   },
   {
     name: 'a page is not told what is lost with its history',
@@ -300,9 +301,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     shows: ['queue'],
   },
   {
-    name: 'two pages book a slot that both saw free',
+    name: 'a slot is booked beyond its capacity',
     rule: 'API',
-    surgery: { port: writing('store.transact', bookUnguarded) },
+    surgery: { port: writing('calendar.put', bookUnguarded) },
     users: { usesCalendar: true },
     within: 10,
     shows: ['calendar'],
