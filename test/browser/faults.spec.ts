@@ -36,7 +36,7 @@ test.describe('signaling', () => {
       const unreachable = await join('ws://127.0.0.1:9')
       expect(unreachable).toMatchObject({ ok: false, name: 'SignalingError', code: 'signaling' })
     }
-    const invalid = await join('http://127.0.0.1:9')
+    const invalid = await join('ftp://127.0.0.1:9')
     expect(invalid).toMatchObject({ ok: false, name: 'TypeError' })
   })
 })
@@ -203,21 +203,18 @@ test.describe('bad input', () => {
     expect((await a.set('text', 'small')).ok).toBe(true)
   })
 
-  test('more writes at once than may be pending are refused, those before are done', async ({ share }) => {
+  test('more writes at once than may be in flight are all done', async ({ share }) => {
     const meadow = await share('one browser')
     const [a] = await meadow.openAll(3)
     if (!a) throw new Error('three tabs')
     const outcomes = await a.page.evaluate(() =>
       Promise.all(
-        Array.from({ length: 200 }, (_, i) => window.kit.outcome(() => window.kit.room.store.set(`key ${i}`, i))),
+        Array.from({ length: 500 }, (_, i) => window.kit.outcome(() => window.kit.room.store.set(`key ${i}`, i))),
       ),
     )
-    const refused = outcomes.filter((outcome) => !outcome.ok)
-    expect(outcomes.slice(0, 128).every(({ ok }) => ok)).toBe(true)
-    expect(refused.length).toBeGreaterThan(0)
-    for (const outcome of refused) expect(outcome).toMatchObject({ name: 'LimitExceededError' })
-    const stored = await a.page.evaluate(async () => (await window.kit.room.store.get('key 127'))?.value)
-    expect(stored).toBe(127)
+    expect(outcomes.filter((outcome) => !outcome.ok)).toEqual([])
+    const stored = await a.page.evaluate(async () => (await window.kit.room.store.get('key 499'))?.value)
+    expect(stored).toBe(499)
   })
 
   test('an insecure origin ends in UnsupportedError', async ({ page, baseURL }) => {

@@ -68,7 +68,20 @@ test('two Chromiums and a Firefox: a lock goes around, text is read by all, and 
   const other = await meadow.open()
   const tabs = [chromium, fox, other]
   await readyAll(tabs, 3)
-  expect((await fox.links()).filter((link) => link !== null)).toEqual(['webrtc', 'webrtc'])
+  // Firefox ESR 140 cannot move a data channel to a worker, so its page passes the frames on.
+  const kind = await fox.evaluate(() => {
+    const connection = new RTCPeerConnection()
+    try {
+      const channel = connection.createDataChannel('probe')
+      new Worker('data:text/javascript,close()').postMessage(channel, [channel])
+      return 'webrtc'
+    } catch {
+      return 'webrtc-relayed'
+    } finally {
+      connection.close()
+    }
+  })
+  expect((await fox.links()).filter((link) => link !== null)).toEqual([kind, kind])
   await handAround(tabs)
   for (const [i, tab] of tabs.entries()) expect((await tab.set(`text ${i}`, `written by ${i}`)).ok).toBe(true)
   for (const tab of tabs) for (const i of tabs.keys()) expect(await tab.get(`text ${i}`)).toBe(`written by ${i}`)

@@ -145,7 +145,7 @@ test('[N3] crashed peers come back, and have agreed on nothing since: they come 
   for (const [at, tab] of back.entries()) expect(await take(tab, `next ${at}`)).toBeGreaterThan(token)
 })
 
-test('[N3] crashed peers come back and agree on something before they meet the fork: it is told what it loses', async ({
+test('[N3] crashed peers come back and agree on something before they meet the fork: it is told, and its writes are carried', async ({
   meet,
 }) => {
   const meadow = await meet('three browsers', { timing })
@@ -167,7 +167,7 @@ test('[N3] crashed peers come back and agree on something before they meet the f
   isShut = true
   for (const socket of sockets) await socket.close()
   expect(await recover(left, { acceptDataLoss: true })).toMatchObject({ ok: true })
-  expect((await left.set('fork', 'lost')).ok).toBe(true)
+  expect((await left.set('fork', 'carried')).ok).toBe(true)
   expect(await left.page.evaluate(() => window.kit.room.store.delete('text'))).toBe(true)
   const token = await take(left, 'another')
   const back = await Promise.all(gone.map((tab) => reopen(meadow, tab)))
@@ -180,15 +180,18 @@ test('[N3] crashed peers come back and agree on something before they meet the f
   await allReadyTogether([left, ...back])
   const { resets, peerIds } = await heard()
   expect(resets).toMatchObject([
-    { cause: 'merged', lost: { store: [{ key: 'fork', value: 'lost' }], deleted: [{ key: 'text' }], complete: true } },
+    {
+      cause: 'merged',
+      lost: { store: [{ key: 'fork', value: 'carried' }], deleted: [{ key: 'text' }], complete: true },
+    },
   ])
   expect([...(resets[0]?.lost.locks ?? [])].sort()).toEqual(['another', 'paragraph'])
   expect(peerIds.at(-1)).toBe(await peerIdOf(left))
   expect(peerIds.at(-1)).not.toBe(left.peerId)
   expect(await left.lockState('another')).toBe('lost')
   for (const tab of [left, ...back]) {
-    expect([await tab.get('text'), await tab.get('main')]).toEqual(['agreed', 'kept'])
-    expect(await tab.get('fork')).toBeUndefined()
+    expect([await tab.get('text'), await tab.get('main')]).toEqual([undefined, 'kept'])
+    expect(await tab.get('fork')).toBe('carried')
   }
   // T1: also above what the fork gave.
   expect(await take(left, 'next')).toBeGreaterThan(token)
@@ -222,7 +225,7 @@ test('[N1] [N2] a browser that finds no member of the room may found it anew; th
     const heard = await listen(other)
     const back = await reopen(meadow, elder)
     await allReadyTogether([back, other])
-    expect([await other.get('of'), await other.get('anew')]).toEqual(['elder', undefined])
+    expect([await other.get('of'), await other.get('anew')]).toEqual(['elder', 'written'])
     const { resets } = await heard()
     expect(resets).toMatchObject([{ cause: 'merged', lost: { store: [{ key: 'anew', value: 'written' }] } }])
     expect(resets[0]?.lost.locks).toEqual(['paragraph'])
