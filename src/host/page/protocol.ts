@@ -207,7 +207,8 @@ export type HostEvent =
   | { readonly type: 'heard'; readonly session: SessionId; readonly sentAt: Instant; readonly clusterTime: number }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }
-  | { readonly type: 'members'; readonly members: readonly MemberRecord[] }
+  /** `linked`: all peers that this one hears over any link, members or not. */
+  | { readonly type: 'members'; readonly members: readonly MemberRecord[]; readonly linked?: readonly string[] }
   /**
    * The holder is asked to release a lock. The page acknowledges each such event with a grace, once
    * it has handled it (S7).

@@ -140,6 +140,7 @@ export class RoomStatus {
         state: session?.state ?? null,
       }
     })
-    this.#context.emit({ type: 'members', members })
+    const heard = [...peers.all().filter(({ peerId }) => peers.isReachable(peerId)), ...peers.strangers()]
+    this.#context.emit({ type: 'members', members, linked: heard.map(({ peerId }) => peerId) })
   }
 }
