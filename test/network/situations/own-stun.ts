@@ -11,5 +11,5 @@ await situation(async ({ home, expect }) => {
   const joined = await bob.enter('minutes', { iceServers: [stun] })
   console.log(await timeline([ann, bob], began))
   expect(!joined.pending && !joined.error, `the second home joins: ${JSON.stringify(joined)}`)
-  expect(await bob.evaluate(async () => (await lab.room.store.get('title')) === 'Monday'), 'it reads the store')
+  expect(await bob.evaluate(async () => (await lab.room.store.get('title'))?.value === 'Monday'), 'it reads the store')
 })
