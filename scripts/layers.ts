@@ -32,9 +32,19 @@ const contracts = [
   'network/limits.ts',
 ]
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
-const signalingServer = ['connection', 'index', 'limits', 'public', 'rooms', 'server', 'service', 'state-file'].map(
-  (name) => `signaling/${name}.ts`,
-)
+const signalingServer = [
+  'connection',
+  'ice',
+  'index',
+  'limits',
+  'public',
+  'relay-quotas',
+  'rooms',
+  'server',
+  'service',
+  'state-file',
+  'stun*',
+].map((name) => `signaling/${name}.ts`)
 const pageSignaling = ['signaling/**', ...signalingServer.map((file) => `!${file}`)]
 // What a page may load: names and limits to check arguments against, never what applies a command.
 const constants = [

@@ -20,6 +20,7 @@ const links: Record<NonNullable<Member['link']>, string> = {
   webrtc: 'WebRTC',
   'webrtc-relayed': 'WebRTC via page',
   'peer-relay': 'via another peer',
+  'server-relay': 'via the server',
   memory: 'memory',
 }
 

@@ -8,6 +8,7 @@ import type { Shared } from '../host/history/losses.js'
 import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
 import type { RoomSettings } from '../machine/command.js'
+import type { ServerPacket, ServerRoutes } from '../network/carried.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
 
@@ -15,7 +16,7 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 5
+export const bridgeVersion = 6
 
 export interface ClaimRequest {
   readonly room: string
@@ -96,8 +97,14 @@ export type PageMessage =
   /** Allowed once the identity is claimed. */
   | { readonly comity: 'variables'; readonly notice: VariablesNotice }
   | { readonly comity: 'connect'; readonly handover: Handover }
+  | ServerRelayMessage
   /** How the connection ended, as the page knows it. */
   | { readonly comity: 'disconnect'; readonly connectionId: string; readonly reason: 'local' | 'remote' | 'lost' }
+
+/** What the page tells the worker for the links through signaling servers. */
+export type ServerRelayMessage =
+  | { readonly comity: 'routes'; readonly routes: ServerRoutes }
+  | { readonly comity: 'packet'; readonly packet: ServerPacket }
 
 /** Messages of the worker, besides those of comlink. */
 export type WorkerMessage =
@@ -110,6 +117,8 @@ export type WorkerMessage =
    * the log; then with the failure. The page begins a new life.
    */
   | { readonly comity: 'lost'; readonly failure: Failure | null }
+  /** For the page to send through a signaling server. */
+  | { readonly comity: 'packet'; readonly packet: ServerPacket }
   /** The link over this connection has ended, so the page can close it. */
   | { readonly comity: 'ended'; readonly connectionId: string }
 

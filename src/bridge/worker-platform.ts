@@ -13,9 +13,14 @@ import type { TabPlatform } from '../tabs/platform.js'
 import { claim } from './worker-claim.js'
 import { relaysOf, WorkerLinks } from './worker-links.js'
 import { BrowserLocks } from './worker-locks.js'
+import type { WorkerServerRelay } from './worker-server-relay.js'
 
-/** `channels` are the page's data channels. Only the page's own host uses them. */
-export function workerPlatform(post: TabPlatform['post'], channels: Network): TabPlatform {
+/** `channels` are the page's data channels. Only the page's own host uses them, and `serverRelay`. */
+export function workerPlatform(
+  post: TabPlatform['post'],
+  channels: Network,
+  serverRelay: WorkerServerRelay,
+): TabPlatform {
   const locks = new BrowserLocks()
   const links = new WorkerLinks()
   return {
@@ -32,6 +37,7 @@ export function workerPlatform(post: TabPlatform['post'], channels: Network): Ta
         soon: afterQueued,
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
         relays: relaysOf(peerId, incarnation, resident ? residentPatienceMs : patienceMs),
+        ...(!resident && { fallback: serverRelay.open(peerId, incarnation) }),
         seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
         randomText,
       })

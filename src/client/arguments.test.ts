@@ -113,6 +113,8 @@ describe('join', () => {
       token: null,
       links: 'auto',
       iceServers: [],
+      hasIceServers: false,
+      serverRelay: true,
       storage: 'indexeddb',
       learnerOnly: false,
       state: null,

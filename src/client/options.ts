@@ -20,12 +20,17 @@ export interface JoinOptions<P = Value> {
    */
   links?: 'auto' | 'webrtc'
   /**
-   * STUN and TURN servers for WebRTC. Default: none, which connects only peers of one network. A
+   * STUN and TURN servers for WebRTC. Default: those that the signaling servers name. A
    * function is called again for later connections, at most once a minute, since credentials of
    * TURN servers expire. If it fails or takes longer than 5 s, an `error` event reports that, and
    * connections use its last result, or no servers.
    */
   iceServers?: RTCIceServer[] | (() => RTCIceServer[] | Promise<RTCIceServer[]>)
+  /**
+   * False: this page sends no frames through a signaling server. Default: true, so that a peer that
+   * neither a direct link nor a third peer reaches within 3 s is reached that way, encrypted.
+   */
+  serverRelay?: boolean
   /**
    * Where the peer stores its identity and its log.
    *
@@ -121,6 +126,9 @@ export interface Joining {
   readonly token: (() => string | Promise<string>) | null
   readonly links: 'auto' | 'webrtc'
   readonly iceServers: NonNullable<JoinOptions['iceServers']>
+  /** Whether the page gave `iceServers`, even an empty list. */
+  readonly hasIceServers: boolean
+  readonly serverRelay: boolean
   readonly storage: 'indexeddb' | 'memory'
   readonly learnerOnly: boolean
   readonly state: Uint8Array | null
@@ -145,6 +153,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   token: true,
   links: true,
   iceServers: true,
+  serverRelay: true,
   storage: true,
   role: true,
   state: true,
@@ -185,6 +194,8 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     token: functionOf(given, 'token') as Joining['token'],
     links: oneOf(given, 'links', ['auto', 'webrtc']),
     iceServers: iceServersOf(given['iceServers']),
+    hasIceServers: given['iceServers'] !== undefined,
+    serverRelay: oneOf(given, 'serverRelay', [true, false]),
     storage: oneOf(given, 'storage', ['indexeddb', 'memory']),
     learnerOnly: oneOf(given, 'role', ['voter', 'learner']) === 'learner',
     state: stateOf(given['state']),

@@ -49,7 +49,7 @@ export interface Member<P = Value> {
   /** True if this peer has a link to it. Always true for this peer itself. */
   readonly connected: boolean
   /** The kind of the link. Null without a link, and for this peer itself. */
-  readonly link: 'broadcast' | 'webrtc' | 'webrtc-relayed' | 'peer-relay' | 'memory' | null
+  readonly link: 'broadcast' | 'webrtc' | 'webrtc-relayed' | 'peer-relay' | 'server-relay' | 'memory' | null
   /** The smoothed round trip, ms. Null until it was measured. */
   readonly rtt: number | null
   /** The `state` that it gave to `join`. Undefined until it is connected to the room. */
@@ -249,8 +249,9 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * anything of the room, it is founded anew.
    *
    * Resolves when the new quorum works. Rejects with `TypeError` unless `acceptDataLoss` is true.
-   * Rejects with the code `conflict` while a quorum is in reach or the page still looks for its
-   * room, and with `NoQuorumError` if there is no new quorum within 10 s.
+   * Rejects with the code `conflict` while a quorum is in reach, a member answers through
+   * signaling, or the page still looks for its room, and with `NoQuorumError` if there is no new
+   * quorum within 10 s.
    */
   recover(options: { acceptDataLoss: true }): Promise<void>
   /**

@@ -23,10 +23,12 @@ export function readFlags<T extends NonNullable<ParseArgsConfig['options']>>(
 /** What to print for an error: for a fault of the program with its stack, so that it can be reported. */
 export function explain(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  const { code, message, port } = error as NodeJS.ErrnoException & { port?: number }
-  if (code === 'EADDRINUSE') return `port ${port} is taken: choose another one by --port or PORT`
+  const { code, message, port, syscall } = error as NodeJS.ErrnoException & { port?: number }
+  // Node's TCP servers fail in `listen`, its UDP sockets in `bind`.
+  const option = syscall === 'bind' ? '--stun or STUN' : '--port or PORT'
+  if (code === 'EADDRINUSE') return `port ${port} is taken: choose another one by ${option}`
   if (code === 'EACCES' && port !== undefined)
-    return `port ${port} is not allowed for this user: choose one from 1024 on by --port or PORT`
+    return `port ${port} is not allowed for this user: choose one from 1024 on by ${option}`
   const isMistake = error instanceof UsageError || code !== undefined
   return isMistake ? message : (error.stack ?? message)
 }

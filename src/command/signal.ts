@@ -2,11 +2,12 @@
  * The command `comity signal`: a signaling server with options from flags or, where a flag is
  * missing, from the environment. Its URL is the only line that it prints to stdout.
  */
-import { accessSync, constants } from 'node:fs'
+import { accessSync, constants, readFileSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { defaultSignalingLimits, type SignalingLimits } from '../signaling/limits.js'
+import type { IceServer, StunOptions } from '../signaling/public.js'
 import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server.js'
 import { readFlags, UsageError } from './mistake.js'
 
@@ -22,13 +23,18 @@ const flags = {
   origin: { type: 'string', multiple: true },
   state: { type: 'string' },
   'trust-proxy': { type: 'string' },
+  stun: { type: 'string' },
+  'ice-server': { type: 'string', multiple: true },
+  'turn-secret-file': { type: 'string' },
+  'no-relay': { type: 'boolean' },
   limit: { type: 'string', multiple: true },
   help: { type: 'boolean', short: 'h' },
 } as const
 
 const help = `comity signal [options]
 
-Runs a signaling server: it introduces browsers to each other and holds no data.
+Runs a signaling server: it introduces browsers to each other, relays between those
+that cannot connect, and holds no data.
 Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
 
   --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
@@ -39,6 +45,15 @@ Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
                        a restart of this server                   STATE_FILE, default in ${tmpdir()}
   --trust-proxy NUMBER behind this many proxies of your own: clients are told
                        apart by what they add to X-Forwarded-For  TRUST_PROXY, default 0
+  --stun [ADDRESS:]PORT
+                       answers STUN on this UDP port, so that browsers of
+                       different networks connect directly        STUN, default none
+  --ice-server URL     names a STUN or TURN server to pages; repeatable. Also takes
+                       JSON with urls, username and credential    ICE_SERVERS (URLs: a,b)
+  --turn-secret-file FILE
+                       has coturn's static-auth-secret: pages get short-lived
+                       credentials for the TURN servers           TURN_SECRET_FILE
+  --no-relay           relays nothing between browsers
   --limit NAME=NUMBER  repeatable; names and defaults:
 ${Object.entries(defaultSignalingLimits)
   .map(([name, value]) => `                         ${name}=${value}`)
@@ -75,13 +90,19 @@ function readOptions(
   given: ReturnType<typeof readFlags<typeof flags>>,
   environment: NodeJS.ProcessEnv,
 ): SignalingServerOptions {
-  const { PORT, HOST, ORIGINS, STATE_FILE, TRUST_PROXY } = environment
+  const { PORT, HOST, ORIGINS, STATE_FILE, TRUST_PROXY, STUN, ICE_SERVERS, TURN_SECRET_FILE } = environment
   const host = given.host ?? HOST
   const port = given.port === undefined ? readPort('PORT', PORT || undefined) : readPort('--port', given.port)
   const stateFile = given.state ?? (STATE_FILE || defaultStateFile(port))
   const origins = given.origin ?? (ORIGINS ? [ORIGINS] : [])
+  const stun = given.stun ?? (STUN || undefined)
+  const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
   return {
     port,
+    ...(stun === undefined ? {} : { stun: readStun(given.stun === undefined ? 'STUN' : '--stun', stun) }),
+    iceServers: (given['ice-server'] ?? (ICE_SERVERS ? ICE_SERVERS.split(',') : [])).map(readIceServer),
+    ...(secretFile === undefined ? {} : { turnSecret: readSecret(secretFile) }),
+    relay: !given['no-relay'],
     ...(host ? { host } : {}),
     ...(given.path === undefined ? {} : { path: given.path }),
     ...(origins.length > 0
@@ -115,6 +136,30 @@ function readPort(name: string, text: string | undefined): number {
   if (text === undefined) return signalingPortDefault
   if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text)
   throw new UsageError(`${name}: expected 0 to 65535, got ${JSON.stringify(text)}`)
+}
+
+function readStun(name: string, text: string): StunOptions {
+  const [, host, port = text] = /^\[?(.+?)\]?:(\d+)$/.exec(text) ?? []
+  return { port: readPort(name, port), ...(host ? { host } : {}) }
+}
+
+/** The server checks the result. */
+function readIceServer(text: string): IceServer {
+  if (!text.startsWith('{')) return { urls: text.trim() }
+  try {
+    return JSON.parse(text)
+  } catch {
+    // The text is not repeated, since it may have a credential.
+    throw new UsageError('--ice-server: expected a URL or a JSON object, got malformed JSON')
+  }
+}
+
+function readSecret(file: string): string {
+  try {
+    return readFileSync(file, 'utf8').trim()
+  } catch (error) {
+    throw new UsageError(`--turn-secret-file: ${error instanceof Error ? error.message : String(error)}`)
+  }
 }
 
 function readProxies(name: string, text: string): number {

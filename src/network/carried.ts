@@ -2,7 +2,7 @@
  * The contract between a network whose links are carried by other links, and the host, which has
  * those links.
  */
-import type { Lane, Network } from './link.js'
+import type { Lane, Network, SealedLane } from './link.js'
 
 /** What the host provides to such a network. */
 export interface Carrier {
@@ -34,6 +34,37 @@ export interface CarriedNetwork extends Network {
    * A body that `via` passed on, and that it says is from `from`. The body may contain anything.
    */
   receive(via: string, from: string, lane: Lane, body: Uint8Array): void
+}
+
+/**
+ * How a host reaches a peer without a signaling server. `relayed`: through a third peer. `routed`:
+ * a third peer could relay, and does not yet. `silent`: its direct link has brought nothing lately.
+ */
+export type Reach = 'direct' | 'relayed' | 'routed' | 'silent' | 'none'
+
+/** A network for the peers that a host reaches in no other way. */
+export interface FallbackNetwork extends Network {
+  /** Called with the host's housekeeping. */
+  tick(reachOf: (peerId: string) => Reach): void
+}
+
+/** What a page knows of the ways through its signaling servers. */
+export interface ServerRoutes {
+  /** The peers that the page dials. */
+  readonly wanted: readonly string[]
+  /**
+   * The routes to each peer. A route names one socket of this page together with one of that peer,
+   * so it loses no body while it is listed.
+   */
+  readonly routes: ReadonlyMap<string, readonly string[]>
+}
+
+/** A body on its way to or from `peerId` through a signaling server. */
+export interface ServerPacket {
+  readonly route: string
+  readonly peerId: string
+  readonly lane: SealedLane
+  readonly body: Uint8Array
 }
 
 /** The largest body, in bytes: a piece of a frame, its seal, and its head. */

@@ -25,15 +25,23 @@ export interface Link {
    * `close` returns.
    */
   close(reason: string): void
+  /**
+   * Only on sealed links: seals a frame that the page may send over its signaling socket when it
+   * closes (M1). The other end hears it as a frame of the control lane.
+   */
+  sealGoodbye?(frame: Uint8Array): Uint8Array
 }
 
 /**
  * `webrtc-relayed`: the page carries the bytes of a data channel that could not be transferred to
- * the worker. `peer-relay`: a third peer carries them, sealed (F4).
+ * the worker. `peer-relay`: a third peer carries them, sealed (F4). `server-relay`: a signaling
+ * server does.
  */
-export type LinkKind = 'broadcast' | 'webrtc' | 'webrtc-relayed' | 'memory' | 'peer-relay'
+export type LinkKind = 'broadcast' | 'webrtc' | 'webrtc-relayed' | 'memory' | 'peer-relay' | 'server-relay'
 export const lanes = ['control', 'bulk'] as const
 export type Lane = (typeof lanes)[number]
+/** A lane of a sealed link, or the goodbye of a closing page, which is outside the lanes' order. */
+export type SealedLane = Lane | 'goodbye'
 
 /**
  * Why a link went down. `remote`: the other side closed it, which counts as a goodbye (M1). `lost`:

@@ -4,7 +4,6 @@
  * of each lane is on its way. What the other end has not acknowledged waits here, never at the
  * relay.
  */
-import { windowBytes } from './carried.js'
 import { Joiner } from './framing.js'
 import { type DownReason, frameBytesMax, type Lane, type Link, type LinkListener, pieceBytesMax } from './link.js'
 import { nextLinkId } from './link-id.js'
@@ -12,14 +11,15 @@ import { Outbox } from './outbox.js'
 import { readSealed, type SealedMessage, writeRelayMessage, writeSealed } from './peer-relay-message.js'
 import type { Seal } from './peer-relay-seal.js'
 
-/**
- * After this many bytes an acknowledgement is sent, early enough for the other end to keep sending.
- */
-const ackEvery = windowBytes / 4
+/** Acknowledgements for each window, enough for the other end to keep sending. */
+const acksPerWindow = 4
 
 export interface PeerRelayLinkOptions {
+  readonly kind: 'peer-relay' | 'server-relay'
+  /** The most unacknowledged bytes of a lane. The same at both ends. */
+  readonly windowBytes: number
   readonly peerId: string
-  /** The peer that carries the link. */
+  /** The peer or the server's route that carries the link. */
   readonly via: string
   /** Whether this side opened the link. */
   readonly isOpener: boolean
@@ -35,7 +35,7 @@ export interface PeerRelayLinkOptions {
 export class PeerRelayLink implements Link {
   readonly id: string
   readonly peerId: string
-  readonly kind = 'peer-relay'
+  readonly kind: PeerRelayLinkOptions['kind']
   readonly via: string
   readonly isOpener: boolean
   readonly since: number
@@ -44,6 +44,7 @@ export class PeerRelayLink implements Link {
   heardAt: number
   #state: 'opening' | 'up' | 'down' = 'opening'
   #hasFailed = false
+  #goodbyes = 0
 
   constructor(options: PeerRelayLinkOptions) {
     this.#options = options
@@ -52,7 +53,8 @@ export class PeerRelayLink implements Link {
     this.isOpener = options.isOpener
     this.since = options.now
     this.heardAt = options.now
-    this.id = nextLinkId('peer-relay', options.peerId)
+    this.kind = options.kind
+    this.id = nextLinkId(options.kind, options.peerId)
     this.#lanes = { control: new RelayLane(), bulk: new RelayLane() }
   }
 
@@ -66,6 +68,11 @@ export class PeerRelayLink implements Link {
    */
   get hasFailed(): boolean {
     return this.#hasFailed
+  }
+
+  /** Whether the other end has shown that it has the keys. */
+  get isProven(): boolean {
+    return this.#lanes.control.received > 0
   }
 
   rise(): void {
@@ -92,6 +99,18 @@ export class PeerRelayLink implements Link {
 
   close(_reason: string): void {
     this.end('local')
+  }
+
+  sealGoodbye(frame: Uint8Array): Uint8Array {
+    const { seal } = this.#options
+    const number = this.#goodbyes++
+    return writeRelayMessage({ type: 'sealed', tag: seal.tag, number, sealed: seal.close('goodbye', number, frame) })
+  }
+
+  /** Accepts any bytes. */
+  receiveGoodbye(number: number, sealed: Uint8Array): void {
+    const frame = this.#options.seal.open('goodbye', number, sealed)
+    if (frame) this.#options.listener.frame(this, 'control', frame)
   }
 
   end(reason: DownReason): void {
@@ -151,7 +170,7 @@ export class PeerRelayLink implements Link {
   #onPiece(lane: Lane, piece: Uint8Array): void {
     const state = this.#lanes[lane]
     state.takenBytes += piece.byteLength
-    if (state.takenBytes - state.toldBytes >= ackEvery) {
+    if (state.takenBytes - state.toldBytes >= this.#options.windowBytes / acksPerWindow) {
       state.toldBytes = state.takenBytes
       this.#transmit('control', { type: 'ack', lane, bytes: state.takenBytes })
     }
@@ -170,7 +189,7 @@ export class PeerRelayLink implements Link {
 
   #pump(lane: Lane): void {
     const state = this.#lanes[lane]
-    while (this.#state === 'up' && state.sentBytes - state.acknowledged < windowBytes) {
+    while (this.#state === 'up' && state.sentBytes - state.acknowledged < this.#options.windowBytes) {
       const piece = state.outbox.next()
       if (!piece) return
       state.sentBytes += piece.byteLength

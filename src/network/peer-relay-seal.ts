@@ -16,7 +16,7 @@ import { hkdf } from '@noble/hashes/hkdf.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Incarnation } from '../raft/entry.js'
 import { writeBytes, writeCount, writeText, written } from '../shared/bytes.js'
-import type { Lane } from './link.js'
+import type { SealedLane } from './link.js'
 
 export const keyBytes = 32
 export const nonceBytes = 16
@@ -117,12 +117,12 @@ export class Seal {
   }
 
   /** `number` must not be used twice in one lane. */
-  close(lane: Lane, number: number, plain: Uint8Array): Uint8Array {
+  close(lane: SealedLane, number: number, plain: Uint8Array): Uint8Array {
     return chacha20poly1305(this.#mine, nonceOf(lane, number)).encrypt(plain)
   }
 
   /** Null if the other end has not sealed this as this number of this lane. */
-  open(lane: Lane, number: number, sealed: Uint8Array): Uint8Array | null {
+  open(lane: SealedLane, number: number, sealed: Uint8Array): Uint8Array | null {
     try {
       return chacha20poly1305(this.#theirs, nonceOf(lane, number)).decrypt(sealed)
     } catch {
@@ -131,9 +131,11 @@ export class Seal {
   }
 }
 
-function nonceOf(lane: Lane, number: number): Uint8Array {
+const laneNumbers: Readonly<Record<SealedLane, number>> = { control: 0, bulk: 1, goodbye: 2 }
+
+function nonceOf(lane: SealedLane, number: number): Uint8Array {
   const nonce = new Uint8Array(12)
-  nonce[0] = lane === 'control' ? 0 : 1
+  nonce[0] = laneNumbers[lane]
   new DataView(nonce.buffer).setBigUint64(4, BigInt(number))
   return nonce
 }

@@ -11,8 +11,8 @@
  * the smaller id wins.
  */
 import type { Incarnation } from '../raft/entry.js'
-import type { CarriedNetwork, Carrier } from './carried.js'
-import type { DownReason, Lane, LinkListener } from './link.js'
+import { type CarriedNetwork, type Carrier, windowBytes } from './carried.js'
+import type { DownReason, Lane, LinkListener, SealedLane } from './link.js'
 import { PeerRelayLink } from './peer-relay-link.js'
 import { type Introduction, type RelayMessage, readRelayMessage, writeRelayMessage } from './peer-relay-message.js'
 import { isEqual, type Party, RelayIdentity } from './peer-relay-seal.js'
@@ -43,7 +43,20 @@ const answerEveryMs = 200
 /** The most peers that are remembered, far above the number in a room. */
 const remotesMax = 64
 
+/** What differs between the carriers of sealed links. */
+export interface Medium {
+  readonly kind: PeerRelayLink['kind']
+  readonly windowBytes: number
+  readonly openWithinMs: number
+  /** True if a route loses nothing while `routesTo` lists it. Then silence does not end a link. */
+  readonly isReliable: boolean
+}
+
+const throughPeer: Medium = { kind: 'peer-relay', windowBytes, openWithinMs, isReliable: false }
+
 export interface PeerRelayOptions {
+  /** Default: a third peer. */
+  readonly medium?: Medium
   readonly peerId: string
   readonly incarnation: Incarnation
   /** 32 random bytes, new in each life. */
@@ -69,6 +82,7 @@ interface Remote {
 
 export class PeerRelayNetwork implements CarriedNetwork {
   readonly #options: PeerRelayOptions
+  readonly #medium: Medium
   readonly #identity: RelayIdentity
   readonly #remotes = new Map<string, Remote>()
   #carrier: Carrier | null = null
@@ -77,11 +91,17 @@ export class PeerRelayNetwork implements CarriedNetwork {
 
   constructor(options: PeerRelayOptions) {
     this.#options = options
+    this.#medium = options.medium ?? throughPeer
     this.#identity = new RelayIdentity(options.secret)
   }
 
   get #patience(): number {
     return this.#options.patience ?? patienceMs
+  }
+
+  /** Whether a link of this network to that peer is up. */
+  has(peerId: string): boolean {
+    return Boolean(this.#remotes.get(peerId)?.current)
   }
 
   carry(carrier: Carrier): void {
@@ -113,19 +133,24 @@ export class PeerRelayNetwork implements CarriedNetwork {
   routesChanged(): void {
     const carrier = this.#carrier
     if (!carrier) return
-    for (const { peerId, current } of [...this.#remotes.values()]) {
+    const { isReliable } = this.#medium
+    for (const remote of [...this.#remotes.values()]) {
+      const { peerId, current, opening, answering } = remote
+      if (isReliable && opening && !carrier.routesTo(peerId).includes(opening.via)) remote.opening = null
+      if (isReliable && answering && !carrier.routesTo(peerId).includes(answering.via)) remote.answering = null
       if (!current) continue
-      const isYoung = carrier.now - current.since < youngMs
+      const isYoung = !isReliable && carrier.now - current.since < youngMs
       if (isYoung ? !carrier.isDirect(current.via) : !carrier.routesTo(peerId).includes(current.via))
         current.end('lost')
     }
   }
 
-  receive(via: string, from: string, lane: Lane, body: Uint8Array): void {
+  receive(via: string, from: string, lane: SealedLane, body: Uint8Array): void {
     const message = readRelayMessage(body)
     if (!message || this.#isClosed || !this.#carrier || from === this.#options.peerId || from === via) return
     if (message.type === 'open') this.#onOpen(this.#carrier, via, from, message)
     else if (message.type === 'accept') this.#onAccept(this.#carrier, via, from, message)
+    else if (lane === 'goodbye') this.#remotes.get(from)?.current?.receiveGoodbye(message.number, message.sealed)
     else this.#onSealed(this.#carrier, via, from, lane, message)
   }
 
@@ -133,7 +158,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!remote) return
     const { now } = carrier
     remote.missingSince ??= now
-    if (remote.opening && now - remote.opening.at >= openWithinMs) remote.opening = null
+    if (remote.opening && now - remote.opening.at >= this.#medium.openWithinMs) remote.opening = null
     if (remote.opening || remote.answering || now - remote.missingSince < this.#patience) return
     const via = nextRoute(carrier.routesTo(remote.peerId), remote.lastVia)
     if (via === null) return
@@ -149,14 +174,15 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!isWanted || carrier.isLinked(peerId)) remote.missingSince = null
     remote.directSince = carrier.isDirect(peerId) ? (remote.directSince ?? now) : null
     remote.unwantedSince = isWanted ? null : (remote.unwantedSince ?? now)
-    if (answering && now - answering.since >= openWithinMs) remote.answering = null
+    if (answering && now - answering.since >= this.#medium.openWithinMs) remote.answering = null
     if (!isWanted) remote.opening = null
     if (current && this.#isOver(current, remote, now)) current.end('lost')
     else if (!current && !remote.answering && !remote.opening && !isWanted) this.#remotes.delete(peerId)
   }
 
   #isOver(link: PeerRelayLink, { directSince, unwantedSince }: Remote, now: number): boolean {
-    if (link.hasFailed || now - link.heardAt >= unheardMs) return true
+    const maySleep = this.#medium.isReliable && link.isProven
+    if (link.hasFailed || (!maySleep && now - link.heardAt >= unheardMs)) return true
     // The side that did not open the link may not know why it is needed.
     const since = link.isOpener ? (unwantedSince ?? directSince) : directSince
     return since !== null && now - since >= supersededAfterMs
@@ -234,7 +260,17 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!seal || !listener) return null
     const transmit = (lane: Lane, body: Uint8Array) => carrier.send(via, peerId, lane, body)
     const onEnded = (link: PeerRelayLink, reason: DownReason) => this.#ended(link, reason)
-    return new PeerRelayLink({ peerId, via, isOpener, seal, now: carrier.now, listener, transmit, onEnded })
+    return new PeerRelayLink({
+      ...this.#medium,
+      peerId,
+      via,
+      isOpener,
+      seal,
+      now: carrier.now,
+      listener,
+      transmit,
+      onEnded,
+    })
   }
 
   #ended(link: PeerRelayLink, reason: DownReason): void {

@@ -17,11 +17,16 @@ export class TokenBucket {
     this.#at = options.now
   }
 
-  take(now: number): boolean {
+  take(now: number, tokens = 1): boolean {
     this.#refill(now)
-    if (this.#tokens < 1) return false
-    this.#tokens -= 1
+    if (this.#tokens < tokens) return false
+    this.#tokens -= tokens
     return true
+  }
+
+  isFull(now: number): boolean {
+    this.#refill(now)
+    return this.#tokens === this.#burst
   }
 
   /** Ms until the next `take` succeeds. */

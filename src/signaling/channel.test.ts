@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { askAgainMs, firstDialsMs } from './client.js'
 import { backOffMaxMs, dialMs, dialMsMax, pingMs, pongMs, stableMs } from './dial-times.js'
 import { outboxBurst, outboxFramesMax } from './outbox.js'
-import type { ServerMessage } from './protocol.js'
+import { closeCodes, type ServerMessage } from './protocol.js'
 import { FakePlatform, TestClient } from './test-kit.js'
 
 function start(platform = new FakePlatform(), urls = ['ws://one']) {
@@ -113,7 +113,7 @@ describe('back-off', () => {
     platform.advance(dialMs)
     expect(platform.last).toBe(stuck)
     client.kick()
-    expect([stuck.closedWith, platform.last.dialedAt]).toEqual([1000, platform.now()])
+    expect([stuck.closedWith, platform.last.dialedAt]).toEqual([closeCodes.lost, platform.now()])
     platform.last.fail()
     platform.advance(100)
     expect(platform.last.dialedAt).toBe(platform.now())
@@ -194,7 +194,7 @@ describe('a connection', () => {
     const { platform, types } = start()
     const [first] = platform.sockets
     platform.advance(dialMs)
-    expect(first?.closedWith).toBe(1000)
+    expect(first?.closedWith).toBe(closeCodes.lost)
     platform.advance(100)
     first?.enter()
     first?.fail()
@@ -226,6 +226,7 @@ describe('a connection', () => {
       {
         ...{ type: 'enter', version: 1, room: 'room', peerId: 'alice', browserId: 'browser of alice' },
         knowsForgotten: true,
+        knowsIce: true,
       },
     ])
     const registration = client.register('mine', false)
@@ -282,7 +283,7 @@ describe('a connection', () => {
     const { platform, types } = start()
     platform.last.enter()
     platform.last.receiveText(frame)
-    expect(platform.last.closedWith).toBe(1000)
+    expect(platform.last.closedWith).toBe(closeCodes.lost)
     expect(types()).toEqual(['up', 'down'])
   })
 
@@ -291,7 +292,7 @@ describe('a connection', () => {
     platform.last.open()
     platform.last.receive({ type: 'peer-left', peerId: 'bob' })
     platform.last.receive(entered)
-    expect([platform.last.closedWith, types()]).toEqual([1000, []])
+    expect([platform.last.closedWith, types()]).toEqual([closeCodes.lost, []])
   })
 
   it('treats a socket that cannot be created as a failed dial', () => {

@@ -3,12 +3,25 @@
  * connection has died, and dials again for ever. It knows only its own server; `client.ts` combines
  * several of them (N1). It runs in pages, so it uses nothing of Node.
  */
-import { backOffMs, dialLimitMs, dialMs, pingMs, pongMs, replacedMs, stableMs } from './dial-times.js'
+import { ChannelRelay, type RelayListener } from './channel-relay.js'
+import {
+  backOffMs,
+  dialLimitMs,
+  dialMs,
+  pingMs,
+  pongMs,
+  probeLimitMs,
+  relaySilenceMs,
+  replacedMs,
+  stableMs,
+} from './dial-times.js'
 import { SignalingOutbox } from './outbox.js'
+import { type RoutedPacket, writePacket } from './packet.js'
 import type { ChannelPlatform, WebSocketLike } from './platform.js'
 import {
   type ClientMessage,
   closeCodes,
+  type Ice,
   type Parsed,
   parseServerMessage,
   type Refusal,
@@ -22,6 +35,7 @@ export interface ChannelIdentity {
   readonly browserId: string
   readonly incarnation?: number | undefined
   readonly token?: (() => string | Promise<string>) | undefined
+  readonly relay?: RelayListener | undefined
 }
 
 export interface ChannelListener {
@@ -40,10 +54,15 @@ export interface ChannelListener {
   peerEntered(channel: Channel, peer: { peerId: string; browserId: string }, isNew: boolean): void
   peerLeft(channel: Channel, peerId: string): void
   signal(from: string, data: string): void
+  /** The server has refused a packet for its quota of `max` bytes a second. */
+  overQuota(message: string, max: number): void
 }
 
 /** The refusals that a client acts upon. After any other one it tries again. */
-const refused = { unauthorized: 'unauthorized', replaced: 'replaced' } as const satisfies Record<string, Refusal>
+const refused = { unauthorized: 'unauthorized', replaced: 'replaced', quota: 'relay-quota' } as const satisfies Record<
+  string,
+  Refusal
+>
 
 type State = 'idle' | 'dialing' | 'up' | 'waiting' | 'stopped'
 
@@ -54,6 +73,8 @@ export class Channel {
   readonly #listener: ChannelListener
   readonly #outbox: SignalingOutbox
   readonly #peers = new Map<string, string>()
+  readonly #relay: ChannelRelay | undefined
+  #ice: Ice | undefined
   #state: State = 'idle'
   /** Null unless dialing or up. Events of any other socket are outdated and ignored. */
   #socket: WebSocketLike | null = null
@@ -66,8 +87,11 @@ export class Channel {
    */
   #cancelTimer = () => {}
   #cancelWait = () => {}
-  /** True from a ping until the next frame. A `kick` meanwhile must not extend the deadline. */
-  #awaitsPong = false
+  /** Set from a ping until the next frame, ms. A `kick` meanwhile must not extend this deadline. */
+  #pongDueAt: number | null = null
+  /** When the last `enter` or ping was sent, and how long the last answer took, ms. */
+  #askedAt = 0
+  #rttMs = 0
   #upSince = 0
   #failures = 0
   #lastFailure = 'not tried yet'
@@ -87,6 +111,8 @@ export class Channel {
     this.#identity = options.identity
     this.#platform = options.platform
     this.#listener = options.listener
+    const { relay } = options.identity
+    this.#relay = relay && new ChannelRelay(url, options.platform, relay)
     this.#outbox = new SignalingOutbox({
       now: () => this.#platform.now(),
       setTimer: (run, ms) => this.#platform.setTimer(run, ms),
@@ -139,19 +165,46 @@ export class Channel {
     return this.#asked !== null
   }
 
+  /** The STUN and TURN servers that this server named last. They outlive the socket. */
+  get iceServers(): Ice['servers'] {
+    const { stunPort, servers = [] } = this.#ice ?? {}
+    return stunPort ? [{ urls: [`stun:${new URL(this.url).hostname}:${stunPort}`] }, ...servers] : servers
+  }
+
+  /** Undefined if this server relays nothing to that peer. */
+  routeTo(peerId: string): string | undefined {
+    return this.#relay?.routeTo(peerId)
+  }
+
+  /** Sends a packet if its route is one of this socket. The links' windows bound what waits there. */
+  relay(packet: RoutedPacket): void {
+    if (this.routeTo(packet.peerId) === packet.route) this.#write(writePacket(packet))
+  }
+
   connect(): void {
     if (this.#state === 'idle') this.#dial()
   }
 
   /** Dials now, or pings an open socket. The page calls it when its network has changed. */
   kick(): void {
-    const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= dialMs
+    this.#check(dialMs, pongMs)
+  }
+
+  /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
+  probe(): void {
+    const limitMs = probeLimitMs(this.#rttMs)
+    // A dial takes five round trips. Before the first one has ended, their length is unknown.
+    this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
+  }
+
+  #check(stuckAfterMs: number, pongWithinMs: number): void {
+    const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
     if (this.#state === 'waiting' || isStuck) {
       this.#failures = 0
       this.#drop('waiting')
       this.#dial()
-    } else if (this.#state === 'up' && !this.#awaitsPong) {
-      this.#ping()
+    } else if (this.#state === 'up') {
+      this.#ping(pongWithinMs)
     }
   }
 
@@ -184,6 +237,7 @@ export class Channel {
   /** Idempotent. The listener hears nothing more. */
   close(): void {
     if (this.#state === 'up') this.#write(JSON.stringify({ type: 'leave' } satisfies ClientMessage))
+    this.#relay?.close()
     this.#drop('stopped')
   }
 
@@ -222,6 +276,7 @@ export class Channel {
       return
     }
     this.#socket = socket
+    socket.binaryType = 'arraybuffer'
     socket.addEventListener('open', () => {
       if (socket === this.#socket) this.#enter(token)
     })
@@ -239,6 +294,7 @@ export class Channel {
   #enter(token: string | undefined): void {
     const { room, peerId, browserId, incarnation } = this.#identity
     this.#outbox.reset()
+    this.#askedAt = this.#platform.now()
     this.#send({
       type: 'enter',
       version: signalingVersion,
@@ -249,10 +305,17 @@ export class Channel {
       ...(this.#serverId === undefined ? {} : { lastServerId: this.#serverId }),
       ...(token === undefined ? {} : { token }),
       knowsForgotten: true,
+      knowsIce: true,
+      ...(this.#relay && { relays: true }),
     })
   }
 
   #onFrame(data: unknown): void {
+    if (this.up && this.#relay && data instanceof ArrayBuffer) {
+      this.#expectSilence()
+      this.#relay.receive(data)
+      return
+    }
     const parsed: Parsed<ServerMessage> =
       typeof data === 'string'
         ? parseServerMessage(data)
@@ -264,7 +327,7 @@ export class Channel {
     const { message } = parsed
     // Any frame proves that the server is alive.
     if (this.#state === 'up') this.#expectSilence()
-    if (message.type === 'error') this.#onError(message.code, message.message)
+    if (message.type === 'error') this.#onError(message.code, message.message, message.max)
     else if (message.type === 'entered') this.#onEntered(message)
     else if (this.#state === 'up') this.#onMessage(message)
     else this.#fail(`sent ${message.type} before entered`)
@@ -277,6 +340,8 @@ export class Channel {
     }
     this.#state = 'up'
     this.#upSince = this.#platform.now()
+    this.#rttMs = this.#upSince - this.#askedAt
+    this.#ice = message.ice
     this.#serverId = message.serverId
     this.#heldId = message.roomId
     this.#tellsForgotten = message.tellsForgotten === true
@@ -284,6 +349,7 @@ export class Channel {
       if (peerId !== this.#identity.peerId) this.#peers.set(peerId, browserId)
     }
     this.#expectSilence()
+    this.#relay?.entered(message.peers)
     this.#listener.up(this)
   }
 
@@ -309,36 +375,48 @@ export class Channel {
         if (peerId === this.#identity.peerId) break
         const isNew = !this.#peers.has(peerId)
         this.#peers.set(peerId, browserId)
+        this.#relay?.entered([message])
         this.#listener.peerEntered(this, { peerId, browserId }, isNew)
         break
       }
       case 'peer-left':
+        this.#relay?.left([message.peerId])
         if (this.#peers.delete(message.peerId)) this.#listener.peerLeft(this, message.peerId)
         break
       case 'signal':
         this.#listener.signal(message.from, message.data)
         break
+      case 'ice':
+        this.#ice = message.ice
+        break
       case 'pong':
+        this.#rttMs = this.#platform.now() - this.#askedAt
     }
   }
 
-  #onError(code: string, text: string): void {
+  #onError(code: string, text: string, max = 0): void {
     this.#lastFailure = `${code}: ${text}`
     if (code === refused.unauthorized) {
       this.#listener.down(this.#drop('stopped'))
       return
     }
+    if (code === refused.quota) this.#relay?.pause()
     this.#fail(this.#lastFailure, code)
+    if (code === refused.quota) this.#listener.overQuota(text, max)
   }
 
   #expectSilence(): void {
-    this.#awaitsPong = false
-    this.#arm(pingMs, () => this.#ping())
+    this.#pongDueAt = null
+    if (this.#relay?.isInUse) this.#arm(relaySilenceMs, () => this.probe())
+    else this.#arm(pingMs, () => this.#ping(pongMs))
   }
 
-  #ping(): void {
-    this.#awaitsPong = true
-    this.#arm(pongMs, () => this.#fail(`did not answer a ping within ${pongMs} ms`))
+  #ping(withinMs: number): void {
+    const now = this.#platform.now()
+    if (this.#pongDueAt !== null && this.#pongDueAt <= now + withinMs) return
+    this.#pongDueAt = now + withinMs
+    this.#askedAt = now
+    this.#arm(withinMs, () => this.#fail(`did not answer a ping within ${Math.round(withinMs)} ms`))
     // Bypasses the outbox: behind the frames that wait there, a ping would be late and the server
     // would seem dead.
     this.#write(JSON.stringify({ type: 'ping' } satisfies ClientMessage))
@@ -369,7 +447,9 @@ export class Channel {
     this.#outbox.reset()
     this.#peers.clear()
     this.#heldId = null
-    socket?.close(closeCodes.normal)
+    // A server takes a normal close for a goodbye, and soon forgets the room's id (N1).
+    socket?.close(state === 'stopped' ? closeCodes.normal : closeCodes.lost)
+    if (lostPeers) this.#relay?.left(lostPeers)
     return lostPeers
   }
 
@@ -387,7 +467,7 @@ export class Channel {
     return this.#outbox.push(JSON.stringify(message))
   }
 
-  #write(frame: string): void {
+  #write(frame: string | Uint8Array<ArrayBuffer>): void {
     try {
       this.#socket?.send(frame)
     } catch {

@@ -22,7 +22,11 @@ describe('one server', () => {
     expect(alice.signal('bob', 'offer')).toBe(true)
     expect(await bob.take('signal')).toEqual({ type: 'signal', from: 'alice', data: 'offer' })
     expect(alice.signal('carol', 'offer')).toBe(false)
-    expect(() => alice.signal('bob', 'x'.repeat(dataBytesMax + 1))).toThrow(RangeError)
+    expect(alice.signal('bob', 'x'.repeat(dataBytesMax + 1))).toBe(false)
+    expect((await alice.take('failed')).failure).toMatchObject({
+      code: 'limit-exceeded',
+      details: { limit: 'signalBytes', value: dataBytesMax },
+    })
     bob.close()
     bob.close()
     expect(await alice.take('peer-left')).toMatchObject({ peerId: 'bob' })

@@ -5,10 +5,13 @@
  */
 import type { Failure } from '../shared/failure.js'
 import { Channel, type ChannelListener } from './channel.js'
+import type { RelayListener } from './channel-relay.js'
 import { decide, leading } from './majority.js'
+import type { RoutedPacket } from './packet.js'
 import { type ChannelPlatform, createPlatform } from './platform.js'
-import { dataBytesMax, isSignalData, type SignalingPeer } from './protocol.js'
+import { dataBytesMax, type Ice, isSignalData, type SignalingPeer } from './protocol.js'
 
+export type { RelayListener } from './channel-relay.js'
 export type { WebSocketLike } from './platform.js'
 export type { SignalingPeer } from './protocol.js'
 
@@ -25,6 +28,8 @@ export interface SignalingClientOptions extends Partial<ChannelPlatform> {
   incarnation?: number
   /** Called at each dial. */
   token?: () => string | Promise<string>
+  /** Without it, the servers relay nothing to or from this peer. */
+  relay?: RelayListener
   /** Called in order, never after `close()`. It may call any method. */
   onEvent: (event: SignalingEvent) => void
 }
@@ -52,7 +57,8 @@ export type SignalingEvent =
   | { type: 'forgotten' }
   /**
    * `signaling`: no server was reached at first, and the client goes on trying. `room-auth`: every
-   * server refused this peer, and the client has given up.
+   * server refused this peer, and the client has given up. `limit-exceeded`: a signal was too large,
+   * or the relay is above a server's quota.
    */
   | { type: 'failed'; failure: Failure }
 
@@ -128,6 +134,7 @@ export class SignalingClient {
         if (!this.#isSeen(peerId, channel)) this.#emit({ type: 'peer-left', peerId })
       },
       signal: (from, data) => this.#emit({ type: 'signal', from, data }),
+      overQuota: (message, max) => this.#exceeded(message, { limit: 'relayBytes', value: max }),
     }
     const settings = { identity: options, platform: this.#platform, listener }
     this.#channels = options.urls.map((url) => new Channel(url, settings))
@@ -157,6 +164,37 @@ export class SignalingClient {
   kick(): void {
     if (this.#state !== 'open') return
     for (const channel of this.#channels) channel.kick()
+  }
+
+  /**
+   * For a page that suspects a change of its network. Like `kick`, but a socket that is silent for
+   * three round trips, and at least a second, is given up and dialed again.
+   */
+  probe(): void {
+    if (this.#state !== 'open') return
+    for (const channel of this.#channels) channel.probe()
+  }
+
+  /** The STUN and TURN servers that the signaling servers named last. */
+  get iceServers(): Ice['servers'] {
+    return this.#channels.flatMap((channel) => channel.iceServers)
+  }
+
+  /** The routes to each peer that a server relays to. */
+  get routes(): ReadonlyMap<string, readonly string[]> {
+    const routes = new Map<string, string[]>()
+    for (const channel of this.#channels) {
+      for (const peerId of channel.peers.keys()) {
+        const route = channel.routeTo(peerId)
+        if (route) routes.set(peerId, [...(routes.get(peerId) ?? []), route])
+      }
+    }
+    return routes
+  }
+
+  /** Sends a packet at once. It is dropped if its route is gone. */
+  relay(packet: RoutedPacket): void {
+    for (const channel of this.#channels) channel.relay(packet)
   }
 
   /** Whether any server is reached. */
@@ -212,12 +250,15 @@ export class SignalingClient {
 
   /**
    * Sends opaque text to a peer of the room, through any server that sees it. False if no server
-   * does, or if too much is waiting already. True does not guarantee delivery. Throws RangeError
-   * for more than `dataBytesMax` bytes of UTF-8.
+   * does, or if too much is waiting already. True does not guarantee delivery. More than
+   * `dataBytesMax` bytes of UTF-8 give false and a `failed` event.
    */
   signal(to: string, data: string): boolean {
-    if (!isSignalData(data))
-      throw new RangeError(`data: expected at most ${dataBytesMax} bytes, got ${data.length} or more`)
+    if (!isSignalData(data)) {
+      const message = `expected a signal of at most ${dataBytesMax} bytes for peer ${to}, got ${data.length} or more`
+      this.#exceeded(message, { limit: 'signalBytes', value: dataBytesMax })
+      return false
+    }
     return this.#channels.some((channel) => channel.peers.has(to) && channel.signal(to, data))
   }
 
@@ -337,6 +378,10 @@ export class SignalingClient {
 
   #isSeen(peerId: string, except?: Channel): boolean {
     return this.#channels.some((channel) => channel !== except && channel.peers.has(peerId))
+  }
+
+  #exceeded(message: string, details: { limit: string; value: number }): void {
+    this.#emit({ type: 'failed', failure: { code: 'limit-exceeded', message, details } })
   }
 
   #authFailure(): Failure {

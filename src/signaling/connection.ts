@@ -6,6 +6,7 @@
 import type { RawData, WebSocket } from 'ws'
 import { TokenBucket } from './bucket.js'
 import type { SignalingLimits } from './limits.js'
+import { type Packet, readPacket, writePacket } from './packet.js'
 import {
   type ClientMessage,
   closeCodes,
@@ -21,6 +22,8 @@ export interface Member extends RoomMember {
   readonly connection: Connection
   /** Whether its client understands `forgotten`. */
   readonly knowsForgotten: boolean
+  /** Whether packets are passed on to and from it. */
+  readonly relays: boolean
 }
 
 /** The place of a connection that has entered a room. */
@@ -46,6 +49,8 @@ export interface ConnectionListener {
    */
   enter(connection: Connection, message: Enter): void
   message(connection: Connection, seat: Seat, message: SeatedMessage): void
+  /** `bytes`: the size of its frame. Packets count towards quotas of bytes, not towards the rate of frames. */
+  packet(seat: Seat, packet: Packet, bytes: number): void
   refused(reason: Refusal): void
   /**
    * The connection gave up its seat: it is closing, or gone. `isGoodbye`: the client ended it.
@@ -117,21 +122,28 @@ export class Connection {
   }
 
   send(message: ServerMessage): void {
+    this.#write(JSON.stringify(message))
+  }
+
+  sendPacket(packet: Packet): void {
+    this.#write(writePacket(packet))
+  }
+
+  #write(frame: string | Uint8Array): void {
     if (!this.open) return
-    const text = JSON.stringify(message)
-    if (this.#socket.bufferedAmount + text.length > this.#limits.bufferedBytes) {
+    if (this.#socket.bufferedAmount + frame.length > this.#limits.bufferedBytes) {
       this.refuse('slow', 'did not read what was sent')
       return
     }
-    this.#socket.send(text)
+    this.#socket.send(frame)
   }
 
   /** Sends the reason, closes with its code, and gives up the seat at once. */
-  refuse(reason: Refusal, message: string): void {
+  refuse(reason: Refusal, message: string, max?: number): void {
     if (!this.open) return
     this.#listener.refused(reason)
     // A client that does not read would not read this frame either.
-    if (reason !== 'slow') this.#socket.send(JSON.stringify({ type: 'error', code: reason, message }))
+    if (reason !== 'slow') this.#socket.send(JSON.stringify({ type: 'error', code: reason, message, max }))
     this.close(refusals[reason], reason)
   }
 
@@ -163,12 +175,17 @@ export class Connection {
   #onFrame(data: RawData, isBinary: boolean): void {
     if (!this.open) return
     this.#listener.frameReceived()
-    if (!this.#withinRate()) return
+    const relaying = isBinary && this.#state.name === 'seated' && this.#state.seat.member.relays && this.#state.seat
+    if (!relaying && !this.#withinRate()) return
     const bytes = Array.isArray(data) ? Buffer.concat(data) : data
-    if (isBinary) {
+    if (isBinary && !relaying) {
       this.refuse('malformed', 'expected a text frame')
     } else if (bytes.byteLength > this.#limits.frameBytes) {
       this.refuse('too-large', `expected a frame of at most ${this.#limits.frameBytes} bytes`)
+    } else if (relaying) {
+      const packet = readPacket(bytes instanceof Uint8Array ? bytes : new Uint8Array(bytes))
+      if (packet) this.#listener.packet(relaying, packet, bytes.byteLength)
+      else this.refuse('malformed', 'expected a packet')
     } else {
       const parsed = parseClientMessage(bytes.toString())
       if (parsed.ok) this.#onMessage(parsed.message)

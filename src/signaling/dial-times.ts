@@ -29,6 +29,22 @@ export const pongMs = 5_000
  */
 export const stableMs = 1_000
 
+/**
+ * A socket that has brought a packet within `pingMs` is probed after this much silence, ms: links
+ * depend on it, and their peers ping each second.
+ */
+export const relaySilenceMs = 1_500
+/** How long a client relays nothing after it has exceeded a quota, ms, so that the quota refills. */
+export const relayPauseMs = 10_000
+
+/**
+ * How long a socket that is suspected dead has for a pong, ms, given its round trip. Three round
+ * trips, and at least a second, let TCP repeat a lost segment.
+ */
+export function probeLimitMs(rttMs: number): number {
+  return Math.min(pongMs, Math.max(1_000, 3 * rttMs))
+}
+
 /** The time that a dial has after so many failures in a row, ms. */
 export function dialLimitMs(failures: number): number {
   return Math.min(dialMsMax, dialMs * 2 ** failures)

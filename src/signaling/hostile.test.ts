@@ -26,8 +26,8 @@ describe('one bad frame ends its own connection and nothing else', () => {
     ['a register before enter', ['{"type":"register","roomId":"x","existing":false}'], 'not-entered', 1008],
     ['a second enter', [entered, entered], 'already-entered', 1008],
     ['data that is no string', [entered, signal({ a: 1 })], 'malformed', 1008],
-    ['data too long', [entered, signal('x'.repeat(dataBytesMax + 1))], 'malformed', 1008],
-    ['data too long in bytes', [entered, signal('ü'.repeat(dataBytesMax / 2 + 1))], 'malformed', 1008],
+    ['data too long', [entered, signal('x'.repeat(dataBytesMax + 1))], 'too-large', 1009],
+    ['data too long in bytes', [entered, signal('ü'.repeat(dataBytesMax / 2 + 1))], 'too-large', 1009],
     ['a frame too long', [entered, signal('x'.repeat(frameBytesMax))], 'too-large', 1009],
   ])('%s', async (_name, frames, code, closeCode) => {
     const server = await bench.server()

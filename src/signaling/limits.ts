@@ -38,6 +38,17 @@ export interface SignalingLimits {
    * may be reloading. After that the next peer to arrive founds the room anew.
    */
   roomLeftMs: number
+  /** Relayed bytes of one room: the steady rate, and how many may come on top of it. */
+  relayBytesPerSecond: number
+  relayBytesBurst: number
+  /** The same for one address, over all its rooms. */
+  relayAddressBytesPerSecond: number
+  relayAddressBytesBurst: number
+  /** STUN answers each second: in all, and to one address. Further requests are dropped. */
+  stunPerSecond: number
+  stunAddressPerSecond: number
+  /** How long TURN credentials are valid, ms. Clients get new ones after half of that time. */
+  turnCredentialMs: number
 }
 
 export const defaultSignalingLimits: Readonly<SignalingLimits> = {
@@ -54,6 +65,16 @@ export const defaultSignalingLimits: Readonly<SignalingLimits> = {
   roomIdleMs: 60_000,
   // Four times as long as a reload takes on a slow desktop.
   roomLeftMs: 2_000,
+  relayBytesPerSecond: 512 * 1024,
+  // Four newcomers to a full store of 16 MiB.
+  relayBytesBurst: 64 * 1024 * 1024,
+  // Four rooms at their quota.
+  relayAddressBytesPerSecond: 2 * 1024 * 1024,
+  relayAddressBytesBurst: 256 * 1024 * 1024,
+  stunPerSecond: 10_000,
+  // A page that joins a full room asks once for each peer and network interface.
+  stunAddressPerSecond: 200,
+  turnCredentialMs: 3_600_000,
 }
 
 /** The longest delay of a timer, ms. Node fires a longer one at once. */

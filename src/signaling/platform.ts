@@ -2,7 +2,8 @@
 
 /** The used part of a WebSocket. The browser's and the one of the `ws` package both fit. */
 export interface WebSocketLike {
-  send(data: string): void
+  binaryType?: string
+  send(data: string | Uint8Array<ArrayBuffer>): void
   close(code?: number, reason?: string): void
   addEventListener(type: 'open' | 'error', listener: () => void): void
   addEventListener(type: 'message', listener: (event: { data: unknown }) => void): void

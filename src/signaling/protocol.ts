@@ -2,7 +2,7 @@
  * The messages between the signaling server and its clients. They are JSON text frames, with one
  * tagged union for each direction. Both sides check them by a schema, since neither trusts the
  * other. `data` is opaque here: with a room secret it is encrypted, and `room` is a hash. This file
- * runs in pages and in Node.
+ * runs in pages and in Node. Binary frames are in `packet.ts`.
  */
 import * as v from 'valibot'
 
@@ -52,17 +52,31 @@ export const refusals = {
   'server-full': 4006,
   origin: 4007,
   'address-full': 4008,
+  'relay-quota': 4009,
 } as const
 export type Refusal = keyof typeof refusals
 export const refusalNames = Object.keys(refusals) as readonly Refusal[]
 
-/** Close codes without an `error` frame before them. */
-export const closeCodes = { normal: 1000, shutdown: 1001 } as const
+/** Close codes without an `error` frame before them. `lost`: the client dials again, so this is no goodbye. */
+export const closeCodes = { normal: 1000, shutdown: 1001, lost: 4000 } as const
 
 export const roomSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(roomLengthMax))
 export const idSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(idLengthMax))
 const dataSchema = v.pipe(v.string(), v.maxBytes(dataBytesMax))
-const peerSchema = v.object({ peerId: idSchema, browserId: idSchema })
+/** `relays`: the server passes packets on to and from this peer. */
+const peerSchema = v.object({ peerId: idSchema, browserId: idSchema, relays: v.optional(v.boolean()) })
+const iceSchema = v.object({
+  /** The UDP port at which this server answers STUN. The client knows the host, which a proxy hides from the server. */
+  stunPort: v.exactOptional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535))),
+  servers: v.array(
+    v.object({
+      urls: v.array(v.string()),
+      username: v.exactOptional(v.string()),
+      credential: v.exactOptional(v.string()),
+    }),
+  ),
+})
+export type Ice = v.InferOutput<typeof iceSchema>
 
 const clientMessageSchema = v.variant('type', [
   v.object({
@@ -84,6 +98,10 @@ const clientMessageSchema = v.variant('type', [
      * malformed.
      */
     knowsForgotten: v.optional(v.boolean()),
+    /** Whether this client understands the message `ice`. */
+    knowsIce: v.optional(v.boolean()),
+    /** Whether this client sends and takes packets. */
+    relays: v.optional(v.boolean()),
   }),
   /**
    * Compare-and-set of the room's id (N1). `existing`: the room was founded before, and this peer
@@ -114,7 +132,10 @@ const serverMessageSchema = v.variant('type', [
      * find out.
      */
     tellsForgotten: v.optional(v.boolean()),
+    ice: v.optional(iceSchema),
   }),
+  /** Replaces the `ice` of `entered` before its credentials expire. */
+  v.object({ type: v.literal('ice'), ice: iceSchema }),
   /**
    * The id that has won, which may differ from the one that the client asked for. Also sent without
    * a question, when another peer registers the room.
@@ -131,7 +152,7 @@ const serverMessageSchema = v.variant('type', [
    */
   v.object({ type: v.literal('wait'), ms: v.pipe(v.number(), v.minValue(0), v.maxValue(waitMsMax)) }),
   /** Sent again for a known peer that has come back on a new connection. */
-  v.object({ type: v.literal('peer-entered'), peerId: idSchema, browserId: idSchema }),
+  v.object({ type: v.literal('peer-entered'), ...peerSchema.entries }),
   v.object({ type: v.literal('peer-left'), peerId: idSchema }),
   v.object({ type: v.literal('signal'), from: idSchema, data: dataSchema }),
   v.object({ type: v.literal('pong') }),
@@ -143,12 +164,16 @@ const serverMessageSchema = v.variant('type', [
     type: v.literal('error'),
     code: v.pipe(v.string(), v.maxLength(idLengthMax)),
     message: v.pipe(v.string(), v.maxLength(messageLengthMax)),
+    /** With `relay-quota`: the quota, bytes a second. */
+    max: v.optional(v.number()),
   }),
 ])
 export type ServerMessage = v.InferOutput<typeof serverMessageSchema>
 export type SignalingPeer = v.InferOutput<typeof peerSchema>
 
-export type Parsed<M> = { ok: true; message: M } | { ok: false; code: 'malformed' | 'version'; reason: string }
+export type Parsed<M> =
+  | { ok: true; message: M }
+  | { ok: false; code: 'malformed' | 'version' | 'too-large'; reason: string }
 
 export function parseClientMessage(text: string): Parsed<ClientMessage> {
   return parse(text, clientMessageSchema)
@@ -170,6 +195,9 @@ function parse<M extends ClientMessage | ServerMessage>(text: string, schema: v.
   const path = v.getDotPath(result.issues[0]) ?? 'the frame'
   if (path === 'version') {
     return { ok: false, code: 'version', reason: `expected signaling version ${signalingVersion}` }
+  }
+  if (result.issues[0].type === 'max_bytes') {
+    return { ok: false, code: 'too-large', reason: `expected a signal of at most ${dataBytesMax} bytes` }
   }
   // Names the field but not its value, since the frame may carry a token.
   return { ok: false, code: 'malformed', reason: `unexpected ${path.slice(0, idLengthMax)}` }

@@ -25,12 +25,33 @@ export interface SignalingMetrics {
   readonly peers: number
   /** Frames received. */
   readonly messages: number
-  /** Signals passed on, and signals whose receiver was not in the room. */
+  /** Signals passed on, and signals and packets whose receiver was not in the room. */
   readonly signals: number
   readonly undeliverable: number
   /** Rooms that were given an id. */
   readonly registrations: number
+  /** Packets of `server-relay` links that were passed on, and their bytes. */
+  readonly relayPackets: number
+  readonly relayBytes: number
+  /** Datagrams at the STUN port: answered, no binding request, and above a rate limit. */
+  readonly stunAnswers: number
+  readonly stunMalformed: number
+  readonly stunLimited: number
   readonly refused: Readonly<Record<RefusalReason, number>>
 }
 
 export type RefusalReason = Refusal
+
+/** A STUN or TURN server, as in `RTCIceServer`. */
+export interface IceServer {
+  readonly urls: string | readonly string[]
+  readonly username?: string
+  readonly credential?: string
+}
+
+export interface StunOptions {
+  /** The UDP port, usually 3478; 0 takes any free port. */
+  readonly port: number
+  /** Default: all addresses of this machine, whatever the server's `host` is, since no proxy passes STUN on. */
+  readonly host?: string
+}

@@ -8,11 +8,13 @@ import type { Server as HttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
+import { IceOffer } from './ice.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
 import { settleMsDefault, waitMsMax } from './protocol.js'
-import type { Authorize, SignalingMetrics } from './public.js'
+import type { Authorize, IceServer, SignalingMetrics, StunOptions } from './public.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
 import { type RoomIds, readStateFile, StateFile } from './state-file.js'
+import { StunServer } from './stun.js'
 
 export const signalingPortDefault = 4444
 
@@ -60,11 +62,27 @@ export interface SignalingServerOptions {
    * and the header is ignored.
    */
   trustProxy?: boolean | number
+  /**
+   * Answers STUN binding requests, so that browsers in different networks connect directly. Pages
+   * send them to the host of their signaling URL. Default: no STUN.
+   */
+  stun?: StunOptions
+  /** More STUN and TURN servers, for pages that give no `iceServers` of their own. */
+  iceServers?: readonly IceServer[]
+  /**
+   * coturn's `static-auth-secret`. Each page that enters a room gets short-lived credentials for
+   * the TURN servers in `iceServers` that have none.
+   */
+  turnSecret?: string
+  /** False: passes on no frames between peers that cannot connect. Default: true, within `limits`. */
+  relay?: boolean
 }
 
 export interface SignalingServer {
   /** A URL that can be opened from this machine, such as `ws://localhost:4444`. */
   readonly url: string
+  /** The UDP port at which it answers STUN, or null. */
+  readonly stunPort: number | null
   /**
    * Ends all connections and frees the port, so that another server may listen on it at once.
    * Idempotent.
@@ -93,7 +111,7 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
   const { stateFile } = options
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
   const server = new WebSocketSignalingServer(options, ids)
-  await server.listen()
+  await server.listen(options.stun)
   return server
 }
 
@@ -112,6 +130,7 @@ class WebSocketSignalingServer implements SignalingServer {
   readonly #state: StateFile | null
   readonly #sockets: WebSocketServer
   readonly #onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => this.#upgrade(request, socket, head)
+  #stun: StunServer | null = null
   #closing: Promise<void> | null = null
   /** The last known URL, so that it can still be read after the server has closed. */
   #url: string | undefined
@@ -135,6 +154,9 @@ class WebSocketSignalingServer implements SignalingServer {
       throw new RangeError(`trustProxy: expected a boolean or how many proxies there are, got ${options.trustProxy}`)
     }
     this.#limits = completeLimits(options.limits)
+    const { relay = true } = options
+    if (typeof relay !== 'boolean') throw new TypeError(`relay: expected a boolean, got ${typeof relay}`)
+    const offer = new IceOffer(options.iceServers ?? [], options.turnSecret, this.#limits.turnCredentialMs)
     this.#port = port
     this.#host = options.host
     this.#attached = server !== undefined
@@ -152,6 +174,12 @@ class WebSocketSignalingServer implements SignalingServer {
       limits: this.#limits,
       settleMs: ids ? 0 : settleMs,
       authorize: options.authorize,
+      relays: relay,
+      ice: () => {
+        const servers = offer.issue()
+        if (this.#stun) return { stunPort: this.#stun.port, servers }
+        return servers.length > 0 ? { servers } : null
+      },
       ids: ids ?? [],
       onRoomIds: () => this.#state?.changed(),
     })
@@ -171,7 +199,17 @@ class WebSocketSignalingServer implements SignalingServer {
     return this.#url
   }
 
-  async listen(): Promise<void> {
+  get stunPort(): number | null {
+    return this.#stun?.port ?? null
+  }
+
+  async listen(stun: StunOptions | undefined): Promise<void> {
+    try {
+      if (stun !== undefined) this.#stun = await StunServer.listen(stun, this.#limits)
+    } catch (error) {
+      await this.#service.close()
+      throw error
+    }
     this.#http.on('upgrade', this.#onUpgrade)
     if (!this.#attached) await this.#listenAtPort()
     try {
@@ -192,6 +230,7 @@ class WebSocketSignalingServer implements SignalingServer {
         })
       })
     } catch (error) {
+      await this.#stun?.close()
       await this.#service.close()
       throw error
     }
@@ -206,7 +245,7 @@ class WebSocketSignalingServer implements SignalingServer {
   }
 
   metrics(): SignalingMetrics {
-    return this.#service.metrics()
+    return { ...this.#service.metrics(), stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
   }
 
   async #shutDown(): Promise<void> {
@@ -214,6 +253,7 @@ class WebSocketSignalingServer implements SignalingServer {
     this.#http.off('upgrade', this.#onUpgrade)
     const ended = this.#attached ? null : new Promise<void>((resolve) => this.#http.close(() => resolve()))
     await this.#service.close()
+    await this.#stun?.close()
     await this.#state?.close()
     if (!this.#attached) this.#http.closeAllConnections()
     await ended
@@ -345,7 +385,9 @@ function nameOrigin(origin = ''): string {
 
 /** The text format that Prometheus reads. */
 function formatMetrics({ refused, ...counters }: SignalingMetrics): string {
-  const lines = Object.entries(counters).map(([name, value]) => `comity_signaling_${name} ${value}`)
+  const lines = Object.entries(counters).map(
+    ([name, value]) => `comity_signaling_${name.replace(/[A-Z]/g, '_$&').toLowerCase()} ${value}`,
+  )
   for (const [reason, count] of Object.entries(refused)) {
     lines.push(`comity_signaling_refused{reason="${reason}"} ${count}`)
   }

@@ -13,8 +13,19 @@ import {
   type SeatedMessage,
 } from './connection.js'
 import type { SignalingLimits } from './limits.js'
-import { closeCodes, type Enter, type Refusal, refusalNames, refusals, type ServerMessage } from './protocol.js'
+import type { Packet } from './packet.js'
+import {
+  closeCodes,
+  type Enter,
+  type Ice,
+  type Refusal,
+  refusalNames,
+  refusals,
+  type ServerMessage,
+  type SignalingPeer,
+} from './protocol.js'
 import type { Authorize, RefusalReason, SignalingMetrics } from './public.js'
+import { RelayQuotas } from './relay-quotas.js'
 import { Rooms } from './rooms.js'
 import type { RoomIds } from './state-file.js'
 
@@ -31,6 +42,9 @@ export interface ServiceOptions {
   readonly limits: SignalingLimits
   readonly settleMs: number
   readonly authorize: Authorize | undefined
+  readonly relays: boolean
+  /** The STUN and TURN servers for one client, or null if there are none. */
+  readonly ice: () => Ice | null
   /** The ids of the rooms that the server knew before it restarted. */
   readonly ids: RoomIds
   /** Called when `roomIds` may have changed. */
@@ -52,6 +66,13 @@ export class SignalingService implements ConnectionListener {
    * forgotten.
    */
   readonly #forgetTimers = new Map<Seat['room'], NodeJS.Timeout>()
+  /** Null if the server relays nothing. */
+  readonly #quotas: RelayQuotas | null
+  readonly #ice: () => Ice | null
+  /** For connections that were given credentials: sends new ones. */
+  readonly #iceTimers = new Map<Connection, NodeJS.Timeout>()
+  #relayPackets = 0
+  #relayBytes = 0
   #messages = 0
   #signals = 0
   #undeliverable = 0
@@ -64,6 +85,8 @@ export class SignalingService implements ConnectionListener {
     this.#limits = limits
     this.#authorize = options.authorize
     this.#onRoomIds = options.onRoomIds
+    this.#quotas = options.relays ? new RelayQuotas(limits) : null
+    this.#ice = options.ice
     this.#rooms = new Rooms({ limits, settleMs, ids, now: performance.now() })
     this.#pingTimer = setInterval(() => this.#onPingTimer(), limits.pingMs)
     this.#pingTimer.unref()
@@ -110,7 +133,7 @@ export class SignalingService implements ConnectionListener {
     return this.#rooms.ids(performance.now())
   }
 
-  metrics(): SignalingMetrics {
+  metrics(): Omit<SignalingMetrics, `stun${string}`> {
     this.#rooms.sweep(performance.now())
     const refused = refusalNames.map((reason) => [reason, this.#refused.get(reason) ?? 0] as const)
     return {
@@ -121,6 +144,8 @@ export class SignalingService implements ConnectionListener {
       signals: this.#signals,
       undeliverable: this.#undeliverable,
       registrations: this.#registrations,
+      relayPackets: this.#relayPackets,
+      relayBytes: this.#relayBytes,
       refused: Object.fromEntries(refused) as Record<RefusalReason, number>,
     }
   }
@@ -163,6 +188,20 @@ export class SignalingService implements ConnectionListener {
     else this.#signal(seat, message)
   }
 
+  /** A packet is dropped only together with one of the two connections, so both ends learn of it. */
+  packet({ room, member }: Seat, packet: Packet, bytes: number): void {
+    const { connection, peerId } = member
+    const excess = this.#quotas?.take(room, connection.handshake.address, bytes, performance.now())
+    const target = room.members.get(packet.peerId)
+    if (excess) connection.refuse('relay-quota', excess.message, excess.max)
+    else if (!target?.relays) this.#undeliverable += 1
+    else {
+      this.#relayPackets += 1
+      this.#relayBytes += bytes
+      target.connection.sendPacket({ ...packet, peerId })
+    }
+  }
+
   left({ room, member }: Seat, isGoodbye: boolean): void {
     // The room has already replaced this member, and has heard of its newer connection.
     if (!this.#rooms.leave(room, member, { now: performance.now(), isGoodbye })) return
@@ -172,6 +211,8 @@ export class SignalingService implements ConnectionListener {
 
   closed(connection: Connection): void {
     if (!this.#connections.delete(connection)) return
+    clearInterval(this.#iceTimers.get(connection))
+    this.#iceTimers.delete(connection)
     const { address } = connection.handshake
     const left = (this.#perAddress.get(address) ?? 1) - 1
     if (left > 0) this.#perAddress.set(address, left)
@@ -231,6 +272,7 @@ export class SignalingService implements ConnectionListener {
       incarnation,
       connection,
       knowsForgotten: message.knowsForgotten === true,
+      relays: this.#quotas !== null && message.relays === true,
     }
     const fromOtherLife = lastServerId !== undefined && lastServerId !== this.#serverId
     const result = this.#rooms.enter(message.room, member, { now: performance.now(), fromOtherLife })
@@ -242,11 +284,28 @@ export class SignalingService implements ConnectionListener {
     connection.seat({ room, member })
     replaced?.connection.refuse('replaced', 'the same peer has connected again')
     const others = [...room.members.values()].filter((other) => other !== member)
-    const peers = others.map((other) => ({ peerId: other.peerId, browserId: other.browserId }))
+    const peers = others.map(peerOf)
     const { roomId } = room
-    connection.send({ type: 'entered', serverId: this.#serverId, peers, roomId, tellsForgotten: true })
-    this.#tellOthers(room, member, { type: 'peer-entered', peerId, browserId })
+    const ice = message.knowsIce ? this.#ice() : null
+    if (ice?.servers.some(({ credential }) => credential)) this.#renewIce(connection)
+    connection.send({
+      type: 'entered',
+      serverId: this.#serverId,
+      peers,
+      roomId,
+      tellsForgotten: true,
+      ...(ice && { ice }),
+    })
+    this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
     this.#forgetInTime(room)
+  }
+
+  #renewIce(connection: Connection): void {
+    const renew = (): void => {
+      const ice = this.#ice()
+      if (ice) connection.send({ type: 'ice', ice })
+    }
+    this.#iceTimers.set(connection, setInterval(renew, this.#limits.turnCredentialMs / 2).unref())
   }
 
   #tellOthers(room: Seat['room'], member: Member, message: ServerMessage): void {
@@ -287,8 +346,13 @@ export class SignalingService implements ConnectionListener {
   }
 
   #onPingTimer(): void {
+    this.#quotas?.sweep(performance.now())
     this.#rooms.sweep(performance.now())
     this.#onRoomIds()
     for (const connection of this.#connections) connection.ping()
   }
+}
+
+function peerOf({ peerId, browserId, relays }: Member): SignalingPeer {
+  return { peerId, browserId, ...(relays && { relays }) }
 }

@@ -378,11 +378,11 @@ function selfOf({ claim, browserId }: TabStorage): Self {
 
 /** Adds the state of the page's own peer, which the room may not know yet. */
 function withOwnState(
-  { type, members }: Extract<HostEvent, { type: 'members' }>,
+  { members, ...rest }: Extract<HostEvent, { type: 'members' }>,
   self: PeerId,
   state: Uint8Array | null,
 ): HostEvent {
-  return { type, members: members.map((member) => (member.peerId === self ? { ...member, state } : member)) }
+  return { ...rest, members: members.map((member) => (member.peerId === self ? { ...member, state } : member)) }
 }
 
 async function answered<T>(run: () => Promise<T>, what = 'this peer could not begin'): Promise<Reply<T>> {

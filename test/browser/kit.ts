@@ -21,6 +21,8 @@ export type PageJoinOptions = Pick<
   | 'timing'
   | 'partition'
   | 'create'
+  | 'serverRelay'
+  | 'iceServers'
 >
 export type PageLockOptions = Omit<LockOptions, 'signal' | 'attributes'> & { attributes?: string }
 

@@ -177,7 +177,7 @@ test('[N6] an invited page hears that no member is there, and then that it canno
 }) => {
   const guest = await profile().open()
   await guest.page.evaluate(() => window.kit.wallIn(true))
-  await join(guest, { signaling: server.url, create: false, until: 'local' })
+  await join(guest, { signaling: server.url, create: false, until: 'local', serverRelay: false })
   await hears(guest, { reason: 'no-member', missing: [] })
   const host = await visit(profile(), { signaling: server.url })
   await hears(guest, { reason: 'unreachable', missing: [host.peerId] })

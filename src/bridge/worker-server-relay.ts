@@ -1,0 +1,36 @@
+/** Connects the page's signaling sockets with the network of its host, which starts later. */
+import type { ServerRoutes } from '../network/carried.js'
+import { ServerRelayNetwork } from '../network/server-relay.js'
+import type { Incarnation, PeerId } from '../raft/entry.js'
+import type { ServerRelayMessage, WorkerMessage } from './protocol.js'
+
+export class WorkerServerRelay {
+  readonly #post: (message: WorkerMessage) => void
+  #routes: ServerRoutes | null = null
+  #network: ServerRelayNetwork | null = null
+
+  constructor(post: (message: WorkerMessage) => void) {
+    this.#post = post
+  }
+
+  /** The network of the page's own host. */
+  open(peerId: PeerId, incarnation: Incarnation): ServerRelayNetwork {
+    this.#network = new ServerRelayNetwork({
+      peerId,
+      incarnation,
+      secret: crypto.getRandomValues(new Uint8Array(32)),
+      now: () => performance.now(),
+      send: (packet) => this.#post({ comity: 'packet', packet }),
+    })
+    if (this.#routes) this.#network.setRoutes(this.#routes)
+    return this.#network
+  }
+
+  receive(message: ServerRelayMessage): void {
+    if (message.comity === 'packet') this.#network?.receive(message.packet)
+    else {
+      this.#routes = message.routes
+      this.#network?.setRoutes(message.routes)
+    }
+  }
+}

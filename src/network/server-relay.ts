@@ -1,0 +1,97 @@
+/**
+ * Links through a signaling server, for peers that neither a direct link nor a third peer reaches
+ * (F4). The page has the sockets and passes bodies on. Keys, numbers, windows and the return to a
+ * direct link are those of `peer-relay.ts`. This file decides when such a link is opened.
+ */
+import type { FallbackNetwork, Reach, ServerPacket, ServerRoutes } from './carried.js'
+import type { LinkListener } from './link.js'
+import { type Medium, openWithinMs, PeerRelayNetwork, type PeerRelayOptions, patienceMs } from './peer-relay.js'
+
+/** How long a direct link may take before the server is used, ms: ten round trips of a slow line. */
+export const serverPatienceMs = 3_000
+
+/** How long a peer has to be missing before a link is opened, ms. */
+const patienceOf: Readonly<Record<Exclude<Reach, 'direct' | 'relayed'>, number>> = {
+  none: serverPatienceMs,
+  // The third peer gets one attempt.
+  routed: serverPatienceMs + patienceMs + openWithinMs,
+  // The silence has lasted longer than the patience already.
+  silent: 0,
+}
+
+const throughServer: Medium = {
+  kind: 'server-relay',
+  // Both lanes share one TCP stream, so a heartbeat may wait behind a window: 260 ms at 2 Mbit/s.
+  windowBytes: 64 * 1024,
+  // An answer passes the main threads of two pages, and the lines of both, twice.
+  openWithinMs: 3_000,
+  isReliable: true,
+}
+
+/** `secret` must not be that of another network, since both would draw the same nonces. */
+export interface ServerRelayOptions extends Pick<PeerRelayOptions, 'peerId' | 'incarnation' | 'secret'> {
+  /** A monotonic clock, ms. */
+  readonly now: () => number
+  readonly send: (packet: ServerPacket) => void
+}
+
+export class ServerRelayNetwork implements FallbackNetwork {
+  readonly #links: PeerRelayNetwork
+  readonly #now: () => number
+  #known: ServerRoutes = { wanted: [], routes: new Map() }
+  #reachOf: (peerId: string) => Reach = () => 'none'
+  /** Since when each wanted peer has had no link of another network, ms. */
+  #missingSince = new Map<string, number>()
+  /** The peers whose patience is over. */
+  readonly #due = new Set<string>()
+
+  constructor({ now, send, ...identity }: ServerRelayOptions) {
+    this.#now = now
+    this.#links = new PeerRelayNetwork({ ...identity, medium: throughServer, patience: 0 })
+    this.#links.carry({
+      get now(): number {
+        return now()
+      },
+      send: (route, peerId, lane, body) => send({ route, peerId, lane, body }),
+      routesTo: (peerId) => this.#known.routes.get(peerId) ?? [],
+      isLinked: (peerId) => !this.#due.has(peerId) || this.#links.has(peerId),
+      isDirect: (peerId) => this.#reachOf(peerId) === 'direct',
+      wanted: () => this.#known.wanted,
+    })
+  }
+
+  listen(listener: LinkListener): void {
+    this.#links.listen(listener)
+  }
+
+  close(): void {
+    this.#links.close()
+  }
+
+  /** A link whose route is gone is `lost`: the server's word is never a goodbye. */
+  setRoutes(known: ServerRoutes): void {
+    this.#known = known
+    this.#links.routesChanged()
+  }
+
+  /** The body may contain anything. */
+  receive({ route, peerId, lane, body }: ServerPacket): void {
+    this.#links.receive(route, peerId, lane, body)
+  }
+
+  tick(reachOf: (peerId: string) => Reach): void {
+    const now = this.#now()
+    const before = this.#missingSince
+    this.#reachOf = reachOf
+    this.#missingSince = new Map()
+    this.#due.clear()
+    for (const peerId of this.#known.wanted) {
+      const reach = reachOf(peerId)
+      if (reach === 'direct' || reach === 'relayed') continue
+      const since = before.get(peerId) ?? now
+      this.#missingSince.set(peerId, since)
+      if (now - since >= patienceOf[reach]) this.#due.add(peerId)
+    }
+    this.#links.tick()
+  }
+}
