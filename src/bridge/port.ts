@@ -4,6 +4,7 @@
 import { proxy, releaseProxy, wrap } from 'comlink'
 import type { HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
+import type { ServerPacket } from '../network/carried.js'
 import type { Failure } from '../shared/failure.js'
 import type {
   BeginRequest,
@@ -13,6 +14,7 @@ import type {
   HostPort,
   PageMessage,
   RegistrarApi,
+  ServerRelayMessage,
   WorkerApi,
   WorkerMessage,
 } from './protocol.js'
@@ -60,6 +62,8 @@ export class WorkerPort implements HostPort {
   #early: HostEvent[] = []
   /** Called when the link over a connection has ended. */
   onended: ((connectionId: string) => void) | null = null
+  /** Called with each packet for a signaling server. */
+  onpacket: ((packet: ServerPacket) => void) | null = null
   /** Set when the worker has stopped; see `whenLost`. */
   #loss: { readonly failure: Failure | null } | null = null
   #onlost: (failure: Failure | null) => void = () => {}
@@ -77,6 +81,7 @@ export class WorkerPort implements HostPort {
       if (data?.comity === 'event') this.#tell(data.event)
       else if (data?.comity === 'variables') this.onvariables?.(data.event)
       else if (data?.comity === 'ended') this.onended?.(data.connectionId)
+      else if (data?.comity === 'packet') this.onpacket?.(data.packet)
       else if (data?.comity === 'lost') this.#lose(data.failure)
     })
   }
@@ -133,6 +138,10 @@ export class WorkerPort implements HostPort {
 
   disconnect(connectionId: string, reason: 'local' | 'remote' | 'lost'): void {
     this.#post({ comity: 'disconnect', connectionId, reason })
+  }
+
+  relay(message: ServerRelayMessage): void {
+    this.#post(message)
   }
 
   close(): void {

@@ -91,9 +91,20 @@ function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Share
  * new `state` alone does not replace it.
  */
 function canContinue({ joining: first, peer }: Shared, joining: Joining): boolean {
-  const fixed = ({ urls, token, links, iceServers, storage, learnerOnly, state, channels, partition }: Joining) => {
+  const fixed = ({
+    urls,
+    token,
+    links,
+    iceServers,
+    storage,
+    learnerOnly,
+    state,
+    channels,
+    partition,
+    ...more
+  }: Joining) => {
     const declared = peer.storage === 'memory' ? null : state && [...state]
-    const ice = typeof iceServers === 'function' || iceServers
+    const ice = [typeof iceServers === 'function' || iceServers, more.hasIceServers, more.serverRelay]
     return JSON.stringify([urls, token !== null, links, ice, storage, learnerOnly, declared, channels, partition])
   }
   return fixed(first) === fixed(joining) && (first.create === joining.create || peer.members.length > 0)
@@ -104,6 +115,8 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.signaling !== undefined && first.urls.join() !== second.urls.join())
     throw new OptionsMismatchError('signaling')
   if (given.links !== undefined && first.links !== second.links) throw new OptionsMismatchError('links')
+  if (given.serverRelay !== undefined && first.serverRelay !== second.serverRelay)
+    throw new OptionsMismatchError('serverRelay')
   if (given.storage !== undefined && first.storage !== second.storage) throw new OptionsMismatchError('storage')
   if (given.role !== undefined && first.learnerOnly !== second.learnerOnly) throw new OptionsMismatchError('role')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')

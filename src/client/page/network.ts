@@ -12,6 +12,7 @@ import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../si
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
 import { IceServers } from './ice-servers.js'
+import { PageServerRelay } from './server-relay.js'
 import { TabSignaling } from './tab-signaling.js'
 import { Topology } from './topology.js'
 
@@ -35,6 +36,7 @@ export class PageNetwork {
   readonly #connection: RoomConnection
   readonly #events: PageNetworkEvents
   readonly #signaling: SignalingClient | null
+  readonly #serverRelay: PageServerRelay
   readonly #tabs: TabSignaling | null
   readonly #mesh: MeshManager
   readonly #topology = new Topology()
@@ -68,6 +70,7 @@ export class PageNetwork {
       resolve = settle
     })
     this.#entered = { promise, resolve }
+    this.#serverRelay = new PageServerRelay(port, () => this.#signaling)
     this.#mesh = this.#createMesh()
     this.#signaling = joining.urls.length > 0 ? this.#createSignaling() : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
@@ -130,6 +133,7 @@ export class PageNetwork {
   sendGoodbyes(goodbyes: readonly Goodbye[]): void {
     for (const { peerId, link, frame } of goodbyes) {
       if (link === 'webrtc' || link === 'webrtc-relayed') this.#mesh.sendPageFrame(peerId, frame)
+      else if (link === 'server-relay') this.#serverRelay.sendGoodbye(peerId, frame)
     }
   }
 
@@ -145,7 +149,7 @@ export class PageNetwork {
 
   #createMesh(): MeshManager {
     const { peerId } = this.#claimed
-    const given = () => this.#joining.iceServers
+    const given = () => (this.#joining.hasIceServers ? this.#joining.iceServers : (this.#signaling?.iceServers ?? []))
     const iceServers = new IceServers(given, (failure) => this.#events.failed(failure))
     return new MeshManager({
       peerId,
@@ -177,6 +181,7 @@ export class PageNetwork {
       browserId,
       incarnation: incarnation.counter,
       ...(token && { token: () => (this.#joining.token ?? token)() }),
+      ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
       onEvent: (event) => this.#onSignaling(event),
     })
   }
@@ -275,6 +280,7 @@ export class PageNetwork {
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = againIn === null ? null : setTimeout(() => this.#updateConnections(), againIn)
     this.#wanted = peers.filter(({ isPassive }) => !isPassive).map(({ peerId }) => peerId)
+    this.#serverRelay.want(this.#wanted)
     this.#mesh.setPeers(peers)
   }
 }

@@ -11,7 +11,7 @@ import type { PageNetwork, PageNetworkEvents } from './network.js'
 import type { PagePeer } from './peer.js'
 
 /** The port to a worker, without the transfer of channels. */
-export type PeerPort = Omit<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'forget'>
+export type PeerPort = Omit<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'onpacket' | 'relay' | 'forget'>
 
 /** A page's signaling, and its connections to other browsers. */
 export type PageLinks = Pick<PageNetwork, keyof PageNetwork>
