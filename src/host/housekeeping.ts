@@ -1,6 +1,7 @@
 /** What a host does regularly: retries, leases, members, and pings. */
 import { votersOf } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
+import { reachOf } from './members/reach.js'
 import type { HostParts } from './parts.js'
 import { Pings } from './wire/pings.js'
 
@@ -45,6 +46,7 @@ export class Housekeeping {
     history.tick()
     page.tick()
     relay.tick()
+    this.#parts.options.fallback?.tick((peerId) => reachOf(peerId, this.#parts.peers, relay))
     presence.tick()
     if (!timing.idle.isCalm) this.#pingNeighbours()
     else if (leadership.leading) page.beat()

@@ -2,7 +2,7 @@
 
 import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
-import type { CarriedNetwork } from '../network/carried.js'
+import type { CarriedNetwork, FallbackNetwork } from '../network/carried.js'
 import type { Network } from '../network/link.js'
 import type { Entry, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
@@ -33,6 +33,8 @@ export interface HostOptions {
   readonly networks: readonly Network[]
   /** Links through a third peer, to peers without a direct link (F4). Default: no such links. */
   readonly relays?: CarriedNetwork
+  /** Links through the signaling servers (F4). */
+  readonly fallback?: FallbackNetwork
   /** The seed for the random election time-outs of this peer. */
   readonly seed: number
   readonly learnerOnly: boolean

@@ -81,7 +81,7 @@ export class HostParts {
     this.options = options
     const { self, storage, stored, clock } = options
     const abilities = { ...productAbilities, ...options.abilities }
-    this.networks = options.relays ? [...options.networks, options.relays] : options.networks
+    this.networks = [...options.networks, options.relays, options.fallback].filter((network) => network !== undefined)
     this.turns = new Turns(this)
     this.inbox = new Inbox(this)
     this.outputs = new Outputs(this)

@@ -110,6 +110,7 @@ export class TestContext implements HostContext {
     isReachable: (peerId: PeerId) => this.linked.has(peerId),
     buffered: () => this.buffered,
     link: (peerId: PeerId) => (this.linked.has(peerId) ? { kind: 'webrtc' } : null),
+    linksTo: (peerId: PeerId) => (this.linked.has(peerId) ? [{ link: { kind: 'webrtc' }, isSilent: false }] : []),
     strangers: () => this.strangers,
     sendToStranger: (to: PeerId, { claim }: { readonly claim: HistoryClaim }) => this.claims.push({ to, claim }),
     frameFor: (peer: Peer, items: readonly Item[]) => encode([peer.peerId, items]),

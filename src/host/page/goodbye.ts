@@ -3,6 +3,7 @@
  * voters leaves its vote to the other one with them (M2). Only the page keeps that vote, so once
  * the page has destroyed it, it cannot be used any more.
  */
+import type { Link } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
@@ -74,7 +75,9 @@ export class Testament {
     this.#isDirty = false
     const { peers } = this.#context
     const { session, lastNumber } = this.#session()
-    const lives = peers.all().map(({ peerId, incarnation }) => `${peerId}.${incarnation.counter}`)
+    const lives = peers
+      .all()
+      .map(({ peerId, incarnation }) => `${peerId}.${incarnation.counter}.${this.#waysTo(peerId).map(({ id }) => id)}`)
     const heir = this.#heir()
     const key = `${session} ${lastNumber} ${this.#vote()?.term} ${heir} ${lives.join()}`
     if (key === this.#sentKey) return
@@ -87,14 +90,25 @@ export class Testament {
     return this.#withdrawal === null ? this.#context.raft.promisedVote : null
   }
 
+  /** The links beside which the page sends its goodbye to that peer. */
+  #waysTo(peerId: PeerId): readonly Link[] {
+    const { peers } = this.#context
+    const links = peers.linksTo(peerId).map(({ link }) => link)
+    // A link through the server and a direct one take over from each other at any time.
+    const usesAll = links.some(({ kind }) => kind === 'server-relay')
+    const best = peers.link(peerId)
+    // The page has no channel of its own to a peer that is reached through another one.
+    return (usesAll || !best ? links : [best]).filter(({ kind }) => kind !== 'peer-relay')
+  }
+
   #send(heir: PeerId | null = this.#heir()): void {
     const { peers } = this.#context
     const goodbyes = peers.all().flatMap((peer): Goodbye[] => {
-      const link = peers.link(peer.peerId)
-      // The page has no channel of its own to a peer that is reached through another one.
-      if (!link || link.kind === 'peer-relay') return []
       const { peerId, incarnation } = peer
-      return [{ peerId, incarnation, link: link.kind, frame: peers.frameFor(peer, [this.goodbye(peerId, heir)]) }]
+      return this.#waysTo(peerId).map((link) => {
+        const frame = peers.frameFor(peer, [this.goodbye(peerId, heir)])
+        return { peerId, incarnation, link: link.kind, frame: link.sealGoodbye?.(frame) ?? frame }
+      })
     })
     this.#number += 1
     this.#voteSent = this.#vote()?.term ?? null

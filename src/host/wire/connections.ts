@@ -103,7 +103,7 @@ export class Connections {
   /**
    * The link that carries the frames to a peer: the newest one with a greeting, since an older one
    * may have failed unnoticed. A link that the page relays is used only if there is no other. One
-   * through a third peer is used only if no other one was heard lately: it may bring the heartbeats
+   * through a third peer or a server is used only if no other one was heard lately: it may bring the heartbeats
    * that a failing link does not (M5).
    */
   best(peerId: PeerId): Connection | null {
@@ -111,12 +111,20 @@ export class Connections {
     let relayed: Connection | null = null
     for (const connection of this.#connections.values()) {
       if (connection.peer?.peerId !== peerId) continue
-      if (isThroughPeer(connection)) relayed = connection
-      else if (connection.link.kind !== 'webrtc-relayed' || !best || best.link.kind === 'webrtc-relayed')
+      if (isCarried(connection)) {
+        if (!relayed || this.isFresh(connection) || !this.isFresh(relayed)) relayed = connection
+      } else if (connection.link.kind !== 'webrtc-relayed' || !best || best.link.kind === 'webrtc-relayed')
         best = connection
     }
     if (!relayed || !best) return best ?? relayed
     return this.isFresh(best) || !this.isFresh(relayed) ? best : relayed
+  }
+
+  /** All links to a peer. Only peers of this history are pinged, so only theirs can be silent. */
+  linksTo(peerId: PeerId): readonly { readonly link: Link; readonly isSilent: boolean }[] {
+    return [...this.#connections.values()]
+      .filter(({ link }) => link.peerId === peerId)
+      .map((connection) => ({ link: connection.link, isSilent: connection.peer !== null && !this.isFresh(connection) }))
   }
 
   /** True if a frame came over this link lately. */
@@ -139,7 +147,7 @@ export class Connections {
     return this.best(peerId) !== null && heardAt !== undefined && now - heardAt < within
   }
 
-  /** True if the peer was heard lately over a direct link. */
+  /** True if the peer was heard lately over a link that no third peer carries. */
   isDirect(peerId: PeerId): boolean {
     for (const connection of this.#connections.values())
       if (connection.peer?.peerId === peerId && !isThroughPeer(connection) && this.isFresh(connection)) return true
@@ -175,4 +183,9 @@ export class Connections {
 /** True for a link whose frames another peer passes on (F4). */
 export function isThroughPeer(connection: Connection | null): boolean {
   return connection?.link.kind === 'peer-relay'
+}
+
+/** True for a link whose frames another peer or a signaling server passes on (F4). */
+export function isCarried(connection: Connection | null): boolean {
+  return isThroughPeer(connection) || connection?.link.kind === 'server-relay'
 }

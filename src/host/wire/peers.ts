@@ -7,7 +7,7 @@ import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
 import { type Abilities, productAbilities } from './abilities.js'
-import { type Connection, Connections, isThroughPeer } from './connections.js'
+import { type Connection, Connections, isCarried } from './connections.js'
 import { decodeFrame, emptyHeadCache, type Frame, type Item, sameIncarnation, sameLineage } from './frame.js'
 import { greetingVersion, type HelloItem } from './greeting.js'
 import { Handshake, type Problem } from './handshake.js'
@@ -208,7 +208,7 @@ export class Peers {
     this.#connections.rest(isResting)
   }
 
-  /** True if the peer is reachable over a direct link. */
+  /** True if the peer is reachable over a link that no third peer carries. */
   isDirect(peerId: PeerId): boolean {
     return this.#connections.isDirect(peerId)
   }
@@ -223,7 +223,7 @@ export class Peers {
     const ping: Item = { type: 'ping', time: this.#now() }
     for (const connection of this.#connections) {
       const { peer } = connection
-      if (!peer || isThroughPeer(connection) || !isThroughPeer(this.#connections.best(peer.peerId))) continue
+      if (!peer || isCarried(connection) || !isCarried(this.#connections.best(peer.peerId))) continue
       this.#outbox.sendNow(connection, peer, 'control', [ping])
     }
   }
@@ -248,6 +248,11 @@ export class Peers {
 
   link(peerId: PeerId): Link | null {
     return this.#connections.best(peerId)?.link ?? null
+  }
+
+  /** All links to that peer, also before its greeting. */
+  linksTo(peerId: PeerId): ReturnType<Connections['linksTo']> {
+    return this.#connections.linksTo(peerId)
   }
 
   /** All peers of this history that have sent a greeting. */
