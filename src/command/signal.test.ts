@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { Bench, within } from '../signaling/test-kit.js'
@@ -105,6 +106,28 @@ describe('comity signal', () => {
     }
   })
 
+  it('names its ICE servers to pages, and says so when the STUN port is taken', async () => {
+    const [environment, file] = [{ PORT: '0', HOST: '127.0.0.1' }, join(program.folder, 'secret')]
+    writeFileSync(file, 'secret\n')
+    const cli = run(environment, [
+      '--stun=127.0.0.1:0',
+      '--ice-server=turn:127.0.0.1',
+      '--turn-secret-file',
+      file,
+      '--no-relay',
+    ])
+    await cli.firstLine()
+    const enter = (peerId: string) =>
+      bench.entered(cli.output.stdout.trim(), 'room', peerId, { knowsIce: true, relays: true })
+    await enter('ann')
+    const { ice, peers } = (await enter('bob')).answer
+    expect(peers).toEqual([{ peerId: 'ann', browserId: 'browser of ann' }])
+    expect(ice?.servers).toMatchObject([{ urls: ['turn:127.0.0.1'], credential: expect.any(String) }])
+    const second = run({ ...environment, STUN: `127.0.0.1:${ice?.stunPort}` })
+    expect(await second.exited()).toBe(1)
+    expect(second.output.stderr).toContain(`port ${ice?.stunPort} is taken: choose another one by --stun or STUN`)
+  })
+
   it('prints its options, with their defaults', async () => {
     const cli = run({}, ['--help'])
     expect(await cli.exited()).toBe(0)
@@ -119,6 +142,9 @@ describe('comity signal', () => {
     [['--origin', 'a.example'], 'origins: expected an origin as in \'https://example.org\', got "a.example"'],
     [['--limit', 'rooms'], '--limit: expected NAME=NUMBER with a name of connections, '],
     [['--limit', 'rooms=0'], 'limits.rooms: expected a positive number, got 0'],
+    [['--stun', 'yes'], '--stun: expected 0 to 65535, got "yes"'],
+    [['--ice-server', '{'], '--ice-server: expected a URL or a JSON object'],
+    [['--turn-secret-file', 'missing'], '--turn-secret-file: ENOENT'],
     [['4444'], "Unexpected argument '4444'. "],
   ])('exits with 1 and says what is wrong with %j', async (args, message) => {
     const cli = run({}, args)
