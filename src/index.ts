@@ -94,5 +94,6 @@ export type {
 } from './client/variables/variable.js'
 export type { VariableVersion } from './client/variables/versions.js'
 export type { Limits, Timing } from './machine/command.js'
+export type { ConnectionReason } from './shared/failure.js'
 export type { StorageReason } from './shared/storage-fault.js'
 export type { Storable, Value } from './shared/value.js'

@@ -1,9 +1,10 @@
 /** Converts failures, as they are sent between worker and page, to the errors of the public API. */
-import type { Failure } from '../shared/failure.js'
+import type { ConnectionReason, Failure } from '../shared/failure.js'
 import type { StorageReason } from '../shared/storage-fault.js'
 import {
   BarrierBrokenError,
   ComityError,
+  ConnectionError,
   DeadlockError,
   type DeadlockStep,
   IncompatiblePeerError,
@@ -38,6 +39,8 @@ export function errorOf({ code, message, details = {} }: Failure): ComityError {
       return new IncompatiblePeerError(message)
     case 'signaling':
       return new SignalingError(message, { reason: signalingReasonOf(details['servers']) })
+    case 'connection':
+      return new ConnectionError(message, details['reason'] as ConnectionReason, String(details['peerId']))
     case 'unsupported':
       return new UnsupportedError(details['missing'] as Missing, message)
     case 'worker-blocked':

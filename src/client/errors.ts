@@ -1,4 +1,5 @@
 /** The errors of the public API. Each has a `code` that never changes; messages may change. */
+import type { ConnectionReason } from '../shared/failure.js'
 import type { StorageReason } from '../shared/storage-fault.js'
 import type { Booking, Slot } from './calendar-slots.js'
 import { ComityError } from './comity-error.js'
@@ -76,6 +77,22 @@ export class SignalingError extends ComityError {
   constructor(message: string, options: { cause?: unknown; reason?: SignalingReason } = {}) {
     super('signaling', message, { ...options, retryable: true })
     this.reason = options.reason ?? 'unreachable'
+  }
+}
+
+/**
+ * Signaling shows a peer, and neither a connection nor a relay reaches it. The message has the
+ * remedy. It comes as an `error` event and rejects no call, since the page goes on trying.
+ */
+export class ConnectionError extends ComityError {
+  override readonly name = 'ConnectionError'
+  readonly reason: ConnectionReason
+  readonly peerId: string
+
+  constructor(message: string, reason: ConnectionReason, peerId: string) {
+    super('connection', message, { retryable: true })
+    this.reason = reason
+    this.peerId = peerId
   }
 }
 

@@ -3,6 +3,8 @@
  * the RTCDataChannel or the page relays it (`relay.ts`).
  */
 
+import { isBreak } from './channel-error.js'
+
 export interface ChannelListener {
   /** Called at most once, and before the first message. */
   opened(): void
@@ -45,6 +47,7 @@ export class RtcChannel implements Channel {
   #listener: ChannelListener | undefined
   #wasOpened = false
   #wasClosed = false
+  #isBroken = false
 
   constructor(channel: RTCDataChannel) {
     this.#channel = channel
@@ -70,9 +73,11 @@ export class RtcChannel implements Channel {
     channel.onmessage = (event: MessageEvent) => this.#onMessage(event.data)
     channel.onbufferedamountlow = () => this.#listener?.drained()
     channel.onclose = () => this.#onClose()
-    // There is no handler for `error`: when the other side closes in an orderly way, the event
-    // "User-Initiated Abort" comes before `close`. In Firefox a transferred channel may be open
-    // already. A channel that is closed by now will fire no `close`.
+    channel.onerror = ({ error }) => {
+      this.#isBroken ||= isBreak(error)
+    }
+    // In Firefox a transferred channel may be open already. A channel that is closed by now will
+    // fire no `close`.
     if (channel.readyState === 'open') queueMicrotask(() => this.#open())
     else if (channel.readyState === 'closed') queueMicrotask(() => this.#onClose())
   }
@@ -106,6 +111,6 @@ export class RtcChannel implements Channel {
   #onClose(): void {
     if (this.#wasClosed) return
     this.#wasClosed = true
-    this.#listener?.closed('remote')
+    this.#listener?.closed(this.#isBroken ? 'lost' : 'remote')
   }
 }

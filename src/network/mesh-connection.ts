@@ -3,6 +3,7 @@
  * an id, which its signals carry. `mesh-remote.ts` decides between several attempts.
  */
 
+import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { Signal } from './mesh-signal.js'
 import type { Timers } from './timers.js'
@@ -58,6 +59,7 @@ export interface ConnectionOptions {
   readonly connectionId: string
   readonly isInitiator: boolean
   readonly iceServers: IceServerSource
+  readonly findings: IceFindings
   readonly timers: Timers
   readonly events: ConnectionEvents
 }
@@ -73,6 +75,7 @@ export class MeshConnection {
   #stableTimer: { cancel(): void } | undefined
   #isFresh = true
   #hasDescription = false
+  #isIceUp = false
 
   constructor(options: ConnectionOptions) {
     this.#options = options
@@ -111,6 +114,7 @@ export class MeshConnection {
       if (this.#hasDescription || signal.type !== (this.#options.isInitiator ? 'answer' : 'offer')) return
       this.#hasDescription = true
     }
+    this.#options.findings.noteSignal('remote', signal)
     this.#restartTimeout()
     if (this.#peer) this.#peer.signal(signal)
     else if (this.#pending.length < pendingMax) this.#pending.push(signal)
@@ -118,6 +122,19 @@ export class MeshConnection {
 
   send(bytes: Uint8Array): boolean {
     return this.#peer?.send(bytes) ?? false
+  }
+
+  /** The connection may be dead. It stays open, since the other page may only stand still. */
+  doubt(): void {
+    if (this.#state !== 'connected') return
+    this.#state = 'suspect'
+    this.#stableTimer?.cancel()
+    this.#options.events.onState()
+  }
+
+  /** The other peer is heard again. That ends a doubt, unless ICE shares it. */
+  trust(): void {
+    if (this.#state === 'suspect' && this.#isIceUp) this.#onConnected()
   }
 
   /** Closes the connection before it returns. */
@@ -146,7 +163,8 @@ export class MeshConnection {
 
   #open(SimplePeer: ConstructorParameters<typeof WebRtcPeer>[0], iceServers: RTCIceServer[]): void {
     if (this.#state === 'closed') return
-    const { isInitiator, events } = this.#options
+    const { isInitiator, findings, events } = this.#options
+    findings.noteServers(iceServers)
     try {
       this.#peer = new WebRtcPeer(SimplePeer, {
         isInitiator,
@@ -155,14 +173,18 @@ export class MeshConnection {
         onSignal: (signal) => {
           if (this.#state === 'closed') return
           this.#restartTimeout()
+          findings.noteSignal('local', signal)
           events.onSignal(signal)
         },
+        onIceError: (url, code) => findings.noteError(url, code),
+        onGathered: () => findings.noteGathered(),
+        onUnusable: (cause) => this.#giveUp(cause),
         onState: (state) => this.#onState(state),
         onData: (bytes) => {
           if (this.#state !== 'closed') events.onData(bytes)
         },
-        // If it was never connected, the attempt has failed, whatever the other side did.
-        onClosed: (reason) => this.close(this.#state === 'connecting' ? 'lost' : reason),
+        // Without a working path, a close cannot be the other side's goodbye.
+        onClosed: (reason) => this.close(this.#isIceUp ? reason : 'lost'),
       })
     } catch (error) {
       this.#giveUp(error)
@@ -192,15 +214,17 @@ export class MeshConnection {
 
   #onState(state: RTCPeerConnectionState): void {
     if (this.#state === 'closed') return
+    if (state !== 'closed') this.#isIceUp = state === 'connected'
     if (state === 'connected') this.#onConnected()
+    else if (state === 'disconnected') this.doubt()
     else if (state === 'failed') this.#onFailed()
   }
 
   #onConnected(): void {
     if (this.#state === 'connected') return
     this.#timer.cancel()
+    if (this.#state === 'connecting') this.#freshTimer = this.#startFreshTime()
     this.#state = 'connected'
-    this.#freshTimer = this.#startFreshTime()
     this.#stableTimer?.cancel()
     this.#stableTimer = this.#options.timers.after(stableMs, () => this.#options.events.onStable())
     this.#options.events.onState()

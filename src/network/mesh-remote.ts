@@ -4,6 +4,7 @@
  * a dial while it has no connection.
  */
 
+import { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import { type IceServerSource, MeshConnection } from './mesh-connection.js'
 import { type MeshMessage, newConnectionId, type Signal, signalText, wantText } from './mesh-signal.js'
@@ -29,6 +30,8 @@ export interface RemoteEvents {
   onConnection(connectionId: string, control: RTCDataChannel, bulk: RTCDataChannel): void
   onClosed(connectionId: string, reason: DownReason): void
   onState(state: RemoteState): void
+  /** A connection may have died. */
+  onSuspect(): void
   onPageFrame(bytes: Uint8Array): void
   /** This page cannot begin a connection to any peer. */
   onUnusable(cause: unknown): void
@@ -59,9 +62,30 @@ export class MeshRemote {
   #state: RemoteState = 'closed'
   #isClosed = false
   #isPassive = false
+  /** What the attempts since the last connection have found out. */
+  findings = new IceFindings()
 
   constructor(options: RemoteOptions) {
     this.#options = options
+  }
+
+  /** Whether there is a connection that is not in doubt. */
+  get isSound(): boolean {
+    return this.#has('connected')
+  }
+
+  /** Whether the other page takes part in the present attempt. */
+  get isAnswering(): boolean {
+    return this.#all('connecting').some(({ isAnswered }) => isAnswered)
+  }
+
+  /** Dials beside the present connection, unless that one is newer than the cause of the doubt. */
+  doubt(): void {
+    for (const connection of this.#all('connected')) if (!connection.isFresh) connection.doubt()
+  }
+
+  trust(): void {
+    for (const connection of this.#all('suspect')) connection.trust()
   }
 
   /**
@@ -101,9 +125,9 @@ export class MeshRemote {
 
   /** For signals that may be lost: replaces the present attempt, to which no answer would come. */
   restart(): void {
-    if (this.#isClosed || this.#isPassive || this.#has('connected')) return
     for (const connection of this.#all('connecting')) connection.close('lost')
     this.#tries = 0
+    if (this.#isClosed || this.#isPassive || this.#has('connected')) return
     this.#timer?.cancel()
     this.#try()
   }
@@ -213,6 +237,7 @@ export class MeshRemote {
       connectionId,
       isInitiator: isDialer,
       iceServers,
+      findings: this.findings,
       timers,
       events: {
         onChannels: (control, bulk) => events.onConnection(connectionId, control, bulk),
@@ -237,12 +262,13 @@ export class MeshRemote {
 
   #onConnectionState(connection: MeshConnection): void {
     if (connection.state === 'connected') {
+      this.findings = new IceFindings()
       for (const other of [...this.#connections.values()]) {
         // A present attempt continues. Both sides must choose the same connection, and the newest
         // is the one that both know.
         if (other !== connection && other.state !== 'connecting') this.#retire(other, 'lost')
       }
-    }
+    } else this.#options.events.onSuspect()
     this.ensure()
   }
 

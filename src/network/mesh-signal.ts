@@ -48,10 +48,38 @@ export function wantText(): string {
   return JSON.stringify({ v: version, kind: 'want' } satisfies MeshMessage)
 }
 
+const faultSchema = v.picklist(['no-ice-servers', 'udp-blocked', 'turn-refused', 'turn-unreachable', 'blocked'])
+/** An obstacle to connections that a page can find at its own end. */
+export type OwnFault = v.InferOutput<typeof faultSchema>
+
+/** Asks whether a page that no link reaches is there, and its reply. Released pages ignore both. */
+const probeSchema = v.variant('kind', [
+  v.object({ v: v.literal(version), kind: v.literal('probe') }),
+  v.object({
+    v: v.literal(version),
+    kind: v.literal('here'),
+    hasRoom: v.boolean(),
+    fault: v.fallback(v.nullable(faultSchema), null),
+  }),
+])
+
+/** A probe, or with `reply` the reply to one. */
+export function probeText(reply?: { hasRoom: boolean; fault: OwnFault | null }): string {
+  return JSON.stringify({ v: version, kind: reply ? 'here' : 'probe', ...reply })
+}
+
+export function parseProbe(text: string): v.InferOutput<typeof probeSchema> | undefined {
+  return parseText(probeSchema, text)
+}
+
 export function parseMeshMessage(text: string): MeshMessage | undefined {
+  return parseText(messageSchema, text)
+}
+
+function parseText<T>(schema: v.GenericSchema<unknown, T>, text: string): T | undefined {
   if (text.length > signalTextMax) return undefined
   try {
-    const parsed = v.safeParse(messageSchema, JSON.parse(text), { abortEarly: true })
+    const parsed = v.safeParse(schema, JSON.parse(text), { abortEarly: true })
     return parsed.success ? parsed.output : undefined
   } catch {
     return undefined

@@ -347,6 +347,46 @@ describe('mesh', () => {
     expect(heard).toContain('closed b lost')
   })
 
+  it.each([
+    ['ICE reports `disconnected`', () => peer(0).connection.become('disconnected')],
+    ['the peer is silent', (mesh: MeshManager) => mesh.doubt('b')],
+  ])('dials beside a connection as soon as %s, and keeps it until the new one is up', async (_sign, give) => {
+    const { mesh } = await dialed()
+    peer(0).connection.become('connected')
+    await advance(6_000)
+    give(mesh)
+    await advance(0)
+    expect([count(), mesh.isSound('b')]).toEqual([2, false])
+    await advance(90_000)
+    expect(peer(0).connection.isClosed).toBe(false)
+    peer(-1).connection.become('connected')
+    mesh.doubt('b')
+    await advance(250)
+    expect([peer(0).connection.isClosed, mesh.isSound('b')]).toEqual([true, true])
+  })
+
+  it('stops dialing a silent peer that is heard again', async () => {
+    const { mesh } = await dialed()
+    peer(0).connection.become('connected')
+    await advance(6_000)
+    mesh.doubt('b')
+    await advance(0)
+    mesh.trust('b')
+    await advance(120_000)
+    expect([count(), peer(0).connection.isClosed]).toEqual([2, false])
+  })
+
+  it.each(['Too many retransmissions', 'User-Initiated Abort, reason=Too many retransmissions'])(
+    '[M1] takes a failed association (%s) for no goodbye',
+    async (message) => {
+      const { heard } = await dialed()
+      peer(0).connection.become('connected')
+      peer(0).emit('error', Object.assign(new Error(message), { code: 'ERR_DATA_CHANNEL' }))
+      peer(0).emit('close')
+      expect(heard).toContain('closed b lost')
+    },
+  )
+
   it('`kick` dials at once, and does not disturb a new attempt or a connection', async () => {
     const { mesh } = await dialed()
     mesh.kick()

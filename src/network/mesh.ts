@@ -6,6 +6,7 @@
  */
 
 import type { Failure } from '../shared/failure.js'
+import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { IceServerSource } from './mesh-connection.js'
 import { MeshRemote, type RemoteState } from './mesh-remote.js'
@@ -35,6 +36,8 @@ export interface MeshEvents {
    * recover.
    */
   onState?(peerId: string, state: RemoteState): void
+  /** A connection may have died, and the path of the signals with it. */
+  onSuspect?(): void
   /** The bytes that the other page sent with `sendPageFrame`. They are not validated. */
   onPageFrame?(peerId: string, bytes: Uint8Array): void
   /**
@@ -109,6 +112,7 @@ export class MeshManager {
         onConnection: (connectionId, control, bulk) => events.onConnection({ peerId, connectionId, control, bulk }),
         onClosed: (connectionId, reason) => events.onClosed({ peerId, connectionId, reason }),
         onState: (state) => events.onState?.(peerId, state),
+        onSuspect: () => events.onSuspect?.(),
         onPageFrame: (bytes) => events.onPageFrame?.(peerId, bytes),
         onUnusable: (cause) => this.#reportObstacle(cause instanceof Error ? cause.message : String(cause)),
       },
@@ -157,6 +161,31 @@ export class MeshManager {
    */
   restart(peerId: string): void {
     this.#remotes.get(peerId)?.restart()
+  }
+
+  /** For a peer that has fallen silent: dials it again, and keeps its connection until a new one is up. */
+  doubt(peerId: string): void {
+    this.#remotes.get(peerId)?.doubt()
+  }
+
+  /** For a peer that is heard over its connection: begins no further attempt. */
+  trust(peerId: string): void {
+    this.#remotes.get(peerId)?.trust()
+  }
+
+  /** Whether there is a connection to that peer that is not in doubt. */
+  isSound(peerId: string): boolean {
+    return this.#remotes.get(peerId)?.isSound ?? false
+  }
+
+  /** Whether that peer takes part in an attempt that is under way. */
+  isAnswering(peerId: string): boolean {
+    return this.#remotes.get(peerId)?.isAnswering ?? false
+  }
+
+  /** What the attempts since the last connection have found out. Undefined for a peer that is not wanted. */
+  findingsOf(peerId: string): IceFindings | undefined {
+    return this.#remotes.get(peerId)?.findings
   }
 
   /** For a link that the worker has ended. The peer is dialed again for as long as it is wanted. */

@@ -12,6 +12,7 @@
 
 import * as v from 'valibot'
 import { bufferedHigh, bufferedLow, type Channel, type ChannelListener } from './channel.js'
+import { isBreak } from './channel-error.js'
 
 const toWorkerSchema = v.union([
   v.instance(ArrayBuffer),
@@ -45,6 +46,9 @@ class Pump {
     channel.onopen = () => this.#open()
     channel.onmessage = (event: MessageEvent) => this.#fromChannel(event.data)
     channel.onbufferedamountlow = () => this.#tellTaken()
+    channel.onerror = ({ error }) => {
+      if (isBreak(error)) this.#close('lost')
+    }
     channel.onclose = () => this.#close('close')
     port.onmessage = (event: MessageEvent) => this.#fromWorker(event.data)
     if (channel.readyState === 'open') this.#open()

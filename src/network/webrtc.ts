@@ -4,6 +4,7 @@
  * simple-peer's own `connect`.
  */
 
+import { isBreak } from './channel-error.js'
 import type { Signal } from './mesh-signal.js'
 import { parseSignal } from './mesh-signal.js'
 import { relay } from './relay.js'
@@ -81,6 +82,12 @@ export interface WebRtcPeerOptions {
    * not change for 7 s.
    */
   readonly onState: (state: RTCPeerConnectionState) => void
+  /** A STUN or TURN server has refused a request with this code, or has not answered (701). */
+  readonly onIceError: (url: string, code: number) => void
+  /** The browser has found all its addresses, perhaps none. */
+  readonly onGathered: () => void
+  /** The browser has refused to create the connection. */
+  readonly onUnusable: (cause: Error) => void
   /** A message on simple-peer's own channel, from page to page. */
   readonly onData: (bytes: Uint8Array) => void
   /** Not called for a close from this side. `remote`: the other side closed its connection. */
@@ -106,6 +113,8 @@ export class WebRtcPeer {
           onChannels: options.onChannels,
           onCreated: (connection) => {
             this.#connection = connection
+            connection.addEventListener('icecandidate', ({ candidate }) => candidate ?? options.onGathered())
+            connection.addEventListener('icecandidateerror', ({ url, errorCode }) => options.onIceError(url, errorCode))
           },
           onState: (state) => {
             if (!this.#isClosed) options.onState(state)
@@ -120,7 +129,9 @@ export class WebRtcPeer {
     this.#peer.on('error', (error) => {
       // When the other side closes in an orderly way, simple-peer reports an error of the channel
       // first.
-      if (error.code !== 'ERR_DATA_CHANNEL') this.#endedBy = 'lost'
+      if (error.code !== 'ERR_DATA_CHANNEL' || isBreak(error)) this.#endedBy = 'lost'
+      // simple-peer catches what the browser's constructor throws.
+      if (error.code === 'ERR_PC_CONSTRUCTOR') options.onUnusable(error)
     })
     this.#peer.on('close', () => this.#onClose())
   }

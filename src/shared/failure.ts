@@ -37,8 +37,28 @@ export const failureCodes = [
   'ice-servers',
   'internal',
   'invalid-export',
+  'connection',
 ] as const
 export type FailureCode = (typeof failureCodes)[number]
+
+/**
+ * Why no connection to a peer comes up. The cause may lie at either page.
+ *
+ * - `no-ice-servers`: a page has no STUN or TURN server.
+ * - `udp-blocked`: its STUN server does not answer.
+ * - `turn-refused`, `turn-unreachable`: its TURN server refuses it, or does not answer.
+ * - `nat`: both pages know their public addresses, and need a TURN server all the same.
+ * - `blocked`: a firewall or a browser's settings block WebRTC.
+ * - `no-answer`: the other page does not answer. Only `onWaiting` hears this one.
+ */
+export type ConnectionReason =
+  | 'no-ice-servers'
+  | 'udp-blocked'
+  | 'turn-refused'
+  | 'turn-unreachable'
+  | 'nat'
+  | 'blocked'
+  | 'no-answer'
 
 /** The failure for an exception that no code expected. The page rebuilds it as the `cause`. */
 export function internalFailure(error: unknown): Failure {

@@ -184,6 +184,8 @@ export class SimPage {
       sendGoodbyes: (goodbyes) => this.#sendGoodbyes(goodbyes, ['webrtc', 'webrtc-relayed']),
       updateOptions: () => {},
       beginAgain: () => {},
+      // Simulated pages send no signals, so a peer without a link never answers.
+      refuseFork: async () => {},
       kick: () => {},
       setMembers: () => {},
       close: () => {},

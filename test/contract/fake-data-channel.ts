@@ -14,7 +14,7 @@ export class FakeDataChannel {
   onopen: (() => void) | null = null
   onmessage: ((event: { data: unknown }) => void) | null = null
   onclose: (() => void) | null = null
-  onerror: (() => void) | null = null
+  onerror: ((event: unknown) => void) | null = null
   onbufferedamountlow: (() => void) | null = null
   #other: FakeDataChannel | undefined
   #queue: ArrayBuffer[] = []
@@ -82,7 +82,7 @@ export class FakeDataChannel {
   onRemoteClose(): void {
     if (this.readyState === 'closed') return
     this.readyState = 'closed'
-    this.onerror?.()
+    this.onerror?.({ error: { message: 'User-Initiated Abort, reason=Close called', sctpCauseCode: 12 } })
     this.onclose?.()
   }
 }

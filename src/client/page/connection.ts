@@ -33,7 +33,7 @@ import { HostWatches, type Watched, type WatchTarget } from './watches.js'
 
 export interface ConnectionListener {
   status?(status: HostStatus): void
-  members?(members: readonly MemberRecord[]): void
+  members?(members: readonly MemberRecord[], linked: readonly string[]): void
   settings?(settings: RoomSettings): void
   failed?(failure: Failure): void
   /** The connection has ended, and later calls reject with this error. */
@@ -342,7 +342,7 @@ export class RoomConnection {
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
-        for (const listener of this.#listeners) listener.members?.(event.members)
+        for (const listener of this.#listeners) listener.members?.(event.members, event.linked ?? [])
         break
       case 'settings':
         for (const listener of this.#listeners) listener.settings?.(event.settings)

@@ -6,15 +6,21 @@ import type { WorkerPort } from '../../bridge/client.js'
 import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord, Reply } from '../../host/page/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
+import { patientTimers } from '../../network/timers.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client.js'
+import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
 import { IceServers } from './ice-servers.js'
+import { withLocalNetworkHint } from './local-network.js'
 import { PageServerRelay } from './server-relay.js'
+import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
 import { Topology } from './topology.js'
+import { Unreached } from './unreached.js'
+import type { Surroundings } from './waiting.js'
 
 export interface PageNetworkEvents {
   /**
@@ -40,6 +46,11 @@ export class PageNetwork {
   readonly #tabs: TabSignaling | null
   readonly #mesh: MeshManager
   readonly #topology = new Topology()
+  readonly #unreached: Unreached
+  readonly #silence: SilenceWatch
+  readonly #onOnline = (): void => this.#silence.online()
+  /** The peers that the worker hears over any link, also through a relay. */
+  #linked: readonly string[] = []
   /** The peers that signaling shows, with their browsers. */
   readonly #visible = new Map<string, string>()
   /** The peers with an open connection, and those to which this page wants one. */
@@ -72,9 +83,15 @@ export class PageNetwork {
     this.#entered = { promise, resolve }
     this.#serverRelay = new PageServerRelay(port, () => this.#signaling)
     this.#mesh = this.#createMesh()
+    this.#unreached = this.#createUnreached()
+    this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
+    addEventListener('online', this.#onOnline)
     this.#signaling = joining.urls.length > 0 ? this.#createSignaling() : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
-    this.#unlisten = connection.listen({ signal: (from, text) => this.#receiveSignal(from, text) })
+    this.#unlisten = connection.listen({
+      signal: (from, text) => this.#receiveSignal(from, text),
+      status: (status) => this.#silence.setStatus(status),
+    })
     port.onended = (connectionId) => this.#mesh.closeConnection(connectionId)
     this.#signaling?.connect()
   }
@@ -100,9 +117,23 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): { readonly shown: readonly string[]; readonly dialing: readonly string[] } {
-    const shown = this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
-    return { shown, dialing: shown.filter((peerId) => this.#wanted.includes(peerId) && !this.#connected.has(peerId)) }
+  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle'> {
+    const { obstacle } = this.#unreached
+    // A peer behind a silent connection counts as absent, until new attempts show that it is there.
+    const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
+    const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
+    return { shown: this.#shown(), dialing, obstacle }
+  }
+
+  /**
+   * Rejects with the code `conflict` if a member answers through signaling and no link reaches it:
+   * a new history would give each lock a second holder (N3). Takes up to 2 s.
+   */
+  async refuseFork(): Promise<void> {
+    const peerId = await this.#unreached.findMember()
+    if (peerId === null) return
+    const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
+    throw new ComityError('conflict', `the member ${peerId} is online, so the room is not recovered; ${why}`)
   }
 
   /** Uses the token and the ICE servers of a later `join` from the next connection on. */
@@ -121,8 +152,10 @@ export class PageNetwork {
     this.#mesh.kick()
   }
 
-  setMembers(members: readonly MemberRecord[]): void {
+  setMembers(members: readonly MemberRecord[], linked: readonly string[]): void {
     this.#members = members
+    this.#linked = linked
+    this.#silence.setMembers(members)
     this.#updateConnections()
   }
 
@@ -140,11 +173,37 @@ export class PageNetwork {
   /** Synchronous, so that it works in `pagehide`. */
   close(): void {
     this.#unlisten()
+    removeEventListener('online', this.#onOnline)
+    this.#unreached.close()
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = null
     this.#mesh.destroy()
     this.#tabs?.close()
     this.#signaling?.close()
+  }
+
+  #shown(): string[] {
+    return this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
+  }
+
+  #unlinked(): string[] {
+    const isReached = (peerId: string): boolean => this.#linked.includes(peerId) || this.#mesh.isSound(peerId)
+    return this.#shown().filter((peerId) => this.#wanted.includes(peerId) && !isReached(peerId))
+  }
+
+  #pingSignaling(): void {
+    this.#signaling?.probe()
+  }
+
+  #createUnreached(): Unreached {
+    return new Unreached({
+      mesh: this.#mesh,
+      timers: patientTimers,
+      peers: () => this.#unlinked(),
+      hasRoom: () => this.#members.length > 0,
+      sendSignal: (to, text) => this.#sendSignal(to, text),
+      failed: (failure) => this.#events.failed(failure),
+    })
   }
 
   #createMesh(): MeshManager {
@@ -159,6 +218,7 @@ export class PageNetwork {
         onConnection: (connection) => this.#passOn(connection),
         onClosed: ({ connectionId, reason }) => this.#port.disconnect(connectionId, reason),
         onState: (other, state) => (state === 'connected' ? this.#connected.add(other) : this.#connected.delete(other)),
+        onSuspect: () => this.#pingSignaling(),
         onPageFrame: (from, bytes) => this.#connection.pageFrame(from, bytes),
         onForeign: (from, version) => this.#connection.foreign(from, version),
         onFailure: (failure) => this.#events.failed(failure),
@@ -219,7 +279,7 @@ export class PageNetwork {
         this.#events.forgotten()
         break
       case 'failed':
-        this.#events.failed(event.failure)
+        this.#events.failed(withLocalNetworkHint(event.failure, location.hostname, this.#joining.urls))
         break
     }
   }
@@ -255,7 +315,7 @@ export class PageNetwork {
   }
 
   #receiveSignal(from: string, data: string): void {
-    if (!this.#mesh.receiveSignal(from, data)) return
+    if (this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
     // The other peer may need this connection, even if this one does not.
     this.#topology.asked(from, performance.now())
     this.#updateConnections()
@@ -282,6 +342,7 @@ export class PageNetwork {
     this.#wanted = peers.filter(({ isPassive }) => !isPassive).map(({ peerId }) => peerId)
     this.#serverRelay.want(this.#wanted)
     this.#mesh.setPeers(peers)
+    this.#unreached.update()
   }
 }
 

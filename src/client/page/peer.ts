@@ -89,22 +89,19 @@ export class PagePeer implements SharedRoom {
         ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
       }),
       leaseIfContinuing: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
-      goOn: () => {
-        this.#life?.registrar?.skipAll()
-        return this.recover('at-once')
-      },
+      goOn: () => this.recover('at-once'),
       warn,
     })
     this.connection.listen({
       merges: (merges) => {
         this.#merges = this.storage === 'memory' ? merges : null
       },
-      members: (members) => {
+      members: (members, linked) => {
         if (this.#life) this.#life.members = members
         this.members = members
         const others = members.filter(({ peerId }) => peerId !== this.peerId)
         if (members.length > 0) this.variables.savedByPeers.setMembers(others.map(({ peerId }) => peerId))
-        this.#life?.links?.setMembers(members)
+        this.#life?.links?.setMembers(members, linked)
       },
       settings: (settings) => {
         this.settings = settings
@@ -190,6 +187,10 @@ export class PagePeer implements SharedRoom {
   }
 
   async recover(founds: Founding = 'after-search'): Promise<void> {
+    const life = this.#life
+    await life?.links?.refuseFork()
+    if (life !== this.#life) throw this.connection.ended ?? new ComityError('conflict', 'this peer has started again')
+    if (founds === 'at-once') life?.registrar?.skipAll()
     await this.connection.call({ type: 'recover', founds: this.#joining.create ? founds : 'never' })
   }
 

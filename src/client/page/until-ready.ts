@@ -27,6 +27,8 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       else timer = clock.after(lookEvery, () => look(error, since))
     }
     stop = peer.onfailure((failure: Failure) => {
+      // `onWaiting` tells it. A relay or a later attempt may still complete the join.
+      if (failure.code === 'connection') return
       const error = errorOf(failure)
       // Connections are tried all the same. The page cannot have an `error` listener yet.
       if (failure.code === 'ice-servers') console.warn(`comity: ${failure.message}`)

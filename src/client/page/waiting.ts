@@ -3,8 +3,10 @@
  * the missing members (N6).
  */
 import type { MemberRecord } from '../../host/page/protocol.js'
+import type { ConnectionReason } from '../../shared/failure.js'
 import type { Timer } from '../../shared/instant.js'
 import type { RoomConnection } from './connection.js'
+import type { Obstacle } from './unreached.js'
 
 /** Why the room is not ready. */
 export interface Waiting {
@@ -17,6 +19,9 @@ export interface Waiting {
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
   /** The ids of the absent voters, or of the unreachable peers. */
   readonly missing: readonly string[]
+  /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
+  readonly cause?: ConnectionReason
+  readonly message?: string
 }
 
 /** What the page knows of the others in its present life. */
@@ -27,6 +32,7 @@ export interface Surroundings {
   /** The peers that signaling shows, and those of them to which a connection is still tried. */
   readonly shown: readonly string[]
   readonly dialing: readonly string[]
+  readonly obstacle?: Obstacle | undefined
 }
 
 export interface WaitWatchOptions {
@@ -53,7 +59,7 @@ const slowAfter = 10_000
 const remedies: Readonly<Record<Waiting['reason'], string>> = {
   'no-quorum': `too few of its members are online. until: 'local' reads the last known state, and partition: 'continue' works on alone`,
   'no-member': 'no member that has it is online, or no signaling server answers',
-  unreachable: 'no connection to a member comes up. Peers in different networks need iceServers',
+  unreachable: 'no connection to a member comes up',
   loading: 'the disk or the link to its leader is slow',
 }
 
@@ -131,11 +137,11 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing }: Surroundings): Waiting {
+  #why({ hasIdentity, others, shown, dialing, obstacle }: Surroundings): Waiting {
     const { status } = this.#options.connection
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
-    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked }
+    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }
@@ -149,14 +155,15 @@ export class WaitWatch {
   }
 
   /** Goes on if the page has chosen that, and warns a page that does not listen. */
-  #act(wait: Wait, { reason }: Waiting): void {
+  #act(wait: Wait, { reason, message }: Waiting): void {
     const { connection, leaseIfContinuing, warn } = this.#options
     const lease = leaseIfContinuing()
     const now = connection.clock.now().monotonic
     if (lease !== null && reason !== 'loading' && connection.isWaiting) this.#goOnIfDue(wait, lease, now)
-    const endsByItself = reason === 'loading' || (lease !== null && wait.isAlone)
+    const endsByItself =
+      reason === 'loading' || (reason === 'unreachable' && !message) || (lease !== null && wait.isAlone)
     if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
-    warn(`is not ready (${reason}): ${remedies[reason]}. Pass onWaiting to join() to tell the user.`)
+    warn(`is not ready (${reason}): ${message ?? remedies[reason]}. Pass onWaiting to join() to tell the user.`)
   }
 }

@@ -1,0 +1,136 @@
+/**
+ * The peers that signaling shows and no link reaches: why their connections fail, and whether they
+ * are still there. Signaling alone cannot tell that, since it shows a sleeping page until its
+ * socket times out.
+ */
+import type { MeshManager } from '../../network/mesh.js'
+import { type OwnFault, parseProbe, probeText } from '../../network/mesh-signal.js'
+import type { Timers } from '../../network/timers.js'
+import type { ConnectionReason, Failure } from '../../shared/failure.js'
+
+/** Time between two looks, ms. Waits are counted in looks, so that a long task of this page counts once. */
+const lookEvery = 1_000
+/** The other page is asked for its own fault at this look. Its STUN and TURN servers have answered by then. */
+const askAt = 5
+/** The cause is told from this look on. A relay over a slow line is up before. */
+const tellAt = 7
+/** Looks that ICE gets after a late first address of the other page: enough for its handshakes. */
+const looksForIce = 4
+/** Longest wait for the reply to a probe, ms: several round trips of a slow line. */
+const replyWithin = 2_000
+
+/** Why no connection to a peer comes up. */
+export interface Obstacle {
+  readonly cause: ConnectionReason
+  readonly message: string
+}
+
+export interface UnreachedOptions {
+  readonly mesh: Pick<MeshManager, 'findingsOf' | 'isAnswering' | 'kick'>
+  readonly timers: Timers
+  /** The peers that signaling shows, that this page dials, and that no link reaches. */
+  peers(): readonly string[]
+  hasRoom(): boolean
+  sendSignal(to: string, text: string): void
+  failed(failure: Failure): void
+}
+
+interface Outage {
+  looks: number
+  hasPair: boolean
+  /** From the peer's last reply. Released pages send none. */
+  reply?: { readonly hasRoom: boolean; readonly fault: OwnFault | null }
+  obstacle?: Obstacle
+}
+
+export class Unreached {
+  readonly #options: UnreachedOptions
+  readonly #outages = new Map<string, Outage>()
+  readonly #listeners = new Set<(peerId: string, hasRoom: boolean) => void>()
+  #timer: { cancel(): void } | null = null
+
+  constructor(options: UnreachedOptions) {
+    this.#options = options
+  }
+
+  /** The obstacle of an unreached peer, once one is known. That of an answering peer comes first. */
+  get obstacle(): Obstacle | undefined {
+    const known = [...this.#outages.values()].flatMap(({ obstacle }) => obstacle ?? [])
+    return known.find(({ cause }) => cause !== 'no-answer') ?? known[0]
+  }
+
+  /** Call it when `peers()` may have changed. */
+  update(): void {
+    const peers = this.#options.peers()
+    for (const peerId of this.#outages.keys()) if (!peers.includes(peerId)) this.#outages.delete(peerId)
+    for (const peerId of peers) if (!this.#outages.has(peerId)) this.#outages.set(peerId, { looks: 0, hasPair: false })
+    if (peers.length > 0) this.#timer ??= this.#options.timers.after(lookEvery, () => this.#look())
+    else this.close()
+  }
+
+  /** Accepts any signal. True if it was a probe or its reply. */
+  receive(from: string, text: string): boolean {
+    const message = parseProbe(text)
+    if (!message) return false
+    const { mesh, hasRoom, sendSignal } = this.#options
+    if (message.kind === 'probe') {
+      sendSignal(from, probeText({ hasRoom: hasRoom(), fault: mesh.findingsOf(from)?.ownFault ?? null }))
+    } else {
+      const outage = this.#outages.get(from)
+      if (outage) outage.reply = message
+      for (const listener of this.#listeners) listener(from, message.hasRoom)
+    }
+    return true
+  }
+
+  /** Resolves within 2 s with an unreached peer that has the room and still answers, or with null. */
+  async findMember(): Promise<string | null> {
+    const { mesh, timers, sendSignal, peers } = this.#options
+    const silent = new Set(peers())
+    if (silent.size === 0) return null
+    // A released page ignores probes, but it answers an attempt to connect.
+    const unproven = () => [...silent].filter((peerId) => !this.#outages.get(peerId)?.reply)
+    if (unproven().length > 0) mesh.kick()
+    return new Promise((resolve) => {
+      const end = (found: string | null): void => {
+        timer.cancel()
+        this.#listeners.delete(listener)
+        resolve(found)
+      }
+      const listener = (peerId: string, hasRoom: boolean): void => {
+        if (silent.delete(peerId) && hasRoom) end(peerId)
+        else if (silent.size === 0) end(null)
+      }
+      const timer = timers.after(replyWithin, () => end(unproven().find((id) => mesh.isAnswering(id)) ?? null))
+      this.#listeners.add(listener)
+      for (const peerId of silent) sendSignal(peerId, probeText())
+    })
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+  }
+
+  #look(): void {
+    this.#timer = null
+    this.update()
+    for (const [peerId, outage] of this.#outages) this.#lookAt(peerId, outage)
+  }
+
+  #lookAt(peerId: string, outage: Outage): void {
+    const { mesh, sendSignal, failed } = this.#options
+    const findings = mesh.findingsOf(peerId)
+    if (!findings || (outage.obstacle && outage.obstacle.cause !== 'no-answer')) return
+    outage.looks += 1
+    if (findings.hasPair && !outage.hasPair) outage.looks = Math.min(outage.looks, tellAt - looksForIce)
+    outage.hasPair = findings.hasPair
+    if (outage.looks === askAt) sendSignal(peerId, probeText())
+    if (outage.looks < tellAt) return
+    const { reason, text } = findings.diagnose(outage.reply?.fault ?? null)
+    const message = `no connection to the peer ${peerId} comes up: ${text}`
+    outage.obstacle = { cause: reason, message }
+    // A page that has gone to sleep is no error.
+    if (reason !== 'no-answer') failed({ code: 'connection', message, details: { reason, peerId } })
+  }
+}

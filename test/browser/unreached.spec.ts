@@ -1,0 +1,60 @@
+/** Browsers that see each other at the signaling server and cannot connect. */
+import { expect, type PageJoinOptions, type Tab } from './kit.js'
+import { test } from './profiles.js'
+
+/** Joins without waiting. Returns a function that gives all that the page has heard since. */
+async function enter({ page }: Tab, options: PageJoinOptions): Promise<() => Promise<object[]>> {
+  const heard = await page.evaluateHandle(async (options) => {
+    const all: object[] = []
+    await window.kit.join('apart', { ...options, until: 'local', onWaiting: (why) => all.push(why) })
+    window.kit.room.addEventListener('error', ({ detail }) => all.push({ ...detail, message: detail.message }))
+    return all
+  }, options)
+  return () => heard.jsonValue()
+}
+
+const hears = (heard: () => Promise<object[]>, what: Record<string, unknown>): Promise<void> =>
+  expect.poll(heard, { timeout: 20_000, intervals: [100] }).toContainEqual(expect.objectContaining(what))
+
+test('[N3] both pages hear why they cannot connect, neither forks, and the join completes later', async ({
+  profile,
+  server,
+}) => {
+  const options = {
+    signaling: server.url,
+    serverRelay: false,
+    partition: 'continue',
+    timing: { lease: 1_000 },
+  } as const
+  const [host, guest] = await Promise.all([profile().open(), profile().open()])
+  const atHost = await enter(host, options)
+  await host.set('title', 'of the host')
+  await guest.page.evaluate(() => window.kit.wallIn(true))
+  const atGuest = await enter(guest, options)
+  const joined = guest.join('apart', options)
+  for (const heard of [atHost, atGuest]) await hears(heard, { name: 'ConnectionError', reason: 'blocked' })
+  await hears(atGuest, { reason: 'unreachable', cause: 'blocked' })
+  expect(
+    await guest.page.evaluate(() => window.kit.outcome(() => window.kit.room.recover({ acceptDataLoss: true }))),
+  ).toMatchObject({ code: 'conflict', message: expect.stringContaining('is online') })
+  expect(await guest.page.evaluate(() => window.kit.room.status)).not.toBe('ready')
+  await guest.page.evaluate(() => window.kit.wallIn(false))
+  await host.reload('apart', options)
+  await joined
+  expect(await guest.get('title')).toBe('of the host')
+})
+
+test('a browser that refuses to create a connection is quoted', async ({ profile, server }) => {
+  const options = { signaling: server.url, serverRelay: false }
+  const [host, guest] = await Promise.all([profile().open(), profile().open()])
+  await host.join('apart', options)
+  await guest.page.evaluate(() => {
+    window.RTCPeerConnection = new Proxy(RTCPeerConnection, {
+      construct() {
+        throw new DOMException('forbidden by policy', 'NotAllowedError')
+      },
+    })
+  })
+  const message = expect.stringContaining('forbidden by policy')
+  await hears(await enter(guest, options), { name: 'UnsupportedError', missing: 'webrtc', message })
+})
