@@ -38,7 +38,7 @@ export type SimplePeerClass = new (options: {
 let loading: Promise<SimplePeerClass> | undefined
 
 /**
- * Loads the 28 KB of simple-peer when the first peer of another browser is met. After a failed
+ * Loads the 28 KB of simple-peer for a room that reaches other browsers. After a failed
  * load, the next call tries again.
  */
 export function loadSimplePeer(): Promise<SimplePeerClass> {

@@ -29,6 +29,8 @@ export const browserPlatform: PagePlatform = {
   async startWorker({ urls, links, worker }) {
     // A chunk of its own, loaded while the worker starts. A room of tabs alone does not need it.
     const loading = urls.length > 0 || links === 'webrtc' ? import('./network.js') : null
+    // A failed load is reported below.
+    loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
     const started = await startWorker(worker ?? undefined)
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value

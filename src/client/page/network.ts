@@ -13,6 +13,7 @@ import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../si
 import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
+import { dialEarly, takeSocket } from './early-sockets.js'
 import { IceServers } from './ice-servers.js'
 import { withLocalNetworkHint } from './local-network.js'
 import { PageServerRelay } from './server-relay.js'
@@ -33,6 +34,13 @@ export interface PageNetworkEvents {
    * joined it (N1).
    */
   forgotten(): void
+}
+
+/** Begins what needs no identity, while the worker starts. */
+export function prepareNetwork(urls: readonly string[]): void {
+  for (const url of urls) dialEarly(url)
+  // If this fails, the first connection tries again and reports the error.
+  loadSimplePeer().catch(() => {})
 }
 
 export class PageNetwork {
@@ -242,6 +250,7 @@ export class PageNetwork {
       incarnation: incarnation.counter,
       ...(token && { token: () => (this.#joining.token ?? token)() }),
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
+      createSocket: takeSocket,
       onEvent: (event) => this.#onSignaling(event),
     })
   }
@@ -252,9 +261,6 @@ export class PageNetwork {
         if (!this.#isEntered) this.#entered.resolve(event.roomId)
         this.#isEntered = true
         this.#isSignalingUp = true
-        // Loaded before the first peer comes. A page that is busy by then would need long for it. If
-        // this fails, the first connection tries again and reports the error.
-        loadSimplePeer().catch(() => {})
         this.#visible.clear()
         for (const { peerId, browserId } of event.peers) this.#showPeer(peerId, browserId)
         this.#updateConnections()

@@ -1,12 +1,14 @@
 import { expect, it } from 'vitest'
 import { SilenceWatch } from './silence.js'
 
-function watching(): { watch: SilenceWatch; done: string[] } {
+function watching(): { watch: SilenceWatch; done: string[]; trusted: string[] } {
+  const trusted: string[] = []
   const done: string[] = []
-  const watch = new SilenceWatch({ doubt: (id) => done.push(`doubt ${id}`), trust() {} }, () => done.push('ping'))
+  const mesh = { doubt: (id: string) => done.push(`doubt ${id}`), trust: (id: string) => trusted.push(id) }
+  const watch = new SilenceWatch(mesh, () => done.push('ping'))
   watch.setMembers([{ peerId: 'b', link: 'webrtc' }])
   watch.setStatus({ raftLeader: 'b', missing: [] })
-  return { watch, done }
+  return { watch, done, trusted }
 }
 
 it('pings signaling when the leader is lost, and doubts a silent voter once', () => {
@@ -26,7 +28,10 @@ it('doubts the connection to a member that only a relay reaches now', () => {
 })
 
 it('waits for no silence when the browser is online again', () => {
-  const { watch, done } = watching()
+  const { watch, done, trusted } = watching()
+  expect(trusted.splice(0)).toContain('b')
   watch.online()
+  watch.setMembers([{ peerId: 'b', link: 'webrtc' }])
+  expect(trusted).toEqual([])
   expect(done).toEqual(['ping', 'doubt b'])
 })

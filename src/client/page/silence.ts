@@ -5,6 +5,9 @@
 import type { HostStatus, MemberRecord } from '../../host/page/protocol.js'
 import type { MeshManager } from '../../network/mesh.js'
 
+/** The worker still lists a silent member as connected for up to this long, ms. */
+const staleFor = 4_000
+
 export class SilenceWatch {
   readonly #mesh: Pick<MeshManager, 'doubt' | 'trust'>
   readonly #pingSignaling: () => void
@@ -12,6 +15,8 @@ export class SilenceWatch {
   #status: Pick<HostStatus, 'raftLeader' | 'missing'> = { raftLeader: null, missing: [] }
   /** The members that the worker hears over a connection of this page. */
   #heard: readonly string[] = []
+  /** Before this `performance.now()` the worker may not have noticed the last change of network. */
+  #trustsFrom = 0
 
   constructor(mesh: Pick<MeshManager, 'doubt' | 'trust'>, pingSignaling: () => void) {
     this.#mesh = mesh
@@ -32,6 +37,7 @@ export class SilenceWatch {
 
   /** The browser has a network again, perhaps with another address. */
   online(): void {
+    this.#trustsFrom = performance.now() + staleFor
     this.#pingSignaling()
     for (const { peerId } of this.#members) this.#mesh.doubt(peerId)
   }
@@ -43,8 +49,9 @@ export class SilenceWatch {
       .filter(({ peerId, link }) => link?.startsWith('webrtc') && !this.#status.missing.includes(peerId))
       .map(({ peerId }) => peerId)
     for (const { peerId } of this.#members) {
-      if (this.#heard.includes(peerId)) this.#mesh.trust(peerId)
-      else if (before.includes(peerId)) this.#mesh.doubt(peerId)
+      const isHeard = this.#heard.includes(peerId)
+      if (isHeard && performance.now() >= this.#trustsFrom) this.#mesh.trust(peerId)
+      else if (!isHeard && before.includes(peerId)) this.#mesh.doubt(peerId)
     }
   }
 }

@@ -142,6 +142,8 @@ export class WaitWatch {
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
     if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
+    const isAdmitting = status?.phase === 'joining' && others.length === 0 && shown.length > 0
+    if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }

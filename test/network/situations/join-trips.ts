@@ -1,7 +1,8 @@
 /** Counts the round trips of a join, on lines so long that the machine's own time matters little. */
 import { distance, type HomePage, situation, stun, timeline } from '../lab/index.js'
 
-const roundTripMs = 600
+/** Long, yet below the half second after which a new SCTP association retransmits. */
+const roundTripMs = 400
 /** More than this means that a step waits for another one again. */
 const tripsMax = 17
 
