@@ -75,7 +75,7 @@ export class IceFindings {
     const subject = fault === null ? 'one of the pages' : fault === this.ownFault ? 'this page' : 'its page'
     const isApart = local.has('srflx') && remote.has('srflx') && local.get('srflx') !== remote.get('srflx')
     const hint = isApart ? '' : ". If both are in one network, check Chrome's Local Network Access for this site"
-    return { reason, text: `${subject} ${remedies[reason]}, or turn the signaling server's relay on${hint}` }
+    return { reason, text: `${subject} ${remedies[reason]}. The signaling server's relay helps too${hint}` }
   }
 }
 

@@ -74,9 +74,12 @@ export class MeshRemote {
     return this.#has('connected')
   }
 
-  /** Whether the other page takes part in the present attempt. */
+  /** Whether the other page takes part in the present attempt, or has just completed one. */
   get isAnswering(): boolean {
-    return this.#all('connecting').some(({ isAnswered }) => isAnswered)
+    return (
+      this.#all('connecting').some(({ isAnswered }) => isAnswered) ||
+      this.#all('connected').some(({ isFresh }) => isFresh)
+    )
   }
 
   /** Dials beside the present connection, unless that one is newer than the cause of the doubt. */

@@ -178,7 +178,7 @@ export class MeshManager {
     return this.#remotes.get(peerId)?.isSound ?? false
   }
 
-  /** Whether that peer takes part in an attempt that is under way. */
+  /** Whether that peer takes part in an attempt that is under way, or has just completed one. */
   isAnswering(peerId: string): boolean {
     return this.#remotes.get(peerId)?.isAnswering ?? false
   }

@@ -6,7 +6,6 @@ import type { WorkerPort } from '../../bridge/client.js'
 import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord, Reply } from '../../host/page/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
-import { patientTimers } from '../../network/timers.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client.js'
@@ -138,7 +137,12 @@ export class PageNetwork {
    * a new history would give each lock a second holder (N3). Takes up to 2 s.
    */
   async refuseFork(): Promise<void> {
-    const peerId = await this.#unreached.findMember()
+    const dialed = this.#dialed()
+    // The worker misses its quorum a moment before it knows which peers are silent.
+    if (dialed.length > 0 && this.#connection.status?.phase === 'ready')
+      throw new ComityError('conflict', 'the room has its quorum: there is nothing to recover')
+    const isTried = (id: string): boolean => !this.#mesh.isSound(id) || this.#mesh.isAnswering(id)
+    const peerId = await this.#unreached.findMember(dialed.filter((id) => !this.#isHeard(id) && isTried(id)))
     if (peerId === null) return
     const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
     throw new ComityError('conflict', `the member ${peerId} is online, so the room is not recovered; ${why}`)
@@ -194,9 +198,16 @@ export class PageNetwork {
     return this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
   }
 
+  #dialed(): string[] {
+    return this.#shown().filter((peerId) => this.#wanted.includes(peerId))
+  }
+
+  #isHeard(peerId: string): boolean {
+    return this.#linked.includes(peerId) && !this.#connection.status?.missing.includes(peerId)
+  }
+
   #unlinked(): string[] {
-    const isReached = (peerId: string): boolean => this.#linked.includes(peerId) || this.#mesh.isSound(peerId)
-    return this.#shown().filter((peerId) => this.#wanted.includes(peerId) && !isReached(peerId))
+    return this.#dialed().filter((peerId) => !this.#isHeard(peerId) && !this.#mesh.isSound(peerId))
   }
 
   #pingSignaling(): void {
@@ -206,7 +217,7 @@ export class PageNetwork {
   #createUnreached(): Unreached {
     return new Unreached({
       mesh: this.#mesh,
-      timers: patientTimers,
+      timers: this.#connection.clock,
       peers: () => this.#unlinked(),
       hasRoom: () => this.#members.length > 0,
       sendSignal: (to, text) => this.#sendSignal(to, text),

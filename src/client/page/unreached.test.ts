@@ -109,7 +109,7 @@ describe('[N3] a new history', () => {
   ])('%s', async (_title, state, expected) => {
     const [a, b] = pair()
     Object.assign(b.is, state)
-    const found = a.unreached.findMember()
+    const found = a.unreached.findMember(['other'])
     vi.advanceTimersByTime(2_000)
     expect(await found).toBe(expected)
   })

@@ -5,8 +5,8 @@
  */
 import type { MeshManager } from '../../network/mesh.js'
 import { type OwnFault, parseProbe, probeText } from '../../network/mesh-signal.js'
-import type { Timers } from '../../network/timers.js'
 import type { ConnectionReason, Failure } from '../../shared/failure.js'
+import type { Clock } from '../../shared/instant.js'
 
 /** Time between two looks, ms. Waits are counted in looks, so that a long task of this page counts once. */
 const lookEvery = 1_000
@@ -27,7 +27,7 @@ export interface Obstacle {
 
 export interface UnreachedOptions {
   readonly mesh: Pick<MeshManager, 'findingsOf' | 'isAnswering' | 'kick'>
-  readonly timers: Timers
+  readonly timers: Pick<Clock, 'after'>
   /** The peers that signaling shows, that this page dials, and that no link reaches. */
   peers(): readonly string[]
   hasRoom(): boolean
@@ -83,10 +83,10 @@ export class Unreached {
     return true
   }
 
-  /** Resolves within 2 s with an unreached peer that has the room and still answers, or with null. */
-  async findMember(): Promise<string | null> {
-    const { mesh, timers, sendSignal, peers } = this.#options
-    const silent = new Set(peers())
+  /** Resolves within 2 s with one of these peers that has the room and still answers, or with null. */
+  async findMember(peers: readonly string[]): Promise<string | null> {
+    const { mesh, timers, sendSignal } = this.#options
+    const silent = new Set(peers)
     if (silent.size === 0) return null
     // A released page ignores probes, but it answers an attempt to connect.
     const unproven = () => [...silent].filter((peerId) => !this.#outages.get(peerId)?.reply)

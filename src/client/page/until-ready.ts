@@ -31,7 +31,8 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       if (failure.code === 'connection') return
       const error = errorOf(failure)
       // Connections are tried all the same. The page cannot have an `error` listener yet.
-      if (failure.code === 'ice-servers') console.warn(`comity: ${failure.message}`)
+      if (failure.code === 'ice-servers' || failure.code === 'limit-exceeded')
+        console.warn(`comity: ${failure.message}`)
       else if (failure.code !== 'signaling' && failure.code !== 'unsupported') reject(error)
       else {
         survived.push(error)

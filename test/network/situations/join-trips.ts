@@ -4,7 +4,7 @@ import { distance, type HomePage, situation, stun, timeline } from '../lab/index
 /** Long, yet below the half second after which a new SCTP association retransmits. */
 const roundTripMs = 400
 /** More than this means that a step waits for another one again. */
-const tripsMax = 17
+const tripsMax = 16
 
 function noteScripts(page: HomePage): Promise<void> {
   return page.evaluate(() => {
