@@ -6,7 +6,7 @@
 export class TokenBucket {
   readonly #perSecond: number
   readonly #burst: number
-  /** Invariant: 0 <= #tokens <= #burst. */
+  /** At most `#burst`. Negative only after `borrow`. */
   #tokens: number
   #at: number
 
@@ -17,11 +17,17 @@ export class TokenBucket {
     this.#at = options.now
   }
 
-  take(now: number, tokens = 1): boolean {
+  take(now: number): boolean {
     this.#refill(now)
-    if (this.#tokens < tokens) return false
-    this.#tokens -= tokens
+    if (this.#tokens < 1) return false
+    this.#tokens -= 1
     return true
+  }
+
+  /** Takes tokens even if they are missing. `waitMs` then includes the debt. */
+  borrow(now: number, tokens: number): void {
+    this.#refill(now)
+    this.#tokens -= tokens
   }
 
   isFull(now: number): boolean {

@@ -54,7 +54,7 @@ export interface ChannelListener {
   peerEntered(channel: Channel, peer: { peerId: string; browserId: string }, isNew: boolean): void
   peerLeft(channel: Channel, peerId: string): void
   signal(from: string, data: string): void
-  /** The server has refused a packet for its quota of `max` bytes a second. */
+  /** The server has slowed or refused packets for its quota of `max` bytes a second. */
   overQuota(message: string, max: number): void
 }
 
@@ -385,6 +385,9 @@ export class Channel {
         break
       case 'signal':
         this.#listener.signal(message.from, message.data)
+        break
+      case 'slowed':
+        this.#listener.overQuota(message.message, message.max)
         break
       case 'ice':
         this.#ice = message.ice

@@ -16,7 +16,11 @@ import {
   refusals,
   type ServerMessage,
 } from './protocol.js'
+import type { Excess } from './relay-quotas.js'
 import type { Room, RoomMember } from './rooms.js'
+
+/** The least time between two `slowed` messages, ms. Each becomes an `error` event of a page. */
+const tellSlowedEveryMs = 60_000
 
 export interface Member extends RoomMember {
   readonly connection: Connection
@@ -79,6 +83,8 @@ export class Connection {
   #state: State = { name: 'new' }
   /** False from a ping until its pong. */
   #alive = true
+  #resumeTimer: NodeJS.Timeout | undefined
+  #toldSlowedAt = Number.NEGATIVE_INFINITY
 
   constructor(
     socket: WebSocket,
@@ -127,6 +133,16 @@ export class Connection {
 
   sendPacket(packet: Packet): void {
     this.#write(writePacket(packet))
+  }
+
+  /** Reads nothing for a while, so that further packets wait at the sender, and tells it why. */
+  slowDown({ waitMs, message, max }: Excess): void {
+    this.#socket.pause()
+    clearTimeout(this.#resumeTimer)
+    this.#resumeTimer = setTimeout(() => this.#socket.resume(), waitMs).unref()
+    if (performance.now() - this.#toldSlowedAt < tellSlowedEveryMs) return
+    this.#toldSlowedAt = performance.now()
+    this.send({ type: 'slowed', message, max })
   }
 
   #write(frame: string | Uint8Array): void {
@@ -244,6 +260,8 @@ export class Connection {
     const seat = this.#state.name === 'seated' ? this.#state.seat : null
     this.#state = { name: 'closing' }
     clearTimeout(this.#enterTimer)
+    clearTimeout(this.#resumeTimer)
+    this.#socket.resume()
     if (seat) this.#listener.left(seat, isGoodbye)
   }
 }

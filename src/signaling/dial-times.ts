@@ -34,7 +34,7 @@ export const stableMs = 1_000
  * depend on it, and their peers ping each second.
  */
 export const relaySilenceMs = 1_500
-/** How long a client relays nothing after it has exceeded a quota, ms, so that the quota refills. */
+/** How long a client relays nothing after it was refused for a quota, ms, so that the quota refills. */
 export const relayPauseMs = 10_000
 
 /**

@@ -156,6 +156,8 @@ const serverMessageSchema = v.variant('type', [
   v.object({ type: v.literal('peer-left'), peerId: idSchema }),
   v.object({ type: v.literal('signal'), from: idSchema, data: dataSchema }),
   v.object({ type: v.literal('pong') }),
+  /** This client's packets exceed a quota of `max` bytes a second, and are passed on at that rate. */
+  v.object({ type: v.literal('slowed'), message: v.pipe(v.string(), v.maxLength(messageLengthMax)), max: v.number() }),
   /**
    * Always the last frame of a connection. `code` is any string, since a newer server may have
    * reasons that this client does not know.

@@ -33,6 +33,8 @@ export interface SignalingMetrics {
   /** Packets of `server-relay` links that were passed on, and their bytes. */
   readonly relayPackets: number
   readonly relayBytes: number
+  /** Packets after which their sender had to wait for a quota. */
+  readonly relaySlowed: number
   /** Datagrams at the STUN port: answered, no binding request, and above a rate limit. */
   readonly stunAnswers: number
   readonly stunMalformed: number

@@ -66,24 +66,36 @@ it.each([[[]], [[9, 0, 1, 97, 1]], [[0, 0, 0, 1]], [[0, 255, 255, 97]]])('refuse
   expect(await bob.take('error')).toMatchObject({ code: 'malformed', message: 'expected a packet' })
 })
 
-it('names the quota to a sender above it, and other rooms go on', async () => {
-  const { url } = await bench.server({ limits: { relayBytesBurst: 40_000, relayBytesPerSecond: 1 } })
+it('slows a sender above the quota, tells it once, and loses nothing', async () => {
+  const { url } = await bench.server({ limits: { relayBytesBurst: 1_000, relayBytesPerSecond: 2_000_000 } })
   const [ann, bob] = [await enter(url, 'ann'), await enter(url, 'bob')]
-  for (let i = 0; i < 5; i++) bob.send('ann', new Uint8Array(16_000))
-  expect((await bob.take('failed')).failure).toMatchObject({
-    code: 'limit-exceeded',
-    details: { limit: 'relayBytes', value: 1 },
-  })
-  await ann.take('peer-left')
-  expect(ann.packets.all).toHaveLength(2)
+  const began = performance.now()
+  for (let i = 0; i < 60; i++) bob.send('ann', new Uint8Array(16_000))
+  await expect.poll(() => ann.packets.all.length, { timeout: 10_000 }).toBe(60)
+  // 480 ms at the quota, less what one read of the socket brings.
+  expect(performance.now() - began).toBeGreaterThan(400)
+  const failure = { code: 'limit-exceeded', details: { limit: 'relayBytes', value: 2_000_000 } }
+  expect(bob.events.all).toMatchObject([{ type: 'up' }, { failure }])
+})
+
+it('refuses packets of a room that is far ahead of its quota, and other rooms go on', async () => {
+  const { url } = await bench.server({ limits: { relayBytesBurst: 1_000, relayBytesPerSecond: 1 } })
+  const [ann, bob] = [await enter(url, 'ann'), await enter(url, 'bob')]
+  bob.send('ann', new Uint8Array(16_000))
+  await ann.next()
+  ann.send('bob', Uint8Array.of(1))
+  expect((await ann.take('failed')).failure).toMatchObject({ details: { limit: 'relayBytes', value: 1 } })
+  await bob.take('peer-left')
+  expect(bob.packets.all).toEqual([])
   await expectOtherRoomWorks(url)
 })
 
 it('an address gets no new quota with a new socket in a new room', async () => {
-  const { url } = await bench.server({ limits: { relayAddressBytesBurst: 20_000, relayAddressBytesPerSecond: 1 } })
+  const { url } = await bench.server({ limits: { relayAddressBytesBurst: 1_000, relayAddressBytesPerSecond: 1 } })
   const first = await bench.entered(url, 'one', 'bob', { relays: true })
   first.socket.send(packetFor('ann'))
-  await first.close()
+  await first.take('slowed')
+  first.socket.terminate()
   const second = await bench.entered(url, 'two', 'bob', { relays: true })
   second.socket.send(packetFor('ann'))
   expect(await second.take('error')).toMatchObject({ code: 'relay-quota', message: expect.stringContaining('address') })

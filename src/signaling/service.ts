@@ -73,6 +73,7 @@ export class SignalingService implements ConnectionListener {
   readonly #iceTimers = new Map<Connection, NodeJS.Timeout>()
   #relayPackets = 0
   #relayBytes = 0
+  #relaySlowed = 0
   #messages = 0
   #signals = 0
   #undeliverable = 0
@@ -146,6 +147,7 @@ export class SignalingService implements ConnectionListener {
       registrations: this.#registrations,
       relayPackets: this.#relayPackets,
       relayBytes: this.#relayBytes,
+      relaySlowed: this.#relaySlowed,
       refused: Object.fromEntries(refused) as Record<RefusalReason, number>,
     }
   }
@@ -193,7 +195,11 @@ export class SignalingService implements ConnectionListener {
     const { connection, peerId } = member
     const excess = this.#quotas?.take(room, connection.handshake.address, bytes, performance.now())
     const target = room.members.get(packet.peerId)
-    if (excess) connection.refuse('relay-quota', excess.message, excess.max)
+    if (excess && !excess.isRefused) {
+      this.#relaySlowed += 1
+      connection.slowDown(excess)
+    }
+    if (excess?.isRefused) connection.refuse('relay-quota', excess.message, excess.max)
     else if (!target?.relays) this.#undeliverable += 1
     else {
       this.#relayPackets += 1
