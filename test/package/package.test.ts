@@ -39,7 +39,14 @@ afterAll(async () => {
 
 describe('the tarball', () => {
   it('holds the build and the papers, nothing else', () => {
-    const papers = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json']
+    const papers = [
+      'CHANGELOG.md',
+      'LICENSE',
+      'README.md',
+      'deploy/comity-signal.service',
+      'deploy/turnserver.conf',
+      'package.json',
+    ]
     expect(files.filter((file) => !file.startsWith('dist/')).sort()).toEqual(papers)
     expect(files.filter((file) => /\.test\.|\/test-/.test(file))).toEqual([])
   })

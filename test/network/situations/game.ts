@@ -19,7 +19,7 @@ await situation(
     for (const one of homes) {
       const page = await one.page('/game#match')
       await page.emulateMedia({ reducedMotion: 'reduce' })
-      await page.getByTestId('status').getByText('ready').waitFor()
+      await page.getByTestId('status').getByText('ready').waitFor({ state: 'attached' })
       pages.push(page)
     }
     const onAll = <T>(read: (page: HomePage, i: number) => Promise<T>): Promise<T[]> => Promise.all(pages.map(read))
