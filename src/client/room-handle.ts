@@ -98,6 +98,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
         status: () => this.#show(),
         members: (members) => this.#showMembers(members),
         reset: (reset) => this.#tellReset(reset),
+        progress: (detail) => this.dispatchEvent(new CustomEvent('progress', { detail })),
         refused: (_peerId, failure) => this.dispatchEvent(new CustomEvent('error', { detail: errorOf(failure) })),
         failed: (failure) => {
           const error = errorOf(failure)

@@ -90,6 +90,11 @@ export interface RoomEventMap<P = Value> {
    * again when that list changes.
    */
   statuschange: CustomEvent<{ readonly status: RoomStatus; readonly missing: readonly string[] }>
+  /**
+   * The bytes of a long download of the room or its variables, about twice a second. In the last
+   * event `loaded` equals `total`.
+   */
+  progress: CustomEvent<{ readonly loaded: number; readonly total: number }>
   /** Also fires when the same leader begins a new term. */
   leaderchange: CustomEvent<{ readonly leader: string | null; readonly term: number }>
   memberschange: CustomEvent<readonly Member<P>[]>

@@ -45,6 +45,7 @@ export class Housekeeping {
     if (this.#parts.isActingLeader) leadership.tick()
     history.tick()
     page.tick()
+    this.#parts.loading.tick()
     relay.tick()
     this.#parts.options.fallback?.tick((peerId) => reachOf(peerId, this.#parts.peers, relay))
     presence.tick()

@@ -46,7 +46,12 @@ export class Inbox implements PeersListener {
       case 'links':
         this.#parts.presence.linksChanged()
         break
+      case 'backlog':
+        this.#parts.loading.told(peer.peerId, item)
+        break
       case 'hello':
+      case 'part':
+      case 'partReply':
       case 'signal':
       case 'relay':
         // Handled by `Peers` and `Relay`.

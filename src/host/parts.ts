@@ -30,6 +30,7 @@ import { readMetrics } from './metrics.js'
 import type { HostOptions } from './options.js'
 import { Outputs } from './outputs.js'
 import { PageSide } from './page/calls.js'
+import { Loading } from './page/loading.js'
 import { Presence } from './presence/presence.js'
 import { linksForPresence } from './replica-neighbours.js'
 import { Shutdown } from './shutdown.js'
@@ -75,6 +76,7 @@ export class HostParts {
   readonly history: OwnHistory
   readonly presence: Presence
   readonly page: PageSide
+  readonly loading: Loading
   readonly timing: HostTiming
 
   constructor(options: HostOptions) {
@@ -96,7 +98,14 @@ export class HostParts {
     const timing = timingOf((this.machine.settings ?? defaultSettings).timing)
     this.raft = createRaft(options, this.stateMachine, timing, snapshotSizes.chunkBytes)
     this.clusterClock = new ClusterClock(this.raft.lastTime, this.turns.now)
-    this.peers = new Peers(self, stored.lineage, () => this.turns.now.monotonic, this.inbox, abilities)
+    this.peers = new Peers(
+      self,
+      stored.lineage,
+      () => this.turns.now.monotonic,
+      this.inbox,
+      abilities,
+      () => clock.now().monotonic,
+    )
     this.peers.configured(this.raft.configuration)
 
     const failed = (error: unknown) => this.shutdown.fail(storageFailure(error, 'the log could not be written'))
@@ -132,6 +141,7 @@ export class HostParts {
       wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
     })
+    this.loading = new Loading(this.context)
     this.history = this.#createHistory()
     this.timing = new HostTiming(this.context, timing, {
       after: options.idleAfter ?? defaultIdleAfter,

@@ -13,6 +13,7 @@ export function neighboursForVariables({ options, peers, relay, shutdown }: Host
     hears: (peerId) => peers.replicas.hears(peerId),
     send: (to, lane, body) => peers.replicas.send(to, lane, body),
     buffered: (to) => peers.buffered(to, 'control') + peers.buffered(to, 'bulk'),
+    isReceiving: () => peers.replicas.missingBytes() > 0,
     isLinked: (peerId, other) => relay.isLinkedTo(peerId, other),
   }
 }

@@ -36,6 +36,7 @@ export class Shutdown {
 
   sayGoodbye(): void {
     const { peers, page } = this.#parts
+    peers.drain()
     for (const { peerId } of peers.all()) peers.send(peerId, page.goodbye(peerId))
   }
 

@@ -109,6 +109,7 @@ export class TestContext implements HostContext {
     all: () => [...this.linked.keys()].flatMap((peerId) => this.peers.peer(peerId) ?? []),
     isReachable: (peerId: PeerId) => this.linked.has(peerId),
     buffered: () => this.buffered,
+    isTransferring: () => false,
     link: (peerId: PeerId) => (this.linked.has(peerId) ? { kind: 'webrtc' } : null),
     linksTo: (peerId: PeerId) => (this.linked.has(peerId) ? [{ link: { kind: 'webrtc' }, isSilent: false }] : []),
     strangers: () => this.strangers,

@@ -26,6 +26,8 @@ export interface Progress {
    * lost.
    */
   paused: boolean
+  /** In state `probe`: a large append was sent. It may be slow rather than lost. */
+  sentLargeProbe: boolean
   stream: Stream | null
   /**
    * The leader has to send an append or a chunk, even an empty one, because earlier ones or their
@@ -69,6 +71,7 @@ export function createProgress(peerId: PeerId, next: number, active: boolean, wi
     next,
     matchAtHeartbeat: 0,
     paused: false,
+    sentLargeProbe: false,
     stream: null,
     mustSend: false,
     sentCommit: 0,
@@ -89,6 +92,7 @@ export function becomeProbe(progress: Progress, next: number): void {
   progress.state = 'probe'
   progress.next = Math.max(next, progress.match + 1)
   progress.paused = false
+  progress.sentLargeProbe = false
   progress.stream = null
   progress.sentCommit = 0
   progress.sentStable = 0

@@ -13,6 +13,7 @@ import { promiseVote, revokePromise } from './promise.js'
 import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './proposal.js'
 import { failReadsOf, requestRead } from './read-index.js'
 import type { Ready, Role, Status } from './ready.js'
+import { backlogOf } from './replication.js'
 import { reportUnreachable } from './reply.js'
 import { laggardsAtRest, laggardsWhenIdle, nudge, offerRest, rest, stepQuiet, wake } from './rest.js'
 import { createState, hasCommittedInTerm, type RaftState } from './state.js'
@@ -396,5 +397,11 @@ export class Raft {
   /** Leader: an entry of its own term is committed. */
   get committedInTerm(): boolean {
     return this.#state.leading !== null && hasCommittedInTerm(this.#state)
+  }
+
+  /** The bytes of snapshot and committed entries that a member has not confirmed. 0 unless this peer leads. */
+  backlogOf(peerId: PeerId): number {
+    const progress = this.#state.leading?.progress.get(peerId)
+    return progress ? backlogOf(this.#state, progress) : 0
   }
 }

@@ -9,6 +9,9 @@ import { isInReserve, noteWithheldEntries } from './reserve.js'
 import { hasCommittedInTerm, type Leading, type RaftState, send } from './state.js'
 import { createSource, createStream, nextChunk, type Stream } from './stream.js'
 
+/** The largest probe that is repeated with its entries, bytes: about one packet. */
+const repeatedBytesMax = 1024
+
 /**
  * Sends what is due after a turn: a heartbeat round for new reads, entries, and the commit index.
  * It runs when a Ready is taken. So all proposals of one turn leave in one append, and none of them
@@ -66,7 +69,9 @@ function probe(state: RaftState, progress: Progress): void {
   if (termAt(state.log, progress.next - 1) === null) {
     beginSnapshot(state, progress)
   } else {
-    sendAppend(state, progress, batchEnd(state, progress) - progress.next + 1)
+    // A large probe is repeated without its entries, or each heartbeat would put a copy on a slow link.
+    const count = progress.sentLargeProbe ? 0 : batchEnd(state, progress) - progress.next + 1
+    if (sendAppend(state, progress, count) > repeatedBytesMax) progress.sentLargeProbe = true
     progress.paused = true
   }
 }
@@ -106,6 +111,14 @@ export function targetIndexOf(state: RaftState, progress: Progress): number {
   const { log } = state
   const isWaitedFor = isVoter(configurationOf(log), progress.peerId) && !isInReserve(state, progress)
   return isWaitedFor ? lastIndex(log) : log.commit
+}
+
+/** The bytes of snapshot and committed entries that this member has not confirmed. */
+export function backlogOf({ log }: RaftState, { state, stream, match, next }: Progress): number {
+  const has = state === 'replicate' ? match : next - 1
+  let bytes = stream === null ? 0 : stream.source.snapshot.data.length - stream.acked
+  for (const entry of log.entries) if (entry.index > has && entry.index <= log.commit) bytes += entryBytes(entry)
+  return bytes
 }
 
 /** Tells a member that entries it already has are committed, if no append does. */

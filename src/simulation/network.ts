@@ -73,6 +73,8 @@ export class Ether {
   readonly #strangers = new Set<string>()
   readonly #archive = new Map<string, Archive>()
   #slow = new Map<string, number>()
+  /** By browser: the rate of its line, and until when each direction is busy, ms. */
+  readonly #lines = new Map<string, { readonly kbit: number; up: number; down: number }>()
   mischief: Mischief | null = null
   /**
    * The next link that carries a bulk frame breaks during it. Bulk frames are parts of snapshots.
@@ -146,11 +148,25 @@ export class Ether {
     this.#slow.set(pairOf(a, b), ms)
   }
 
+  /** All links of that browser share one line from now on, with this rate in kbit/s each way and an endless buffer. */
+  narrow(browser: string, kbit: number): void {
+    this.#lines.set(browser, { kbit, up: 0, down: 0 })
+  }
+
+  #enqueue({ from, to }: LinkEnd, bytes: number): number | null {
+    const direction = this.#lines.has(to.browser) ? 'down' : 'up'
+    const line = this.#lines.get(to.browser) ?? this.#lines.get(from.browser)
+    if (!line || from.browser === to.browser) return null
+    line[direction] = Math.max(line[direction], this.world.now) + (8 * bytes) / line.kbit
+    return line[direction] - this.world.now
+  }
+
   /** Ends all disturbances except those of `estrange`. */
   heal(): void {
     this.mischief = null
     this.bulkBreaks = false
     this.#slow = new Map()
+    this.#lines.clear()
     for (const pair of [...this.#blocked]) {
       const [from = '', to = ''] = pair.split('>')
       this.unblock(from, to)
@@ -224,6 +240,7 @@ export class Ether {
     return {
       kind,
       delay: () => base + prng.tail(typical / 3, typical * 20) + (this.#slow.get(pairOf(a.peerId, b.peerId)) ?? 0),
+      enqueue: (end, bytes) => this.#enqueue(end, bytes),
       lostAfter: () => (kind === 'webrtc' ? prng.between(10, lostWithin) : prng.between(0, 20)),
       isBlocked: (from, to) => this.isBlocked(from.peerId, to.peerId),
       breaksUnder: (lane) => this.#breaksUnder(lane),

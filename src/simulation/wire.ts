@@ -8,6 +8,8 @@ export interface Conditions {
   readonly kind: LinkKind
   /** The delay of one frame in one direction, ms. */
   readonly delay: () => number
+  /** Puts a frame on a line with a limited rate. Returns when it has passed, in ms from now; null without such a line. */
+  readonly enqueue: (end: LinkEnd, bytes: number) => number | null
   /** How long an end takes to notice that the link is broken, ms. */
   readonly lostAfter: () => number
   readonly isBlocked: (from: Station, to: Station) => boolean
@@ -241,7 +243,8 @@ export class LinkEnd implements Link {
 
   #transmit(lane: Lane, frame: Uint8Array): void {
     const { now } = this.#world
-    const travel = this.#conditions.delay() + (lane === 'bulk' ? frame.byteLength / bulkBytesPerMs : 0)
+    const onLine = this.#conditions.enqueue(this, frame.byteLength)
+    const travel = this.#conditions.delay() + (onLine ?? (lane === 'bulk' ? frame.byteLength / bulkBytesPerMs : 0))
     this.#busyUntil[lane] = Math.max(this.#busyUntil[lane], now + travel)
     this.#buffered[lane] += frame.byteLength
     this.#deliver(lane, frame, this.#busyUntil[lane] - now, () => {

@@ -1351,8 +1351,8 @@ const founding: readonly RoomMutant[] = [
   {
     ...foundedAnew('host/history/recover.ts'),
     name: 'a peer founds a room anew when it has only just begun to look for it',
-    find: 'if (isOutside && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {',
-    replace: 'if (isOutside && elapsedAtMost(this.#begunAt, now) < 0) {',
+    find: 'if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {',
+    replace: 'if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < 0) {',
     cites: ['N1'],
   },
   {

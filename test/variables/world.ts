@@ -314,6 +314,7 @@ export class Tab {
       send: (to, lane, body) => linkTo(to)?.send(this, lane, body),
       buffered: (to) => linkTo(to)?.buffered(this) ?? 0,
       hears: () => true,
+      isReceiving: () => false,
       isLinked: (a, b) => room.linked(a, b),
     }
   }

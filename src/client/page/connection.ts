@@ -15,6 +15,7 @@ import type {
   MemberRecord,
   Notice,
   PageCondition,
+  Progress,
   Reply,
   Reset,
   Successor,
@@ -35,6 +36,7 @@ export interface ConnectionListener {
   status?(status: HostStatus): void
   members?(members: readonly MemberRecord[], linked: readonly string[]): void
   settings?(settings: RoomSettings): void
+  progress?(progress: Progress): void
   failed?(failure: Failure): void
   /** The connection has ended, and later calls reject with this error. */
   ended?(error: ComityError): void
@@ -346,6 +348,9 @@ export class RoomConnection {
         break
       case 'settings':
         for (const listener of this.#listeners) listener.settings?.(event.settings)
+        break
+      case 'progress':
+        for (const listener of this.#listeners) listener.progress?.(event.progress)
         break
       case 'testament':
         for (const listener of this.#listeners) listener.testament?.(event)

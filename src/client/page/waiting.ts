@@ -2,7 +2,7 @@
  * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
  * the missing members (N6).
  */
-import type { MemberRecord } from '../../host/page/protocol.js'
+import type { MemberRecord, Progress } from '../../host/page/protocol.js'
 import type { ConnectionReason } from '../../shared/failure.js'
 import type { Timer } from '../../shared/instant.js'
 import type { RoomConnection } from './connection.js'
@@ -17,6 +17,8 @@ export interface Waiting {
    * - `loading`: the worker is starting, or receives the room from a member.
    */
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
+  /** With `loading`, during a long download: its bytes, about twice a second. */
+  readonly progress?: Progress
   /** The ids of the absent voters, or of the unreachable peers. */
   readonly missing: readonly string[]
   /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
@@ -77,6 +79,7 @@ export class WaitWatch {
   /** Each listener, with what it has heard last. */
   readonly #listeners = new Map<(why: Waiting) => void, string>()
   #wait: Wait | null = null
+  #download: Pick<Waiting, 'progress'> = {}
 
   constructor(options: WaitWatchOptions) {
     this.#options = options
@@ -87,6 +90,9 @@ export class WaitWatch {
           connection.isWanted = false
           this.stop()
         } else if (!this.#wait) this.#begin(0, false)
+      },
+      progress: (progress) => {
+        this.#download = progress.loaded < progress.total ? { progress } : {}
       },
       ended: () => this.stop(),
     })
@@ -100,6 +106,7 @@ export class WaitWatch {
 
   /** A life of the peer begins. `expectsPeers`: it comes from a merge, so other peers are near. */
   start(expectsPeers: boolean): void {
+    this.#download = {}
     if (expectsPeers) this.stop()
     if (!this.#wait) this.#begin(tellAfter, !expectsPeers)
   }
@@ -123,7 +130,8 @@ export class WaitWatch {
     const { connection } = this.#options
     wait.timer = connection.clock.after(lookEvery, () => this.#look())
     const surroundings = this.#options.surroundings()
-    const why = this.#why(surroundings)
+    const found = this.#why(surroundings)
+    const why = found.reason === 'loading' ? { ...found, ...this.#download } : found
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer

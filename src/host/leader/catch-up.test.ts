@@ -22,8 +22,14 @@ it('[M4] rounds that a learner does not answer do not count, so a stalled one st
 })
 
 it('[M4] a learner up to 64 entries behind keeps up, one 65 behind does not', () => {
-  expect(answers([{ matchIndex: 36 }, { matchIndex: 36, round: 4 }])).toBe('.x')
-  expect(answers([{ matchIndex: 35 }, { matchIndex: 35, round: 4 }])).toBe('..')
+  expect(answers([{ matchIndex: 36 }, { matchIndex: 100, round: 4 }])).toBe('.x')
+  expect(answers([{ matchIndex: 35 }, { matchIndex: 100, round: 4 }])).toBe('..')
+})
+
+it('[M4] a learner needs what was committed when it began to keep up, and no later entry', () => {
+  const catchUp = new CatchUp()
+  expect(answers([{ matchIndex: 90 }, { matchIndex: 99, round: 9 }], catchUp)).toBe('..')
+  expect(catchUp.keepsUp('l', progressOf({ round: 10 }), 164, false)).toBe(true)
 })
 
 it.each<[string, Partial<ProgressStatus> | undefined]>([

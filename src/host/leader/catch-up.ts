@@ -16,8 +16,8 @@ const lagMax = 64
  * A learner that falls behind starts again.
  */
 export class CatchUp {
-  /** The round since which each learner has kept up without a break. */
-  readonly #since = new Map<PeerId, number>()
+  /** The round since which each learner has kept up without a break, and the commit index of that time. */
+  readonly #since = new Map<PeerId, { readonly round: number; readonly commitIndex: number }>()
 
   /**
    * Called at each review of the members; what happens between two reviews is not seen.
@@ -29,9 +29,11 @@ export class CatchUp {
       this.#since.delete(peerId)
       return false
     }
-    const since = this.#since.get(peerId) ?? progress.round
+    const since = this.#since.get(peerId) ?? { round: progress.round, commitIndex }
     this.#since.set(peerId, since)
-    return isLastLook || progress.round - since >= roundsToPromote
+    // A few entries may be megabytes, for which a slow line needs many rounds.
+    if (!isLastLook && progress.matchIndex < since.commitIndex) return false
+    return isLastLook || progress.round - since.round >= roundsToPromote
   }
 
   /** A new leadership begins: rounds are counted from the start. */

@@ -23,6 +23,7 @@ import type {
   LockLoss,
   LockRecord,
   MemberRecord,
+  Progress,
   Reset,
   StoreRecord,
   Successor,
@@ -205,6 +206,7 @@ export type HostEvent =
    * then is applied (S5, S8).
    */
   | { readonly type: 'heard'; readonly session: SessionId; readonly sentAt: Instant; readonly clusterTime: number }
+  | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }
   /** `linked`: all peers that this one hears over any link, members or not. */

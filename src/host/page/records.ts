@@ -183,6 +183,12 @@ export interface HostStatus {
   readonly missing: readonly PeerId[]
 }
 
+/** How far a download from other peers has come, in bytes. `total` grows if the room does. */
+export interface Progress {
+  readonly loaded: number
+  readonly total: number
+}
+
 export interface MemberRecord {
   readonly peerId: PeerId
   readonly browserId: string

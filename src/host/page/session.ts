@@ -2,6 +2,7 @@
  * This peer's session (S1, S2). It is opened by an instruction in the log. Its commands are
  * numbered, sent again until they are answered, and applied once.
  */
+
 import type { Command, Instruction, SessionId } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
@@ -12,6 +13,7 @@ import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 import { sameIncarnation } from '../wire/frame.js'
+import { partBytesMin } from '../wire/part-sender.js'
 
 /** Most commands that are sent and unanswered. The machine keeps no more answers (S2). */
 const windowSize = 128
@@ -35,6 +37,11 @@ const backlogMax = 64 * 1024
  * is applied once all the same.
  */
 const retryAfter = 500
+/**
+ * The same for large commands while parts travel on the link to the leader, ms. A command comes back
+ * as an entry, and 1 MiB takes about this long there and back at 500 kbit/s.
+ */
+const retryLargeAfter = 35_000
 /** A voter that was not heard for this long counts as missing, ms. The same as in `status.ts`. */
 const missingAfter = 1_500
 const nothing = new Uint8Array()
@@ -209,9 +216,16 @@ export class OwnSession {
     // The time counts from when the link is free. Repeats on a slow link would only delay the rest.
     if (this.#sentAt && raft.leader !== null && peers.buffered(raft.leader, 'control') > backlogMax)
       this.#sentAt = this.#context.now
-    if (this.#sentAt && elapsedAtMost(this.#sentAt, this.#context.now) < Math.max(retryAfter, this.#context.patience))
-      return
+    if (this.#sentAt && elapsedAtMost(this.#sentAt, this.#context.now) < this.#retryAfter()) return
     this.#send(true)
+  }
+
+  #retryAfter(): number {
+    const { raft, peers, patience } = this.#context
+    const usual = Math.max(retryAfter, patience)
+    if (raft.leader === null || !peers.isTransferring(raft.leader, usual)) return usual
+    const bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
+    return bytes > partBytesMin ? retryLargeAfter : usual
   }
 
   applied(applied: Applied): void {

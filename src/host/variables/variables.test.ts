@@ -77,6 +77,7 @@ it('sends each update at once, but combines those of a few ms into one write and
     all: () => ['bob'],
     send,
     hears: () => true,
+    isReceiving: () => false,
     buffered: () => 0,
     isLinked: () => false,
   })

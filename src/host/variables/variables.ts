@@ -28,6 +28,7 @@ import { VariablesFeed } from './feed.js'
 import type { VariablesNews, VariablesNotice } from './messages.js'
 import { type Receipt, Receipts } from './receipts.js'
 import { Sync } from './sync.js'
+import { SyncTurns } from './sync-turns.js'
 
 /** Direct links to peers that support variables. */
 export interface Neighbours extends KnownLinks {
@@ -37,6 +38,8 @@ export interface Neighbours extends KnownLinks {
   buffered(to: PeerId): number
   /** False if that peer has been silent for a few seconds. */
   hears(peerId: PeerId): boolean
+  /** True while a large message arrives in parts. */
+  isReceiving(): boolean
 }
 
 export interface VariablesOptions {
@@ -113,6 +116,7 @@ export class Variables {
    */
   #early: (readonly [PeerId, Message])[] | null = []
   readonly #sync: Sync
+  readonly #syncTurns: SyncTurns
   readonly #flush = { asked: 0, told: 0 }
   #isTellPlanned = false
   #isStopped = false
@@ -135,6 +139,12 @@ export class Variables {
       hears: (peerId) => this.#neighbours?.hears(peerId) ?? false,
       ask: (peerId) => this.#ask(peerId),
       tell: (isSynced) => options.tell({ isSynced }),
+    })
+    this.#syncTurns = new SyncTurns({
+      clock: options.clock,
+      hears: (peerId) => this.#neighbours?.hears(peerId) ?? false,
+      isReceiving: () => this.#neighbours?.isReceiving() ?? false,
+      ask: (peerId) => this.#ask(peerId),
     })
     this.#disk = new VariablesDisk({
       ...{ replica: this.#replica, storage: options.storage, clock: options.clock },
@@ -192,6 +202,7 @@ export class Variables {
     this.#comparing?.cancel()
     this.#receipts.stop()
     this.#sync.stop()
+    this.#syncTurns.stop()
     this.#disk.stop()
   }
 
@@ -216,7 +227,7 @@ export class Variables {
       case 'state':
         return this.#takeState(message.state, from)
       case 'print':
-        if (message.print !== printOf(this.#replica)) this.#ask(from)
+        if (message.print !== printOf(this.#replica)) this.#ask(from, message.print)
         else this.#sync.caughtUp(from)
         return true
       case 'ask':
@@ -270,6 +281,7 @@ export class Variables {
     if (this.#own && own && this.#isBeyondOwn(this.#own.author, own.number)) return false
     if (this.#join(state)) this.#tellJoined(from)
     this.#sync.caughtUp(from)
+    for (const peerId of this.#syncTurns.answered(from, printOf(state))) this.#sync.caughtUp(peerId)
     return true
   }
 
@@ -375,10 +387,14 @@ export class Variables {
     })
   }
 
-  #ask(from: PeerId): void {
+  /** `theirs`: the neighbour's fingerprint, if that is the reason to ask. */
+  #ask(from: PeerId, theirs: number | null = null): void {
+    if (this.#syncTurns.postpones(from, theirs)) return
     this.#paced('ask', from, () => {
+      if (this.#syncTurns.postpones(from, null)) return
       const { clock } = this.#replica
       const print = this.#sync.asking(from) ? noPrint : printOf(this.#replica)
+      if (print === noPrint) this.#syncTurns.asked(from)
       this.#send(from, encodeMessage({ type: 'ask', print, clock }))
     })
   }

@@ -7,6 +7,8 @@ import { votersOf } from '../../raft/configuration.js'
 import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import { emptyHeadCache, type HeadCache } from './frame.js'
+import { PartReceiver } from './part-receiver.js'
+import type { PartSender } from './part-sender.js'
 import type { Peer, Stranger } from './peer.js'
 import { pingEvery, turnsOf } from './pings.js'
 
@@ -25,6 +27,9 @@ export interface Connection {
   version: number
   readonly sentHead: HeadCache
   readonly receivedHead: HeadCache
+  /** Null until the first large frame is sent. */
+  sender: PartSender | null
+  readonly receiver: PartReceiver
 }
 
 /** Weight of a new round trip in the smoothed one, as in TCP (RFC 6298). */
@@ -65,7 +70,7 @@ export class Connections {
   add(link: Link): Connection {
     const connection: Connection = {
       ...{ link, heardAt: this.#now(), peer: null, stranger: null, lineage: null, version: 0 },
-      ...{ sentHead: emptyHeadCache(), receivedHead: emptyHeadCache() },
+      ...{ sentHead: emptyHeadCache(), receivedHead: emptyHeadCache(), sender: null, receiver: new PartReceiver() },
     }
     this.#connections.set(link, connection)
     return connection

@@ -23,6 +23,7 @@ import {
 } from '../../shared/bytes.js'
 import type { GroupId, Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
+import type { Flow } from './flows.js'
 import { greetingVersion, type HelloItem, readHello, readRange, writeHello, writeRange } from './greeting.js'
 import { readEntryId, readIncarnation, readPeerId, readShortText, writeEntryId, writeIncarnation } from './ids.js'
 import { type Dialect, dialectOf, type Protocol, protocol } from './versions.js'
@@ -124,6 +125,35 @@ export type Item =
    * room, and is the only item of its frame.
    */
   | { readonly type: 'replica'; readonly body: Uint8Array }
+  | Part
+  | PartReply
+  | Backlog
+
+/** Bytes of a large frame (`part-sender.ts`). It is the only item of its own frame, and so is its reply. */
+export interface Part {
+  readonly type: 'part'
+  readonly flow: Flow
+  /** The number and the size in bytes of the large frame. */
+  readonly frame: number
+  readonly size: number
+  readonly offset: number
+  readonly data: Uint8Array
+}
+
+/** The part that ends at this byte of that frame has arrived. */
+export interface PartReply {
+  readonly type: 'partReply'
+  readonly flow: Flow
+  readonly frame: number
+  readonly end: number
+}
+
+/** From the leader: the receiver lacks this many bytes of the log up to `index`. */
+export interface Backlog {
+  readonly type: 'backlog'
+  readonly bytes: number
+  readonly index: number
+}
 
 export interface Header {
   /** The protocol version that both ends agreed on for their link. 0 in a greeting. */

@@ -9,6 +9,7 @@ import type { Message, MessageOf } from '../../raft/message.js'
 import { Cluster } from '../../raft/test-cluster.js'
 import { writeBytes, written } from '../../shared/bytes.js'
 import { decode, encode } from '../../shared/codec.js'
+import { flows } from './flows.js'
 import { decodeFrame, emptyHeadCache, encodeFrame, type Frame, type Item, protocolVersion } from './frame.js'
 import { greetingVersion } from './greeting.js'
 
@@ -159,6 +160,15 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
     ...{ visible: fc.boolean(), phone: fc.boolean(), frozen: fc.boolean(), learnerOnly: fc.boolean() },
     ...{ stayed: span, fitFor: span, rtt: fc.option(span) },
   }),
+  part: fc.record({
+    flow: fc.constantFrom(...flows),
+    frame: fc.nat(),
+    size: fc.integer({ min: 200, max: 2 ** 25 }),
+    offset: fc.nat(100),
+    data: fc.uint8Array({ maxLength: 100 }),
+  }),
+  partReply: fc.record({ flow: fc.constantFrom(...flows), frame: fc.nat(), end: fc.nat() }),
+  backlog: fc.record({ bytes: fc.nat(), index: fc.nat() }),
   wake: fc.record({}),
 }
 const item: fc.Arbitrary<Item> = fc.oneof(

@@ -126,9 +126,9 @@ describe('[F1] versions', () => {
     const cid = new Peers(self('cid'), null, () => 0, { ...listener, replicated, refused })
     const link = new TestLink('bob')
     cid.up(link)
-    const speaks = { oldest: 5, newest: 7 }
+    const speaks = { oldest: 6, newest: 7 }
     cid.receive(link, encodeFrame(frameOfBob({ to: 'cid', toIncarnation: null, items: [{ ...hello, speaks }] })))
-    expect(told).toEqual(['it speaks protocol version 5 to 7, and this peer 3 to 4'])
+    expect(told).toEqual(['it speaks protocol version 6 to 7, and this peer 3 to 5'])
   })
 
   it('variables are not sent to a peer that does not support them', () => {

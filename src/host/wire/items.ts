@@ -1,6 +1,7 @@
 import type { Branch } from '../../machine/command.js'
 import { bodyBytesMax } from '../../network/carried.js'
 import { signalTextMax } from '../../network/limits.js'
+import { frameBytesMax } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import {
   type ByteReader,
@@ -19,7 +20,8 @@ import {
   writeText,
   writeTime,
 } from '../../shared/bytes.js'
-import type { Item } from './frame.js'
+import { type Flow, flows } from './flows.js'
+import type { Item, Part } from './frame.js'
 import { readEntryId, readIncarnation, readPeerId, readShortText, writeEntryId, writeIncarnation } from './ids.js'
 import { readMessage, writeMessage } from './messages.js'
 
@@ -49,6 +51,9 @@ const codeOf = {
   signal: 21,
   relay: 22,
   replica: 23,
+  part: 24,
+  partReply: 25,
+  backlog: 26,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 const instructionsMax = 1_024
@@ -154,6 +159,17 @@ export function writeItem(writer: ByteWriter, item: Item): void {
     case 'replica':
       writeBytes(writer, item.body)
       break
+    case 'part':
+      for (const count of [flows.indexOf(item.flow), item.frame, item.size, item.offset]) writeCount(writer, count)
+      writeBytes(writer, item.data)
+      break
+    case 'partReply':
+      for (const count of [flows.indexOf(item.flow), item.frame, item.end]) writeCount(writer, count)
+      break
+    case 'backlog':
+      writeCount(writer, item.bytes)
+      writeCount(writer, item.index)
+      break
     default:
       item satisfies never
   }
@@ -245,9 +261,27 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
     }
     case codeOf.replica:
       return { type: 'replica', body: readBytes(reader) }
+    case codeOf.part:
+      return readPart(reader)
+    case codeOf.partReply:
+      return { type: 'partReply', flow: readFlow(reader), frame: readCount(reader), end: readCount(reader) }
+    case codeOf.backlog:
+      return { type: 'backlog', bytes: readCount(reader), index: readCount(reader) }
     default:
       return refuse('unknown item type')
   }
+}
+
+function readFlow(reader: ByteReader): Flow {
+  return flows[readCount(reader)] ?? refuse('unknown flow')
+}
+
+function readPart(reader: ByteReader): Part {
+  const flow = readFlow(reader)
+  const [frame, size, offset] = [readCount(reader), readCount(reader), readCount(reader)]
+  const data = readBytes(reader)
+  if (size > frameBytesMax || offset + data.length > size) refuse('a part that fits no frame')
+  return { type: 'part', flow, frame, size, offset, data }
 }
 
 /** Reads a duration, ms. */

@@ -2,11 +2,28 @@
 import type { Lane } from '../../network/link.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { Connection, Connections } from './connections.js'
+import { asksForLoss, contentBytes, type Flow, flowOf, flows, laneOf } from './flows.js'
 import { emptyHeadCache, encodeFrame, type Frame, type Item } from './frame.js'
 import { greetingVersion } from './greeting.js'
 import type { Handshake } from './handshake.js'
+import { PartSender, partBytesMin } from './part-sender.js'
 import type { Peer, Self } from './peer.js'
-import { dialectOf, type Protocol } from './versions.js'
+import { dialectOf, type Protocol, partsVersion } from './versions.js'
+
+/** Links within one browser have no line that could fill up. */
+function hasWindow({ version, link }: Connection): boolean {
+  return version >= partsVersion && link.kind !== 'broadcast' && link.kind !== 'memory'
+}
+
+/** A large item ends its frame, so that the receiver handles and answers it while the next one travels. */
+function* groupsOf(items: readonly Item[]): Generator<readonly Item[]> {
+  let start = 0
+  for (const [i, item] of items.entries()) {
+    if (i < items.length - 1 && contentBytes(item) <= partBytesMin) continue
+    yield items.slice(start, i + 1)
+    start = i + 1
+  }
+}
 
 export class FrameOutbox {
   readonly #self: Self
@@ -14,10 +31,13 @@ export class FrameOutbox {
   readonly #connections: Connections
   readonly #handshake: Handshake
   readonly #queue = new Map<PeerId, Record<Lane, Item[]>>()
+  readonly #clock: () => number
+  #largeFrames = 0
   framesSent = 0
   bytesSent = 0
 
-  constructor(self: Self, protocol: Protocol, connections: Connections, handshake: Handshake) {
+  constructor(self: Self, protocol: Protocol, connections: Connections, handshake: Handshake, clock: () => number) {
+    this.#clock = clock
     this.#self = self
     this.#protocol = protocol
     this.#connections = connections
@@ -41,6 +61,7 @@ export class FrameOutbox {
 
   /** Sends the queued items, as one frame for each peer and lane. */
   flush(): void {
+    for (const { sender } of this.#connections) sender?.askIfSilent()
     // A frame for a relayed link becomes a new item for the peer that relays it (F4).
     while (this.#queue.size > 0) {
       const queue = [...this.#queue]
@@ -55,12 +76,39 @@ export class FrameOutbox {
     }
   }
 
-  /** Sends a frame at once. Leaves out items that the link's protocol version does not have. */
+  /**
+   * Sends a frame at once, but large content as the link's window allows. Leaves out items that the
+   * link's protocol version does not have.
+   */
   sendNow(connection: Connection, peer: Peer, lane: Lane, items: readonly Item[]): void {
     const dialect = dialectOf(this.#protocol, connection.version)
-    const known = items.every((item) => dialect?.knows(item)) ? items : items.filter((item) => dialect?.knows(item))
+    let known = items.every((item) => dialect?.knows(item)) ? items : items.filter((item) => dialect?.knows(item))
+    if (hasWindow(connection)) for (const flow of flows) known = this.#divert(connection, peer, lane, flow, known)
     if (known.length === 0) return
     this.#transmit(connection, lane, this.#frame(connection.version, peer.peerId, peer.incarnation, known))
+  }
+
+  /** Sends the items of that flow in parts, if they are large or earlier ones wait. Returns the remaining items. */
+  #divert(connection: Connection, peer: Peer, lane: Lane, flow: Flow, items: readonly Item[]): readonly Item[] {
+    if (lane !== laneOf(flow)) return items
+    const own = items.filter((item) => flowOf(item, lane) === flow)
+    // Chunks that are merely slow must not count as lost, or the leader would send them again.
+    const needed = connection.sender?.isBusy(flow) ? own.filter((item) => !asksForLoss(item)) : own
+    const isLarge = needed.reduce((sum, item) => sum + contentBytes(item), 0) > partBytesMin
+    if (!isLarge && !connection.sender?.unsent(flow) && needed.length === own.length) return items
+    for (const group of groupsOf(needed)) {
+      const frame = this.#frame(connection.version, peer.peerId, peer.incarnation, group)
+      this.#senderOf(connection).add(flow, ++this.#largeFrames, encodeFrame(frame, connection.sentHead, this.#protocol))
+    }
+    return items.filter((item) => flowOf(item, lane) !== flow)
+  }
+
+  #senderOf(connection: Connection): PartSender {
+    connection.sender ??= new PartSender(this.#clock, (part) => {
+      const peer = connection.peer ?? connection.stranger
+      if (peer) this.sendNow(connection, peer, laneOf(part.flow), [part])
+    })
+    return connection.sender
   }
 
   greet(connection: Connection): void {

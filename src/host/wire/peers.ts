@@ -8,10 +8,21 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
 import { type Abilities, productAbilities } from './abilities.js'
 import { type Connection, Connections, isCarried } from './connections.js'
-import { decodeFrame, emptyHeadCache, type Frame, type Item, sameIncarnation, sameLineage } from './frame.js'
+import { flows, laneOf } from './flows.js'
+import {
+  decodeFrame,
+  emptyHeadCache,
+  type Frame,
+  type Item,
+  type Part,
+  type PartReply,
+  sameIncarnation,
+  sameLineage,
+} from './frame.js'
 import { greetingVersion, type HelloItem } from './greeting.js'
 import { Handshake, type Problem } from './handshake.js'
 import { FrameOutbox } from './outbox.js'
+import { endOf } from './part-sender.js'
 import type { Peer, Self, Stranger } from './peer.js'
 import type { DropReason, Refusal } from './refusals.js'
 import { ReplicaLinks } from './replica-links.js'
@@ -61,13 +72,14 @@ export class Peers {
   dropped = 0
   bytesReceived = 0
 
-  /** `now`: the host's monotonic clock, as of the present turn. */
+  /** `now`: the host's monotonic clock, as of the present turn. `clock`: the same, also between turns. */
   constructor(
     self: Self,
     lineage: Lineage | null,
     now: () => number,
     listener: PeersListener,
     abilities: Abilities = productAbilities,
+    clock: () => number = now,
   ) {
     this.#self = self
     this.#now = now
@@ -75,8 +87,8 @@ export class Peers {
     this.#abilities = abilities
     this.#connections = new Connections(now)
     this.#handshake = new Handshake(self, lineage, abilities)
-    this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake)
-    this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox)
+    this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake, clock)
+    this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox, now)
   }
 
   get sent(): number {
@@ -215,7 +227,29 @@ export class Peers {
 
   /** How many bytes wait on the link to that peer. */
   buffered(peerId: PeerId, lane: Lane): number {
-    return this.link(peerId)?.buffered(lane) ?? 0
+    const connection = this.#connections.best(peerId)
+    let bytes = connection?.link.buffered(lane) ?? 0
+    for (const flow of flows) if (laneOf(flow) === lane) bytes += connection?.sender?.unsent(flow) ?? 0
+    return bytes
+  }
+
+  /** True if parts of entries or commands went to or came from that peer within the given time, ms. */
+  isTransferring(peerId: PeerId, within: number): boolean {
+    const connection = this.#connections.best(peerId)
+    return [connection?.sender, connection?.receiver].some((end) => end && this.#now() - end.movedAt('log') < within)
+  }
+
+  /** The peers for which entries or a snapshot wait, because their line is full. */
+  catchingUp(): readonly PeerId[] {
+    return [...this.#connections].flatMap(({ peer, sender }) =>
+      peer && (sender?.unsent('log') || sender?.unsent('snapshot')) ? peer.peerId : [],
+    )
+  }
+
+  /** Hands all that waits to the links, whatever their windows say. For a peer that leaves. */
+  drain(): void {
+    this.#outbox.flush()
+    for (const { sender } of this.#connections) sender?.drain()
   }
 
   /** Pings relayed peers over their silent direct links, since these may work again. */
@@ -298,11 +332,31 @@ export class Peers {
       if (first?.type === 'hello') this.#meet(connection, frame, first)
       return null
     }
+    if (first?.type === 'part' || first?.type === 'partReply') return this.#acceptPart(connection, frame, first)
     if (first?.type === 'replica') return this.#acceptReplica(connection, frame, first.body)
     if (connection.stranger) return this.#acceptFromStranger(connection.stranger, connection.version, frame)
     const { peer } = connection
     if (!peer || version !== connection.version || !this.#isForThisLife(frame, peer)) return this.#drop('stale')
     return { peer, items }
+  }
+
+  /** Parts belong to the link and to no history. The frame that they form is checked like any other. */
+  #acceptPart(connection: Connection, { fromIncarnation, version }: Frame, item: Part | PartReply): Received | null {
+    const peer = connection.peer ?? connection.stranger
+    if (!peer || version !== connection.version || !sameIncarnation(fromIncarnation, peer.incarnation))
+      return this.#drop('stale')
+    if (item.type === 'partReply') {
+      connection.sender?.replied(item)
+      return null
+    }
+    const reply: PartReply = { type: 'partReply', flow: item.flow, frame: item.frame, end: endOf(item) }
+    this.#outbox.sendNow(connection, peer, 'control', [reply])
+    const whole = connection.receiver.add(item, this.#now())
+    if (!whole) return null
+    const decoded = decodeFrame(whole, connection.receivedHead, this.#abilities.protocol)
+    if (decoded.ok && decoded.frame.items[0]?.type !== 'part') return this.#accept(connection, decoded.frame)
+    connection.link.close('malformed frame')
+    return this.#drop('malformed')
   }
 
   #acceptReplica(connection: Connection, { fromIncarnation, version }: Frame, body: Uint8Array): null {

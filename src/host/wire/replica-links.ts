@@ -10,13 +10,18 @@ import type { FrameOutbox } from './outbox.js'
 import type { Peer, Self } from './peer.js'
 import { dialectOf, type Protocol } from './versions.js'
 
+/** A message whose parts stop for this long, ms, is not waited for. SCTP repairs several losses in a row in less. */
+const stalledAfter = 5_000
+
 export class ReplicaLinks {
   readonly #self: Self
   readonly #protocol: Protocol
   readonly #connections: Connections
   readonly #outbox: FrameOutbox
+  readonly #now: () => number
 
-  constructor(self: Self, protocol: Protocol, connections: Connections, outbox: FrameOutbox) {
+  constructor(self: Self, protocol: Protocol, connections: Connections, outbox: FrameOutbox, now: () => number) {
+    this.#now = now
     this.#self = self
     this.#protocol = protocol
     this.#connections = connections
@@ -38,6 +43,14 @@ export class ReplicaLinks {
       if (isHeard && this.peerAt(connection)?.peerId === peerId) return true
     }
     return false
+  }
+
+  /** The bytes still to come of the large messages that are arriving. */
+  missingBytes(): number {
+    let bytes = 0
+    for (const { receiver } of this.#connections)
+      if (this.#now() - receiver.movedAt('variables') < stalledAfter) bytes += receiver.missing('variables')
+    return bytes
   }
 
   /** Sends at once, as the only item of a frame. */

@@ -27,11 +27,19 @@ export interface Dialect {
 export type Protocol = readonly [Dialect, ...Dialect[]]
 
 /** The newest protocol version. Raised with every addition. Versions below 3 had no greeting. */
-export const protocolVersion = 4
+export const protocolVersion = 5
+/** The first version in which large frames travel in parts. */
+export const partsVersion = 5
+
+function isInVersion4({ type }: Item): boolean {
+  return type !== 'part' && type !== 'partReply' && type !== 'backlog'
+}
 
 export const protocol: Protocol = [
-  { version: 3, knows: ({ type }) => type !== 'replica', writeItem, readItem },
+  { version: 3, knows: (item) => isInVersion4(item) && item.type !== 'replica', writeItem, readItem },
   /** Adds variables and presence. */
+  { version: 4, knows: isInVersion4, writeItem, readItem },
+  /** Adds parts and backlogs. */
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 

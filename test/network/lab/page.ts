@@ -77,6 +77,7 @@ class LabPage {
     room.addEventListener('leaderchange', ({ detail }) =>
       this.note('leader', `${detail.leader?.slice(0, 4)} term=${detail.term}`),
     )
+    room.addEventListener('progress', ({ detail }) => this.note('progress', `${detail.loaded} of ${detail.total}`))
     room.addEventListener('error', ({ detail }) => this.note('error', describe(detail)))
     room.addEventListener('reset', ({ detail }) => this.note('reset', detail.cause))
     room.members.subscribe((members) => {
