@@ -929,7 +929,7 @@ const membership: readonly RoomMutant[] = [
     file: 'host/leader/catch-up.ts',
     tests: { files: ['src/host/leader/catch-up.test.ts'] },
     name: 'one look is enough to be caught up',
-    find: 'return isLastLook || progress.round - since >= roundsToPromote',
+    find: 'return isLastLook || progress.round - since.round >= roundsToPromote',
     replace: 'return true',
     cites: ['M4'],
   },
@@ -1351,8 +1351,8 @@ const founding: readonly RoomMutant[] = [
   {
     ...foundedAnew('host/history/recover.ts'),
     name: 'a peer founds a room anew when it has only just begun to look for it',
-    find: 'if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {',
-    replace: 'if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < 0) {',
+    find: "if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {",
+    replace: "if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < 0) {",
     cites: ['N1'],
   },
   {

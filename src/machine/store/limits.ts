@@ -9,7 +9,7 @@ export const storeBytesMax = 16 * 1024 * 1024
 export const transactionOpsMax = 128
 /**
  * Most bytes of a transaction's keys and values, and most bytes of the values that it reads. A
- * transaction is one log entry: on a slow link heartbeats wait until it is sent.
+ * transaction is one log entry: on a slow link later entries wait until it is sent.
  */
 export const transactionBytesMax = 256 * 1024
 

@@ -1,5 +1,5 @@
 /** A newcomer on a line of 2 Mbit/s with a buffer of 1 s loads nearly 8 MiB: as log, as snapshot, and as variables. */
-import { distance, type HomePage, situation, stun, timeline } from '../lab/index.js'
+import { distance, type Home, type HomePage, situation, stun, timeline } from '../lab/index.js'
 
 const kbit = 2_000
 const [values, valueBytes] = [136, 60_000]
@@ -21,6 +21,13 @@ function fill(page: HomePage, kind: string): Promise<void> {
   )
 }
 
+/** The bytes of all IP packets that have come over the home's line. */
+function receivedBytes({ namespace }: Home): number {
+  const [, bytes, packets] = /eth\d+:\s*(\d+)\s+(\d+)/.exec(namespace.run('cat', '/proc/net/dev')) ?? []
+  const ethernetHeader = 14
+  return Number(bytes) - ethernetHeader * Number(packets)
+}
+
 await situation(
   async ({ home, expect }) => {
     const [office, cabin] = await Promise.all([home('office'), home('cabin')])
@@ -32,6 +39,7 @@ await situation(
       await ann.enter(kind, options)
       await bob.enter(kind, options)
       await fill(ann, kind)
+      const bytesBefore = receivedBytes(cabin)
       const began = Date.now()
       await newcomer.enter(kind, options, 4 * lineMs)
       const hasLast = await newcomer.evaluate(
@@ -43,13 +51,18 @@ await situation(
         `v/${values - 1}`,
       )
       const ms = Date.now() - began
+      console.log(
+        `${kind}: the line carried ${((receivedBytes(cabin) - bytesBefore) / (values * valueBytes)).toFixed(2)} times the values' bytes`,
+      )
       const seen = (await Promise.all(pages.map((page) => page.seen()))).flat().filter(({ at }) => at >= began)
       const alarms = seen.filter((one) => one.kind === 'error' || (one.kind === 'status' && one.text === 'no-quorum'))
+      const leaders = seen.filter((one) => one.kind === 'leader').length
       const steps = seen.filter((one) => one.kind === 'progress').length
       const isInTime = ms <= 1.25 * lineMs
-      if (!isInTime || alarms.length > 0) console.log(await timeline(pages, began))
+      if (!isInTime || alarms.length > 0 || leaders > 1) console.log(await timeline(pages, began))
       expect(hasLast && isInTime, `${kind}: loaded in ${ms} ms, ${(ms / lineMs).toFixed(2)} times the line's time`)
       expect(alarms.length === 0, `${kind}: ${alarms.length} false events`)
+      expect(leaders === 1, `${kind}: ${leaders - 1} changes of the leader`)
       expect(steps >= 10, `${kind}: ${steps} progress events`)
       await Promise.all(pages.map((page) => page.close()))
     }
