@@ -120,6 +120,8 @@ export class Inbox implements PeersListener {
       if (timing.idle.heartbeat(message)) page.beat()
       return
     }
+    const isReply = message.type === 'heartbeatReply' || message.type === 'snapshotReply'
+    if (isReply && this.#parts.peers.isSending(peer.peerId)) raft.reportUnderWay(peer.peerId)
     raft.step(message)
     if (message.type === 'heartbeatReply') timing.replied(message)
     else if (message.type === 'readIndex') timing.idle.noteActivity()

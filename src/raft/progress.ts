@@ -135,3 +135,11 @@ export function backOff(progress: Progress, refused: number, hint: number): bool
   becomeProbe(progress, Math.min(refused, hint + 1))
   return true
 }
+
+/** What the member has not confirmed is merely slow. At its next reply it counts as having advanced. */
+export function noteUnderWay(progress: Progress): void {
+  progress.matchAtHeartbeat = progress.match - 1
+  if (progress.stream === null) return
+  progress.stream.hasMoved = true
+  progress.stream.wasAsked = false
+}

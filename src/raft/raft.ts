@@ -9,6 +9,7 @@ import { stepDown } from './leader.js'
 import { compactLog, configurationOf, entriesBetween, lastIndex, lastTime, termAt } from './log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
 import { checkOptions, checkTiming, type RaftOptions, type RaftTiming } from './options.js'
+import { noteUnderWay } from './progress.js'
 import { promiseVote, revokePromise } from './promise.js'
 import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './proposal.js'
 import { failReadsOf, requestRead } from './read-index.js'
@@ -397,6 +398,15 @@ export class Raft {
   /** Leader: an entry of its own term is committed. */
   get committedInTerm(): boolean {
     return this.#state.leading !== null && hasCommittedInTerm(this.#state)
+  }
+
+  /**
+   * The network still carries entries or chunks to this member. Call it before a reply of that
+   * member is stepped, so that the leader does not take slow messages for lost ones.
+   */
+  reportUnderWay(peerId: PeerId): void {
+    const progress = this.#state.leading?.progress.get(peerId)
+    if (progress) noteUnderWay(progress)
   }
 
   /** The bytes of snapshot and committed entries that a member has not confirmed. 0 unless this peer leads. */

@@ -137,7 +137,7 @@ describe('[F1] neighbouring versions', () => {
       const ready = story.watch(late.page.room.ready)
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
       expect(late.page.room.error).toMatchObject({ name: 'IncompatiblePeerError', code: 'incompatible-peer' })
-      expect(late.page.room.error?.message).toMatch(/version 3 to 4, .* 5|version 5, .* 3 to 4/)
+      expect(late.page.room.error?.message).toMatch(/version 3 to 5, .* 6|version 6, .* 3 to 5/)
       expect(ready.error).toBe(late.page.room.error)
       for (const codes of told) expect(codes).toEqual(['incompatible-peer'])
       expect(tabs.map(({ page }) => page.room.status)).toEqual(['ready', 'ready'])

@@ -23,11 +23,6 @@ export function flowOf(item: Item, lane: Lane): Flow | null {
   return type === 'append' || type === 'commit' ? 'log' : null
 }
 
-/** True for the empty chunk by which a leader asks whether the chunks before it were lost. */
-export function asksForLoss(item: Item): boolean {
-  return item.type === 'raft' && item.message.type === 'snapshot' && item.message.data.length === 0
-}
-
 /** The size of an item's content in bytes, roughly, without encoding it. */
 export function contentBytes(item: Item): number {
   if (item.type === 'replica') return item.body.length

@@ -2,7 +2,7 @@
 import type { Lane } from '../../network/link.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { Connection, Connections } from './connections.js'
-import { asksForLoss, contentBytes, type Flow, flowOf, flows, laneOf } from './flows.js'
+import { contentBytes, type Flow, flowOf, flows, laneOf } from './flows.js'
 import { emptyHeadCache, encodeFrame, type Frame, type Item } from './frame.js'
 import { greetingVersion } from './greeting.js'
 import type { Handshake } from './handshake.js'
@@ -92,11 +92,10 @@ export class FrameOutbox {
   #divert(connection: Connection, peer: Peer, lane: Lane, flow: Flow, items: readonly Item[]): readonly Item[] {
     if (lane !== laneOf(flow)) return items
     const own = items.filter((item) => flowOf(item, lane) === flow)
-    // Chunks that are merely slow must not count as lost, or the leader would send them again.
-    const needed = connection.sender?.isBusy(flow) ? own.filter((item) => !asksForLoss(item)) : own
-    const isLarge = needed.reduce((sum, item) => sum + contentBytes(item), 0) > partBytesMin
-    if (!isLarge && !connection.sender?.unsent(flow) && needed.length === own.length) return items
-    for (const group of groupsOf(needed)) {
+    if (own.length === 0) return items
+    const isLarge = own.reduce((sum, item) => sum + contentBytes(item), 0) > partBytesMin
+    if (!isLarge && !connection.sender?.unsent(flow)) return items
+    for (const group of groupsOf(own)) {
       const frame = this.#frame(connection.version, peer.peerId, peer.incarnation, group)
       this.#senderOf(connection).add(flow, ++this.#largeFrames, encodeFrame(frame, connection.sentHead, this.#protocol))
     }

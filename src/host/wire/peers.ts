@@ -239,6 +239,12 @@ export class Peers {
     return [connection?.sender, connection?.receiver].some((end) => end && this.#now() - end.movedAt('log') < within)
   }
 
+  /** True while large entries or chunks of a snapshot are known to be on their way to that peer. */
+  isSending(peerId: PeerId): boolean {
+    const sender = this.#connections.best(peerId)?.sender
+    return sender ? sender.isBusy('log') || sender.isBusy('snapshot') : false
+  }
+
   /** The peers for which entries or a snapshot wait, because their line is full. */
   catchingUp(): readonly PeerId[] {
     return [...this.#connections].flatMap(({ peer, sender }) =>
