@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { laneBytesMax } from '../../network/outbox.js'
 import type { Part } from './frame.js'
 import { PartReceiver } from './part-receiver.js'
-import { endOf, PartSender } from './part-sender.js'
+import { endOf, PartSender, unsentMax } from './part-sender.js'
 
 /** A sender and a receiver on a line with an endless buffer, in virtual time. */
 class Line {
@@ -86,7 +85,7 @@ describe('parts', () => {
   it('take bounded memory while no reply comes, and all leave with the peer', () => {
     const { sender } = new Line(2_000, 80)
     for (let i = 0; i < 20; i++) sender.add('log', i, large)
-    expect(sender.unsent('log')).toBeLessThanOrEqual(laneBytesMax)
+    expect(sender.unsent('log')).toBeLessThanOrEqual(unsentMax)
     sender.drain()
     expect(sender.unsent('log')).toBe(0)
   })

@@ -1,11 +1,13 @@
 /** Sends the large frames of one link in parts, as fast as its window allows. The flows take turns. */
-import { laneBytesMax } from '../../network/outbox.js'
+import { frameBytesMax } from '../../network/link.js'
 import type { Flow } from './flows.js'
 import type { Part, PartReply } from './frame.js'
 import { type Sample, SendWindow } from './send-window.js'
 
 /** The smallest part, bytes, of which the head of its frame is about 3 %. Less content needs no window. */
 export const partBytesMin = 4 * 1024
+/** The most bytes that wait in one flow: as many as in a lane of a link. */
+export const unsentMax = 2 * frameBytesMax
 /** A window has this many parts, so that the line stays busy while a reply travels. */
 const partsPerWindow = 4
 /** A flow without a reply for this long, ms, asks for one by an empty part. As often as a ping. */
@@ -50,13 +52,13 @@ export class PartSender {
   }
 
   /**
-   * `number` grows with each frame of this life. A receiver that is `laneBytesMax` behind loses the
+   * `number` grows with each frame of this life. A receiver that is `unsentMax` behind loses the
    * frame, which Raft, sessions and variables repair as they do after a lost link.
    */
   add(flow: Flow, number: number, data: Uint8Array): void {
     const queue = this.#queues.get(flow) ?? { flow, frames: [], inFlight: [], unsent: 0, movedAt: this.#now() }
     this.#queues.set(flow, queue)
-    if (queue.unsent + data.length > laneBytesMax) return
+    if (data.length > frameBytesMax || queue.unsent + data.length > unsentMax) return
     queue.frames.push({ number, data, sent: 0 })
     queue.unsent += data.length
     if (this.#inFlight === 0) this.#window.resume(this.#now())
