@@ -63,6 +63,8 @@ export class LogChecker {
   /** The number of permits after a grant, by the grant's token. */
   readonly #sizes = new Map<number, number>()
   #foundedAt = 0
+  /** The last one that was applied. */
+  #configuration: Configuration | null = null
   #roomId: string | null = null
 
   constructor(world: World, diskOf: (peerId: string) => SimDisk | null) {
@@ -191,10 +193,13 @@ export class LogChecker {
 
   /**
    * An applied entry has to be durable at a majority of some host's configuration, since the
-   * leader's was one of them.
+   * leader's was one of them. The configuration before the entry counts too: a follower may commit
+   * by it (`raft/pair.ts`) and append the next one in the same turn. A log with a later
+   * configuration has the entry.
    */
   #checkDurable(record: HostRecord, { index, term }: Entry, hosts: readonly HostRecord[]): void {
     const configurations = new Set<Configuration>([record, ...hosts].map(({ host }) => host.status.configuration))
+    if (this.#configuration) configurations.add(this.#configuration)
     const holds = (peerId: string) => {
       const group = this.#diskOf(peerId)?.read().groups.get(0)
       if (!group) return false
@@ -222,6 +227,7 @@ export class LogChecker {
 
   #note(entry: Entry, hash: number): void {
     this.#entries.push(entry)
+    if (entry.type === 'configuration') this.#configuration = entry.configuration
     this.#hashes.push(hash)
     this.#terms.push(entry.term)
     const hasEnded = this.machine.successor !== null
