@@ -41,7 +41,11 @@ export class Host {
   #listen(network: Network): void {
     const { turns, peers, presence, inbox, admission } = this.#parts
     network.listen({
-      up: (link) => turns.run(() => peers.up(link)),
+      up: (link) =>
+        turns.run(() => {
+          this.#parts.timing.trips.relinked(link.peerId)
+          peers.up(link)
+        }),
       frame: (link, lane, frame) => turns.gather(() => inbox.frame(link, lane, frame)),
       down: (link, reason) =>
         turns.run(() => {

@@ -48,6 +48,14 @@ export class RoundTrips {
     if (now - timed.at < sampleMax) this.#learn(peerId, Math.max(0, now - timed.at))
   }
 
+  /**
+   * A new link to that peer is up. The timed messages may be lost on the old one, and a later answer
+   * would make the outage count as a round trip.
+   */
+  relinked(peerId: PeerId): void {
+    this.#timed.delete(peerId)
+  }
+
   /** The last link to that peer is gone. The next one may take another path. */
   forget(peerId: PeerId): void {
     this.#timed.delete(peerId)
