@@ -1,6 +1,21 @@
 /** Browsers that see each other at the signaling server and cannot connect. */
+import { createSignalingServer } from '../../src/signaling/server.js'
 import { expect, type PageJoinOptions, type Tab } from './kit.js'
-import { test } from './profiles.js'
+import { test as base } from './profiles.js'
+
+const test = base.extend({
+  server: async ({ profile: _ }, use) => {
+    // It keeps the room through a reload, however slow the machine is.
+    const server = await createSignalingServer({
+      port: 0,
+      host: '127.0.0.1',
+      settleMs: 0,
+      limits: { roomLeftMs: 60_000 },
+    })
+    await use(server)
+    await server.close()
+  },
+})
 
 /** Joins without waiting. Returns a function that gives all that the page has heard since. */
 async function enter({ page }: Tab, options: PageJoinOptions): Promise<() => Promise<object[]>> {

@@ -18,11 +18,11 @@ class Page {
   other: Page = this
   readonly findings = new IceFindings()
   readonly failures: Failure[] = []
-  readonly is = { linked: false, member: true, deaf: false, negotiating: false }
+  readonly is = { shown: true, linked: false, member: true, deaf: false, negotiating: false }
   readonly unreached: Unreached = new Unreached({
     mesh: { findingsOf: () => this.findings, isAnswering: () => this.other.is.negotiating, kick() {} },
     timers: systemTimers,
-    peers: () => (this.is.linked ? [] : ['other']),
+    peers: () => (this.is.linked || !this.is.shown ? [] : ['other']),
     hasRoom: () => this.is.member,
     sendSignal: (_to, text) => setTimeout(() => this.other.is.deaf || this.other.unreached.receive('other', text), 50),
     failed: (failure) => this.failures.push(failure),
@@ -101,6 +101,16 @@ describe('a connection that does not come up', () => {
 })
 
 describe('[N3] a new history', () => {
+  it('waits through the reload of an unreached member, and no longer', async () => {
+    const [a] = pair()
+    vi.advanceTimersByTime(10_000)
+    a.is.shown = false
+    a.unreached.update()
+    expect(await a.unreached.findMember([])).toBe('other')
+    vi.advanceTimersByTime(5_000)
+    expect(await a.unreached.findMember([])).toBeNull()
+  })
+
   it.each([
     ['waits for a member that answers', {}, 'other'],
     ['waits for a released page that takes part in an attempt', { deaf: true, negotiating: true }, 'other'],

@@ -18,6 +18,8 @@ const tellAt = 7
 const looksForIce = 4
 /** Longest wait for the reply to a probe, ms: several round trips of a slow line. */
 const replyWithin = 2_000
+/** An unreached member counts for this long after signaling has lost it, ms: its page may be reloading. */
+const returnWithin = 5_000
 
 /** Why no connection to a peer comes up. */
 export interface Obstacle {
@@ -47,6 +49,8 @@ export class Unreached {
   readonly #options: UnreachedOptions
   readonly #outages = new Map<string, Outage>()
   readonly #listeners = new Set<(peerId: string, hasRoom: boolean) => void>()
+  /** The last member whose outage has ended, and the `performance.now()` until which it counts. */
+  #expected = { peerId: '', until: 0 }
   #timer: { cancel(): void } | null = null
 
   constructor(options: UnreachedOptions) {
@@ -62,7 +66,11 @@ export class Unreached {
   /** Call it when `peers()` may have changed. */
   update(): void {
     const peers = this.#options.peers()
-    for (const peerId of this.#outages.keys()) if (!peers.includes(peerId)) this.#outages.delete(peerId)
+    for (const [peerId, { reply }] of this.#outages) {
+      if (peers.includes(peerId)) continue
+      this.#outages.delete(peerId)
+      if (reply?.hasRoom) this.#expected = { peerId, until: performance.now() + returnWithin }
+    }
     for (const peerId of peers) if (!this.#outages.has(peerId)) this.#outages.set(peerId, { looks: 0, hasPair: false })
     if (peers.length > 0) this.#timer ??= this.#options.timers.after(lookEvery, () => this.#look())
     else this.close()
@@ -87,7 +95,8 @@ export class Unreached {
   async findMember(peers: readonly string[]): Promise<string | null> {
     const { mesh, timers, sendSignal } = this.#options
     const silent = new Set(peers)
-    if (silent.size === 0) return null
+    const expected = (): string | null => (performance.now() < this.#expected.until ? this.#expected.peerId : null)
+    if (silent.size === 0) return expected()
     // A released page ignores probes, but it answers an attempt to connect.
     const unproven = () => [...silent].filter((peerId) => !this.#outages.get(peerId)?.reply)
     if (unproven().length > 0) mesh.kick()
@@ -95,7 +104,7 @@ export class Unreached {
       const end = (found: string | null): void => {
         timer.cancel()
         this.#listeners.delete(listener)
-        resolve(found)
+        resolve(found ?? expected())
       }
       const listener = (peerId: string, hasRoom: boolean): void => {
         if (silent.delete(peerId) && hasRoom) end(peerId)
