@@ -72,6 +72,17 @@ test(
   },
 )
 
+test('[L4] the log of a crashed tab votes through the server', more, async ({ serve }) => {
+  const meadow = await serve({})
+  const [a, b] = [await meadow.open(wallIn), await meadow.open()]
+  const second = await openTab(b.page.context())
+  await second.join(meadow.room, { ...meadow.options, role: 'learner' })
+  await meadow.openAll(2)
+  await expectLink(a, second, 'server-relay')
+  await b.crash()
+  await expectWrite(a, second, 'after the crash')
+})
+
 test('a page above the quota of the relay hears so, and its writes go on', more, async ({ serve }) => {
   const meadow = await serve({ limits: { relayBytesBurst: 200_000, relayBytesPerSecond: 40_000 } })
   const [a, b] = [await meadow.open(wallIn), await meadow.open()]
