@@ -46,7 +46,12 @@ export class Inbox implements PeersListener {
       case 'links':
         this.#parts.presence.linksChanged()
         break
+      case 'backlog':
+        this.#parts.loading.told(peer.peerId, item)
+        break
       case 'hello':
+      case 'part':
+      case 'partReply':
       case 'signal':
       case 'relay':
         // Handled by `Peers` and `Relay`.
@@ -115,6 +120,8 @@ export class Inbox implements PeersListener {
       if (timing.idle.heartbeat(message)) page.beat()
       return
     }
+    const isReply = message.type === 'heartbeatReply' || message.type === 'snapshotReply'
+    if (isReply && this.#parts.peers.isSending(peer.peerId)) raft.reportUnderWay(peer.peerId)
     raft.step(message)
     if (message.type === 'heartbeatReply') timing.replied(message)
     else if (message.type === 'readIndex') timing.idle.noteActivity()

@@ -6,7 +6,7 @@
 export class TokenBucket {
   readonly #perSecond: number
   readonly #burst: number
-  /** Invariant: 0 <= #tokens <= #burst. */
+  /** At most `#burst`. Negative only after `borrow`. */
   #tokens: number
   #at: number
 
@@ -22,6 +22,17 @@ export class TokenBucket {
     if (this.#tokens < 1) return false
     this.#tokens -= 1
     return true
+  }
+
+  /** Takes tokens even if they are missing. `waitMs` then includes the debt. */
+  borrow(now: number, tokens: number): void {
+    this.#refill(now)
+    this.#tokens -= tokens
+  }
+
+  isFull(now: number): boolean {
+    this.#refill(now)
+    return this.#tokens === this.#burst
   }
 
   /** Ms until the next `take` succeeds. */

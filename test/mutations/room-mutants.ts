@@ -929,7 +929,7 @@ const membership: readonly RoomMutant[] = [
     file: 'host/leader/catch-up.ts',
     tests: { files: ['src/host/leader/catch-up.test.ts'] },
     name: 'one look is enough to be caught up',
-    find: 'return isLastLook || progress.round - since >= roundsToPromote',
+    find: 'return isLastLook || progress.round - since.round >= roundsToPromote',
     replace: 'return true',
     cites: ['M4'],
   },

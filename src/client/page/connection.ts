@@ -15,6 +15,7 @@ import type {
   MemberRecord,
   Notice,
   PageCondition,
+  Progress,
   Reply,
   Reset,
   Successor,
@@ -33,8 +34,9 @@ import { HostWatches, type Watched, type WatchTarget } from './watches.js'
 
 export interface ConnectionListener {
   status?(status: HostStatus): void
-  members?(members: readonly MemberRecord[]): void
+  members?(members: readonly MemberRecord[], linked: readonly string[]): void
   settings?(settings: RoomSettings): void
+  progress?(progress: Progress): void
   failed?(failure: Failure): void
   /** The connection has ended, and later calls reject with this error. */
   ended?(error: ComityError): void
@@ -342,10 +344,13 @@ export class RoomConnection {
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
-        for (const listener of this.#listeners) listener.members?.(event.members)
+        for (const listener of this.#listeners) listener.members?.(event.members, event.linked ?? [])
         break
       case 'settings':
         for (const listener of this.#listeners) listener.settings?.(event.settings)
+        break
+      case 'progress':
+        for (const listener of this.#listeners) listener.progress?.(event.progress)
         break
       case 'testament':
         for (const listener of this.#listeners) listener.testament?.(event)

@@ -9,11 +9,18 @@ import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client.js'
+import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
+import { dialEarly, takeSocket } from './early-sockets.js'
 import { IceServers } from './ice-servers.js'
+import { withLocalNetworkHint } from './local-network.js'
+import { PageServerRelay } from './server-relay.js'
+import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
 import { Topology } from './topology.js'
+import { Unreached } from './unreached.js'
+import type { Surroundings } from './waiting.js'
 
 export interface PageNetworkEvents {
   /**
@@ -28,6 +35,13 @@ export interface PageNetworkEvents {
   forgotten(): void
 }
 
+/** Begins what needs no identity, while the worker starts. */
+export function prepareNetwork(urls: readonly string[]): void {
+  for (const url of urls) dialEarly(url)
+  // If this fails, the first connection tries again and reports the error.
+  loadSimplePeer().catch(() => {})
+}
+
 export class PageNetwork {
   #joining: Joining
   readonly #claimed: Claimed
@@ -35,9 +49,15 @@ export class PageNetwork {
   readonly #connection: RoomConnection
   readonly #events: PageNetworkEvents
   readonly #signaling: SignalingClient | null
+  readonly #serverRelay: PageServerRelay
   readonly #tabs: TabSignaling | null
   readonly #mesh: MeshManager
   readonly #topology = new Topology()
+  readonly #unreached: Unreached
+  readonly #silence: SilenceWatch
+  readonly #onOnline = (): void => this.#silence.online()
+  /** The peers that the worker hears over any link, also through a relay. */
+  #linked: readonly string[] = []
   /** The peers that signaling shows, with their browsers. */
   readonly #visible = new Map<string, string>()
   /** The peers with an open connection, and those to which this page wants one. */
@@ -68,10 +88,17 @@ export class PageNetwork {
       resolve = settle
     })
     this.#entered = { promise, resolve }
+    this.#serverRelay = new PageServerRelay(port, () => this.#signaling)
     this.#mesh = this.#createMesh()
+    this.#unreached = this.#createUnreached()
+    this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
+    addEventListener('online', this.#onOnline)
     this.#signaling = joining.urls.length > 0 ? this.#createSignaling() : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
-    this.#unlisten = connection.listen({ signal: (from, text) => this.#receiveSignal(from, text) })
+    this.#unlisten = connection.listen({
+      signal: (from, text) => this.#receiveSignal(from, text),
+      status: (status) => this.#silence.setStatus(status),
+    })
     port.onended = (connectionId) => this.#mesh.closeConnection(connectionId)
     this.#signaling?.connect()
   }
@@ -97,9 +124,28 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): { readonly shown: readonly string[]; readonly dialing: readonly string[] } {
-    const shown = this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
-    return { shown, dialing: shown.filter((peerId) => this.#wanted.includes(peerId) && !this.#connected.has(peerId)) }
+  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle'> {
+    const { obstacle } = this.#unreached
+    // A peer behind a silent connection counts as absent, until new attempts show that it is there.
+    const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
+    const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
+    return { shown: this.#shown(), dialing, obstacle }
+  }
+
+  /**
+   * Rejects with the code `conflict` if a member answers through signaling and no link reaches it:
+   * a new history would give each lock a second holder (N3). Takes up to 2 s.
+   */
+  async refuseFork(): Promise<void> {
+    const dialed = this.#dialed()
+    // The worker misses its quorum a moment before it knows which peers are silent.
+    if (dialed.length > 0 && this.#connection.status?.phase === 'ready')
+      throw new ComityError('conflict', 'the room has its quorum: there is nothing to recover')
+    const isTried = (id: string): boolean => !this.#mesh.isSound(id) || this.#mesh.isAnswering(id)
+    const peerId = await this.#unreached.findMember(dialed.filter((id) => !this.#isHeard(id) && isTried(id)))
+    if (peerId === null) return
+    const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
+    throw new ComityError('conflict', `the member ${peerId} is online, so the room is not recovered; ${why}`)
   }
 
   /** Uses the token and the ICE servers of a later `join` from the next connection on. */
@@ -118,8 +164,10 @@ export class PageNetwork {
     this.#mesh.kick()
   }
 
-  setMembers(members: readonly MemberRecord[]): void {
+  setMembers(members: readonly MemberRecord[], linked: readonly string[]): void {
     this.#members = members
+    this.#linked = linked
+    this.#silence.setMembers(members)
     this.#updateConnections()
   }
 
@@ -130,12 +178,15 @@ export class PageNetwork {
   sendGoodbyes(goodbyes: readonly Goodbye[]): void {
     for (const { peerId, link, frame } of goodbyes) {
       if (link === 'webrtc' || link === 'webrtc-relayed') this.#mesh.sendPageFrame(peerId, frame)
+      else if (link === 'server-relay') this.#serverRelay.sendGoodbye(peerId, frame)
     }
   }
 
   /** Synchronous, so that it works in `pagehide`. */
   close(): void {
     this.#unlisten()
+    removeEventListener('online', this.#onOnline)
+    this.#unreached.close()
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = null
     this.#mesh.destroy()
@@ -143,9 +194,40 @@ export class PageNetwork {
     this.#signaling?.close()
   }
 
+  #shown(): string[] {
+    return this.#signaling && !this.#isSignalingUp ? [] : [...this.#visible.keys()]
+  }
+
+  #dialed(): string[] {
+    return this.#shown().filter((peerId) => this.#wanted.includes(peerId))
+  }
+
+  #isHeard(peerId: string): boolean {
+    return this.#linked.includes(peerId) && !this.#connection.status?.missing.includes(peerId)
+  }
+
+  #unlinked(): string[] {
+    return this.#dialed().filter((peerId) => !this.#isHeard(peerId) && !this.#mesh.isSound(peerId))
+  }
+
+  #pingSignaling(): void {
+    this.#signaling?.probe()
+  }
+
+  #createUnreached(): Unreached {
+    return new Unreached({
+      mesh: this.#mesh,
+      timers: this.#connection.clock,
+      peers: () => this.#unlinked(),
+      hasRoom: () => this.#members.length > 0,
+      sendSignal: (to, text) => this.#sendSignal(to, text),
+      failed: (failure) => this.#events.failed(failure),
+    })
+  }
+
   #createMesh(): MeshManager {
     const { peerId } = this.#claimed
-    const given = () => this.#joining.iceServers
+    const given = () => (this.#joining.hasIceServers ? this.#joining.iceServers : (this.#signaling?.iceServers ?? []))
     const iceServers = new IceServers(given, (failure) => this.#events.failed(failure))
     return new MeshManager({
       peerId,
@@ -155,6 +237,7 @@ export class PageNetwork {
         onConnection: (connection) => this.#passOn(connection),
         onClosed: ({ connectionId, reason }) => this.#port.disconnect(connectionId, reason),
         onState: (other, state) => (state === 'connected' ? this.#connected.add(other) : this.#connected.delete(other)),
+        onSuspect: () => this.#pingSignaling(),
         onPageFrame: (from, bytes) => this.#connection.pageFrame(from, bytes),
         onForeign: (from, version) => this.#connection.foreign(from, version),
         onFailure: (failure) => this.#events.failed(failure),
@@ -177,6 +260,8 @@ export class PageNetwork {
       browserId,
       incarnation: incarnation.counter,
       ...(token && { token: () => (this.#joining.token ?? token)() }),
+      ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
+      createSocket: takeSocket,
       onEvent: (event) => this.#onSignaling(event),
     })
   }
@@ -187,9 +272,6 @@ export class PageNetwork {
         if (!this.#isEntered) this.#entered.resolve(event.roomId)
         this.#isEntered = true
         this.#isSignalingUp = true
-        // Loaded before the first peer comes. A page that is busy by then would need long for it. If
-        // this fails, the first connection tries again and reports the error.
-        loadSimplePeer().catch(() => {})
         this.#visible.clear()
         for (const { peerId, browserId } of event.peers) this.#showPeer(peerId, browserId)
         this.#updateConnections()
@@ -214,7 +296,7 @@ export class PageNetwork {
         this.#events.forgotten()
         break
       case 'failed':
-        this.#events.failed(event.failure)
+        this.#events.failed(withLocalNetworkHint(event.failure, location.hostname, this.#joining.urls))
         break
     }
   }
@@ -250,7 +332,7 @@ export class PageNetwork {
   }
 
   #receiveSignal(from: string, data: string): void {
-    if (!this.#mesh.receiveSignal(from, data)) return
+    if (this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
     // The other peer may need this connection, even if this one does not.
     this.#topology.asked(from, performance.now())
     this.#updateConnections()
@@ -275,7 +357,9 @@ export class PageNetwork {
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = againIn === null ? null : setTimeout(() => this.#updateConnections(), againIn)
     this.#wanted = peers.filter(({ isPassive }) => !isPassive).map(({ peerId }) => peerId)
+    this.#serverRelay.want(this.#wanted)
     this.#mesh.setPeers(peers)
+    this.#unreached.update()
   }
 }
 

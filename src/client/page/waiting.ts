@@ -2,9 +2,11 @@
  * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
  * the missing members (N6).
  */
-import type { MemberRecord } from '../../host/page/protocol.js'
+import type { MemberRecord, Progress } from '../../host/page/protocol.js'
+import type { ConnectionReason } from '../../shared/failure.js'
 import type { Timer } from '../../shared/instant.js'
 import type { RoomConnection } from './connection.js'
+import type { Obstacle } from './unreached.js'
 
 /** Why the room is not ready. */
 export interface Waiting {
@@ -15,8 +17,13 @@ export interface Waiting {
    * - `loading`: the worker is starting, or receives the room from a member.
    */
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
+  /** With `loading`, during a long download: its bytes, about twice a second. */
+  readonly progress?: Progress
   /** The ids of the absent voters, or of the unreachable peers. */
   readonly missing: readonly string[]
+  /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
+  readonly cause?: ConnectionReason
+  readonly message?: string
 }
 
 /** What the page knows of the others in its present life. */
@@ -27,6 +34,7 @@ export interface Surroundings {
   /** The peers that signaling shows, and those of them to which a connection is still tried. */
   readonly shown: readonly string[]
   readonly dialing: readonly string[]
+  readonly obstacle?: Obstacle | undefined
 }
 
 export interface WaitWatchOptions {
@@ -53,7 +61,7 @@ const slowAfter = 10_000
 const remedies: Readonly<Record<Waiting['reason'], string>> = {
   'no-quorum': `too few of its members are online. until: 'local' reads the last known state, and partition: 'continue' works on alone`,
   'no-member': 'no member that has it is online, or no signaling server answers',
-  unreachable: 'no connection to a member comes up. Peers in different networks need iceServers',
+  unreachable: 'no connection to a member comes up',
   loading: 'the disk or the link to its leader is slow',
 }
 
@@ -71,6 +79,7 @@ export class WaitWatch {
   /** Each listener, with what it has heard last. */
   readonly #listeners = new Map<(why: Waiting) => void, string>()
   #wait: Wait | null = null
+  #download: Pick<Waiting, 'progress'> = {}
 
   constructor(options: WaitWatchOptions) {
     this.#options = options
@@ -81,6 +90,9 @@ export class WaitWatch {
           connection.isWanted = false
           this.stop()
         } else if (!this.#wait) this.#begin(0, false)
+      },
+      progress: (progress) => {
+        this.#download = progress.loaded < progress.total ? { progress } : {}
       },
       ended: () => this.stop(),
     })
@@ -94,6 +106,7 @@ export class WaitWatch {
 
   /** A life of the peer begins. `expectsPeers`: it comes from a merge, so other peers are near. */
   start(expectsPeers: boolean): void {
+    this.#download = {}
     if (expectsPeers) this.stop()
     if (!this.#wait) this.#begin(tellAfter, !expectsPeers)
   }
@@ -117,7 +130,8 @@ export class WaitWatch {
     const { connection } = this.#options
     wait.timer = connection.clock.after(lookEvery, () => this.#look())
     const surroundings = this.#options.surroundings()
-    const why = this.#why(surroundings)
+    const found = this.#why(surroundings)
+    const why = found.reason === 'loading' ? { ...found, ...this.#download } : found
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer
@@ -131,11 +145,13 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing }: Surroundings): Waiting {
+  #why({ hasIdentity, others, shown, dialing, obstacle }: Surroundings): Waiting {
     const { status } = this.#options.connection
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
-    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked }
+    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
+    const isAdmitting = status?.phase === 'joining' && others.length === 0 && shown.length > 0
+    if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }
@@ -149,14 +165,15 @@ export class WaitWatch {
   }
 
   /** Goes on if the page has chosen that, and warns a page that does not listen. */
-  #act(wait: Wait, { reason }: Waiting): void {
+  #act(wait: Wait, { reason, message }: Waiting): void {
     const { connection, leaseIfContinuing, warn } = this.#options
     const lease = leaseIfContinuing()
     const now = connection.clock.now().monotonic
     if (lease !== null && reason !== 'loading' && connection.isWaiting) this.#goOnIfDue(wait, lease, now)
-    const endsByItself = reason === 'loading' || (lease !== null && wait.isAlone)
+    const endsByItself =
+      reason === 'loading' || (reason === 'unreachable' && !message) || (lease !== null && wait.isAlone)
     if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
-    warn(`is not ready (${reason}): ${remedies[reason]}. Pass onWaiting to join() to tell the user.`)
+    warn(`is not ready (${reason}): ${message ?? remedies[reason]}. Pass onWaiting to join() to tell the user.`)
   }
 }

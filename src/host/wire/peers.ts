@@ -7,11 +7,22 @@ import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
 import { type Abilities, productAbilities } from './abilities.js'
-import { type Connection, Connections, isThroughPeer } from './connections.js'
-import { decodeFrame, emptyHeadCache, type Frame, type Item, sameIncarnation, sameLineage } from './frame.js'
+import { type Connection, Connections, isCarried } from './connections.js'
+import { flows, laneOf } from './flows.js'
+import {
+  decodeFrame,
+  emptyHeadCache,
+  type Frame,
+  type Item,
+  type Part,
+  type PartReply,
+  sameIncarnation,
+  sameLineage,
+} from './frame.js'
 import { greetingVersion, type HelloItem } from './greeting.js'
 import { Handshake, type Problem } from './handshake.js'
 import { FrameOutbox } from './outbox.js'
+import { endOf } from './part-sender.js'
 import type { Peer, Self, Stranger } from './peer.js'
 import type { DropReason, Refusal } from './refusals.js'
 import { ReplicaLinks } from './replica-links.js'
@@ -61,13 +72,14 @@ export class Peers {
   dropped = 0
   bytesReceived = 0
 
-  /** `now`: the host's monotonic clock, as of the present turn. */
+  /** `now`: the host's monotonic clock, as of the present turn. `clock`: the same, also between turns. */
   constructor(
     self: Self,
     lineage: Lineage | null,
     now: () => number,
     listener: PeersListener,
     abilities: Abilities = productAbilities,
+    clock: () => number = now,
   ) {
     this.#self = self
     this.#now = now
@@ -75,8 +87,8 @@ export class Peers {
     this.#abilities = abilities
     this.#connections = new Connections(now)
     this.#handshake = new Handshake(self, lineage, abilities)
-    this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake)
-    this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox)
+    this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake, clock)
+    this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox, now)
   }
 
   get sent(): number {
@@ -208,14 +220,42 @@ export class Peers {
     this.#connections.rest(isResting)
   }
 
-  /** True if the peer is reachable over a direct link. */
+  /** True if the peer is reachable over a link that no third peer carries. */
   isDirect(peerId: PeerId): boolean {
     return this.#connections.isDirect(peerId)
   }
 
   /** How many bytes wait on the link to that peer. */
   buffered(peerId: PeerId, lane: Lane): number {
-    return this.link(peerId)?.buffered(lane) ?? 0
+    const connection = this.#connections.best(peerId)
+    let bytes = connection?.link.buffered(lane) ?? 0
+    for (const flow of flows) if (laneOf(flow) === lane) bytes += connection?.sender?.unsent(flow) ?? 0
+    return bytes
+  }
+
+  /** True if parts of entries or commands went to or came from that peer within the given time, ms. */
+  isTransferring(peerId: PeerId, within: number): boolean {
+    const connection = this.#connections.best(peerId)
+    return [connection?.sender, connection?.receiver].some((end) => end && this.#now() - end.movedAt('log') < within)
+  }
+
+  /** True while large entries or chunks of a snapshot are known to be on their way to that peer. */
+  isSending(peerId: PeerId): boolean {
+    const sender = this.#connections.best(peerId)?.sender
+    return sender ? sender.isBusy('log') || sender.isBusy('snapshot') : false
+  }
+
+  /** The peers for which entries or a snapshot wait, because their line is full. */
+  catchingUp(): readonly PeerId[] {
+    return [...this.#connections].flatMap(({ peer, sender }) =>
+      peer && (sender?.unsent('log') || sender?.unsent('snapshot')) ? peer.peerId : [],
+    )
+  }
+
+  /** Hands all that waits to the links, whatever their windows say. For a peer that leaves. */
+  drain(): void {
+    this.#outbox.flush()
+    for (const { sender } of this.#connections) sender?.drain()
   }
 
   /** Pings relayed peers over their silent direct links, since these may work again. */
@@ -223,7 +263,7 @@ export class Peers {
     const ping: Item = { type: 'ping', time: this.#now() }
     for (const connection of this.#connections) {
       const { peer } = connection
-      if (!peer || isThroughPeer(connection) || !isThroughPeer(this.#connections.best(peer.peerId))) continue
+      if (!peer || isCarried(connection) || !isCarried(this.#connections.best(peer.peerId))) continue
       this.#outbox.sendNow(connection, peer, 'control', [ping])
     }
   }
@@ -248,6 +288,11 @@ export class Peers {
 
   link(peerId: PeerId): Link | null {
     return this.#connections.best(peerId)?.link ?? null
+  }
+
+  /** All links to that peer, also before its greeting. */
+  linksTo(peerId: PeerId): ReturnType<Connections['linksTo']> {
+    return this.#connections.linksTo(peerId)
   }
 
   /** All peers of this history that have sent a greeting. */
@@ -293,11 +338,31 @@ export class Peers {
       if (first?.type === 'hello') this.#meet(connection, frame, first)
       return null
     }
+    if (first?.type === 'part' || first?.type === 'partReply') return this.#acceptPart(connection, frame, first)
     if (first?.type === 'replica') return this.#acceptReplica(connection, frame, first.body)
     if (connection.stranger) return this.#acceptFromStranger(connection.stranger, connection.version, frame)
     const { peer } = connection
     if (!peer || version !== connection.version || !this.#isForThisLife(frame, peer)) return this.#drop('stale')
     return { peer, items }
+  }
+
+  /** Parts belong to the link and to no history. The frame that they form is checked like any other. */
+  #acceptPart(connection: Connection, { fromIncarnation, version }: Frame, item: Part | PartReply): Received | null {
+    const peer = connection.peer ?? connection.stranger
+    if (!peer || version !== connection.version || !sameIncarnation(fromIncarnation, peer.incarnation))
+      return this.#drop('stale')
+    if (item.type === 'partReply') {
+      connection.sender?.replied(item)
+      return null
+    }
+    const reply: PartReply = { type: 'partReply', flow: item.flow, frame: item.frame, end: endOf(item) }
+    this.#outbox.sendNow(connection, peer, 'control', [reply])
+    const whole = connection.receiver.add(item, this.#now())
+    if (!whole) return null
+    const decoded = decodeFrame(whole, connection.receivedHead, this.#abilities.protocol)
+    if (decoded.ok && decoded.frame.items[0]?.type !== 'part') return this.#accept(connection, decoded.frame)
+    connection.link.close('malformed frame')
+    return this.#drop('malformed')
   }
 
   #acceptReplica(connection: Connection, { fromIncarnation, version }: Frame, body: Uint8Array): null {
