@@ -3,7 +3,7 @@ import type { Place } from './place.js'
 import type { Part } from './result.js'
 import { BenchRoom } from './room.js'
 import { median } from './samples.js'
-import { reasonOf } from './waiting.js'
+import { reasonOf, sleep } from './waiting.js'
 
 /** Keys of the two stores. The large one is near a room's default limit of 4,096. */
 const small = 400
@@ -66,8 +66,9 @@ async function measure(place: Place, keys: number): Promise<Sample> {
 async function carryAndExport(place: Place, keys: number): Promise<{ carry: number; data: Uint8Array }> {
   const room = new BenchRoom(place)
   try {
-    // The older of two foundings goes on (N2).
+    // The older of two foundings goes on (N2). Their ages are whole seconds.
     const { tab: older } = await room.join()
+    await sleep(1_001 - (Date.now() % 1_000))
     const younger = await room.openPage()
     await younger.call('join', room.name, { linger: 0 })
     await younger.call('fill', keys)
