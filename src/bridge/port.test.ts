@@ -70,6 +70,7 @@ describe("the page's port to its worker", () => {
       incarnation: { counter: 1, nonce: 'n' },
       storage: 'memory',
       hasOtherLogs: false,
+      ignoresDisk: false,
     } as const
     const found: unknown[] = []
     const api: WorkerApi = {

@@ -33,6 +33,8 @@ export interface Claimed {
   readonly storage: 'indexeddb' | 'memory'
   /** The browser has logs of other tabs, open or closed, with which this one may form a quorum (L4). */
   readonly hasOtherLogs: boolean
+  /** This tab is in memory, and its browser has the room on a disk that the tab does not open (N1). */
+  readonly ignoresDisk: boolean
 }
 
 export interface BeginRequest {

@@ -7,7 +7,7 @@ import { forgettingLockName } from '../shared/life.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
 import { Identities, randomText } from '../storage/identities.js'
-import { MemoryIdentities } from '../storage/memory-identities.js'
+import { type KnownOfBrowser, MemoryIdentities } from '../storage/memory-identities.js'
 import { MemoryRecord } from '../storage/shared-record.js'
 import { claimIdentity } from '../tabs/identity.js'
 import { holdWithin } from '../tabs/lock-set.js'
@@ -71,21 +71,22 @@ async function claimOnDisk({ room, preferred }: ClaimRequest, locks: BrowserLock
 }
 
 async function claimInMemory(room: string, locks: BrowserLocks): Promise<TabStorage> {
-  const browserId = (await browserIdOnDisk(room)) ?? (await browserIdByLock(locks))
-  const identities = new MemoryIdentities(browserId)
+  const known = (await knownOnDisk(room)) ?? { browserId: await browserIdByLock(locks), roomId: null }
+  const { browserId } = known
+  const identities = new MemoryIdentities(known)
   const claim = await claimIdentity({ room, locks, identities, clock: systemClock }, null)
   return { claim, identities, browserId, storage: 'memory', cleanupStore: null, merges: new MemoryRecord() }
 }
 
 /**
- * The browser's id, or null if nothing is stored. The room on the disk does not count: this tab
- * cannot open it, and would wait for ever unless another tab does (N1).
+ * What the browser's disk says about the room, or null if nothing is stored. A browser that has the
+ * room must not found it again, even if this tab stores nothing (N1).
  */
-async function browserIdOnDisk(room: string): Promise<string | null> {
+async function knownOnDisk(room: string): Promise<KnownOfBrowser | null> {
   try {
     const identities = await Identities.openRegistry(room)
     try {
-      return await identities.browserId()
+      return { browserId: await identities.browserId(), roomId: await identities.roomId() }
     } finally {
       identities.close()
     }

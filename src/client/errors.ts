@@ -125,17 +125,17 @@ export class WorkerBlockedError extends ComityError {
   }
 }
 
-/** The page has joined the room already, with other options. */
+/** An option contradicts how this page has joined the room, or how this browser has stored it. */
 export class OptionsMismatchError extends ComityError {
   override readonly name = 'OptionsMismatchError'
   /** The name of the option that differs. */
   readonly option: string
 
-  constructor(option: string) {
-    super(
-      'options-mismatch',
-      `options.${option}: this page has joined the room with another value: pass that one, or leave the room first`,
-    )
+  constructor(
+    option: string,
+    cause = 'this page has joined the room with another value: pass that one, or leave the room first',
+  ) {
+    super('options-mismatch', `options.${option}: ${cause}`)
     this.option = option
   }
 }

@@ -7,13 +7,20 @@ import { newIdentity, randomText } from './identities.js'
 import { MemoryDisk, MemoryStorage } from './memory.js'
 import type { Storage } from './storage.js'
 
+/** What the browser knows although this tab stores nothing. */
+export interface KnownOfBrowser {
+  readonly browserId: string
+  readonly roomId: string | null
+}
+
 export class MemoryIdentities {
   readonly #disks = new Map<string, MemoryDisk>()
   readonly #browserId: string
-  #roomId: string | null = null
+  #roomId: string | null
 
-  constructor(browserId: string) {
+  constructor({ browserId, roomId }: KnownOfBrowser) {
     this.#browserId = browserId
+    this.#roomId = roomId
   }
 
   async browserId(): Promise<string> {

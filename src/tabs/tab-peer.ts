@@ -71,7 +71,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       this.#endAwake = showAwake(this.#platform.locks, this.#room, peerId)
       this.#startVariables(storage)
       const hasOtherLogs = (await this.#tab.identities.list()).length > 1
-      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs }
+      const ignoresDisk = storage === 'memory' && (await this.#tab.identities.roomId()) !== null
+      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs, ignoresDisk }
     })
   }
 

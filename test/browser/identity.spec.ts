@@ -477,6 +477,8 @@ test.describe('a tab that keeps its log in memory', () => {
     await before.close()
     const inMemory = await openTab(context)
     await inMemory.join('carried', { storage: 'memory', until: 'local' })
+    // A second room would grant it, beside the holder in the room on the disk.
+    expect(await inMemory.acquire('paragraph', { timeout: 1_000 })).toMatchObject({ ok: false })
     const onDisk = await openTab(context)
     await onDisk.join('carried')
     expect(await onDisk.get('text')).toBe('on the disk')

@@ -157,12 +157,19 @@ for (const partition of ['pause', 'continue'] as const) {
       expect(newcomer).toMatchObject(partition === 'continue' ? { ok: true } : { name: 'SignalingError' })
     })
 
-    test('a page joins in memory after it has left the room on its disk', async ({ profile }) => {
+    test('[N1] a page asks for memory after it has left the room on its disk', async ({ profile }) => {
       const ann = profile()
       const tab = await visit(ann, chosen)
       await save(tab, 'title', 'on disk')
       await Promise.all([tab.page.evaluate(() => window.kit.room.leave()), nextSecond()])
-      await tab.join(name, { ...chosen, storage: 'memory' })
+      const joined = await join(tab, { ...chosen, storage: 'memory' })
+      if (partition === 'pause') {
+        expect(joined).toMatchObject({ name: 'OptionsMismatchError', message: expect.stringContaining('on its disk') })
+        await visit(ann, chosen)
+        await tab.join(name, { storage: 'memory' })
+        expect(await tab.get('title')).toBe('on disk')
+        return
+      }
       await save(tab, 'title', 'in memory')
       await save(tab, 'p1', 'in memory')
       await allHave([await visit(ann, chosen), tab], { title: 'on disk', p1: 'in memory' })

@@ -146,6 +146,11 @@ export class PagePeer implements SharedRoom {
     return this.#claimed?.hasOtherLogs ?? false
   }
 
+  /** True if this tab could have the room from its browser's disk, and has not asked to wait for a member. */
+  get ignoresDisk(): boolean {
+    return Boolean(this.#claimed?.ignoresDisk) && this.#joining.create && this.partition === 'pause'
+  }
+
   /** True if no handle is left, and the peer only lingers. */
   get isIdle(): boolean {
     return this.#handles.isEmpty

@@ -1,8 +1,8 @@
-/** Decides whether a failure of signaling or WebRTC fails `join`, or becomes an `error` event. */
+/** Decides when `join` fails instead of waiting, and which failures become `error` events. */
 import type { Failure } from '../../shared/failure.js'
 import type { Timer } from '../../shared/instant.js'
 import { errorOf } from '../error-of.js'
-import { type ComityError, SignalingError } from '../errors.js'
+import { type ComityError, OptionsMismatchError, SignalingError } from '../errors.js'
 import type { Room } from '../room.js'
 import type { PagePeer } from './peer.js'
 
@@ -10,6 +10,14 @@ import type { PagePeer } from './peer.js'
 const lookEvery = 100
 /** How long the logs of other tabs get to form a quorum, ms. Taking over a suspended tab needs 8 s (L4). */
 const otherLogsWithin = 12_000
+/**
+ * How long a tab in memory waits for a member that has the room of its browser's disk, ms. Tabs that
+ * a browser restores together have started by then.
+ */
+const memberWithin = 5_000
+
+const onDiskOnly =
+  "this browser has the room on its disk, and no member is online that could pass it to a tab in memory: join without storage: 'memory', or forget() the room first"
 
 /**
  * Resolves when the room is ready. Rejects with a failure of the network only once it is clear
@@ -19,8 +27,14 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   const { clock } = peer.connection
   const survived: ComityError[] = []
   let timer: Timer | undefined
+  let memberTimer: Timer | undefined
   let stop = (): void => {}
   const failed = new Promise<never>((_resolve, reject) => {
+    const lookForMember = (): void => {
+      if (peer.waiting.reason === 'no-member') reject(new OptionsMismatchError('storage', onDiskOnly))
+      else memberTimer = clock.after(memberWithin, lookForMember)
+    }
+    if (peer.ignoresDisk) memberTimer = clock.after(memberWithin, lookForMember)
     const look = (error: ComityError, since: number): void => {
       timer?.cancel()
       if (isStuck(peer, clock.now().monotonic - since)) reject(error)
@@ -46,6 +60,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   } finally {
     stop()
     timer?.cancel()
+    memberTimer?.cancel()
   }
   // In a later task, so that the caller of `join` can add its listener.
   for (const detail of survived) clock.after(0, () => room.dispatchEvent(new CustomEvent('error', { detail })))

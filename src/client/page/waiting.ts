@@ -98,6 +98,11 @@ export class WaitWatch {
     })
   }
 
+  /** Why the room is not ready now. */
+  get reason(): Waiting['reason'] {
+    return this.#why(this.#options.surroundings()).reason
+  }
+
   /** Calls the listener with each new reason. Returns a function that ends this. */
   listen(listener: (why: Waiting) => void): () => void {
     this.#listeners.set(listener, '')
