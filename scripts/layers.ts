@@ -57,6 +57,7 @@ const pageNetwork = [
   'network/webrtc*',
   'network/mesh*',
   'network/relay*',
+  'network/signal-seal.ts',
   'network/broadcast-goodbye.ts',
 ]
 

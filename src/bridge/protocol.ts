@@ -16,7 +16,7 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 6
+export const bridgeVersion = 7
 
 export interface ClaimRequest {
   readonly room: string
@@ -42,6 +42,8 @@ export interface BeginRequest {
    * `auto`: tabs of this browser are linked by BroadcastChannel. `webrtc`: by data channels only.
    */
   readonly links: 'auto' | 'webrtc'
+  /** Authenticates the links that a peer or a server carries (K8). Null in an open room. */
+  readonly linkKey: Uint8Array | null
   readonly learnerOnly: boolean
   /** The `state` given to `join`, encoded. */
   readonly state: Uint8Array | null

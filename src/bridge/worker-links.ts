@@ -40,6 +40,17 @@ export class WorkerLinks {
 }
 
 /** Links over other peers. `patience`: how long a direct link may take before they are used, ms. */
-export function relaysOf(peerId: PeerId, incarnation: Incarnation, patience: number = patienceMs): PeerRelayNetwork {
-  return new PeerRelayNetwork({ peerId, incarnation, patience, secret: crypto.getRandomValues(new Uint8Array(32)) })
+export function relaysOf(
+  peerId: PeerId,
+  incarnation: Incarnation,
+  linkKey: Uint8Array | null,
+  patience: number = patienceMs,
+): PeerRelayNetwork {
+  return new PeerRelayNetwork({
+    peerId,
+    incarnation,
+    linkKey,
+    patience,
+    secret: crypto.getRandomValues(new Uint8Array(32)),
+  })
 }

@@ -29,15 +29,15 @@ export function workerPlatform(
     claim: (request) => claim(request, locks),
     openVariables: (room, storage) =>
       storage === 'indexeddb' ? new OpeningVariables(IndexedDbVariables.open(room)) : new MemoryVariables(),
-    createHost: (wiring, room, kind) => {
+    createHost: (wiring, room, { links: kind, linkKey }) => {
       const { peerId, incarnation, resident } = wiring.self
       return new Host({
         ...wiring,
         clock: systemClock,
         soon: afterQueued,
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
-        relays: relaysOf(peerId, incarnation, resident ? residentPatienceMs : patienceMs),
-        ...(!resident && { fallback: serverRelay.open(peerId, incarnation) }),
+        relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
+        ...(!resident && { fallback: serverRelay.open(peerId, incarnation, linkKey) }),
         seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
         randomText,
       })

@@ -14,10 +14,11 @@ export class WorkerServerRelay {
   }
 
   /** The network of the page's own host. */
-  open(peerId: PeerId, incarnation: Incarnation): ServerRelayNetwork {
+  open(peerId: PeerId, incarnation: Incarnation, linkKey: Uint8Array | null): ServerRelayNetwork {
     this.#network = new ServerRelayNetwork({
       peerId,
       incarnation,
+      linkKey,
       secret: crypto.getRandomValues(new Uint8Array(32)),
       now: () => performance.now(),
       send: (packet) => this.#post({ comity: 'packet', packet }),

@@ -96,7 +96,6 @@ describe('join', () => {
     ['TypeError', 'options.state', 'r', { state: Symbol('s') }],
     ['TypeError', 'options.state', 'r', { state: cyclic }],
     ['LimitExceededError', 'options.state', 'r', { state: big }],
-    ['TypeError', 'options.secret', 'r', { secret: 's' }],
     ['TypeError', 'options.answersBallots', 'r', { answersBallots: false }],
   ])('%s %s', async (name, argument, room, options) => {
     const error = thrown(() => checkJoin(room, options))
@@ -110,6 +109,7 @@ describe('join', () => {
   it('needs nothing but the name of the room', () => {
     expect(checkJoin('r', undefined)).toEqual({
       room: 'r',
+      keys: null,
       urls: [],
       token: null,
       links: 'auto',

@@ -34,7 +34,7 @@ export function errorOf({ code, message, details = {} }: Failure): ComityError {
     case 'room-left':
       return new RoomLeftError(message)
     case 'room-auth':
-      return new RoomAuthError(message)
+      return new RoomAuthError(message, details['reason'] === 'incarnation' ? 'identity' : 'token')
     case 'incompatible-peer':
       return new IncompatiblePeerError(message)
     case 'signaling':

@@ -31,15 +31,19 @@ export class RoomLeftError extends ComityError {
   }
 }
 
-/**
- * The signaling server refused this peer, or a peer was refused because its identity is outdated or
- * exists twice, as with a copied browser profile.
- */
+/** A page was not let into the room. */
 export class RoomAuthError extends ComityError {
   override readonly name = 'RoomAuthError'
+  /**
+   * - `secret`: the secret is cut, mistyped, or that of another name.
+   * - `token`: the signaling server refused this page.
+   * - `identity`: a peer's identity is outdated or exists twice, as with a copied browser profile.
+   */
+  readonly reason: 'secret' | 'token' | 'identity'
 
-  constructor(message: string) {
+  constructor(message: string, reason: RoomAuthError['reason'] = 'token') {
     super('room-auth', message)
+    this.reason = reason
   }
 }
 

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { ClaimRequest } from '../bridge/protocol.js'
 import type { HostStatus } from '../host/page/protocol.js'
-import { join } from './join.js'
+import { forget, join } from './join.js'
+import { createSecret } from './secret.js'
 import { quiet, TestPort } from './test-port.js'
 
 const ready: HostStatus = { phase: 'ready', raftLeader: 'p', term: 1, role: 'leader', missing: [] }
@@ -178,4 +179,56 @@ it('a peer that is given up before its worker has started does not begin later',
   await quiet()
   expect(ports.map(({ isClosed, isBegun }) => [isClosed, isBegun])).toEqual([[true, false]])
   expect(lives.held).toBe(before)
+})
+
+describe('join() with a secret', () => {
+  it.each([null, '', 7, ['a']])('[K4] refuses %j before it starts a worker', async (secret) => {
+    await expect(join('private', { ...options, secret: secret as string })).rejects.toThrow(TypeError)
+    await expect(forget('private', { acceptDataLoss: true, secret: secret as string })).rejects.toThrow(TypeError)
+    expect(ports).toEqual([])
+  })
+
+  it('[K2] refuses a secret of another name before it starts a worker', async () => {
+    const secret = await createSecret('minutes')
+    await expect(join('minute', { ...options, secret })).rejects.toMatchObject({
+      name: 'RoomAuthError',
+      reason: 'secret',
+    })
+    expect(ports).toEqual([])
+    const room = await join('minutes', { ...options, secret })
+    expect([room.name, room.settings.hasSecret]).toEqual(['minutes', true])
+  })
+
+  it('[K4] an undefined secret joins the open room, and warns once', async () => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    const lost = { ...options, secret: undefined as unknown as string }
+    const rooms = [await join('lost', lost), await join('lost', lost)]
+    expect(rooms.map(({ settings }) => settings.hasSecret)).toEqual([false, false])
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('options.secret is undefined')]])
+    warn.mockRestore()
+  })
+
+  it('[K4] refuses the open room of that name while the page joins or holds the private one', async () => {
+    const mismatch = { name: 'OptionsMismatchError', option: 'secret' }
+    const joining = join('held', { ...options, linger: 60_000, secret: await createSecret('held') })
+    await expect(join('held', options)).rejects.toMatchObject(mismatch)
+    const room = await joining
+    await expect(join('held', options)).rejects.toMatchObject(mismatch)
+    await room.leave()
+    expect((await join('held', options)).settings.hasSecret).toBe(false)
+  })
+
+  it('[K5] has one peer for each secret of a name, however it is written', async () => {
+    const [first, second] = [await createSecret('two'), await createSecret('two')]
+    await Promise.all([first, ` ${first.toUpperCase()}\n`, second].map((secret) => join('two', { ...options, secret })))
+    expect(ports).toHaveLength(2)
+  })
+
+  it('can be aborted while it derives its keys', async () => {
+    const controller = new AbortController()
+    const joining = join('aborted', { ...options, secret: await createSecret('aborted'), signal: controller.signal })
+    controller.abort()
+    await expect(joining).rejects.toMatchObject({ name: 'AbortError' })
+    expect(ports).toEqual([])
+  })
 })

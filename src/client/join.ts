@@ -1,13 +1,14 @@
 import type { Storable, Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
 import { ComityError, OptionsMismatchError } from './errors.js'
-import { checkJoin, type Joining, type JoinOptions } from './options.js'
+import { checkJoin, type Joining, type JoinOptions, localNameOf } from './options.js'
 import { browserPlatform, forgetRoom } from './page/browser-platform.js'
 import { PagePeer } from './page/peer.js'
 import { untilReady } from './page/until-ready.js'
 import { requirePlatform } from './platform.js'
 import type { Room } from './room.js'
 import { RoomHandle } from './room-handle.js'
+import { keysOf, secretIn } from './secret.js'
 
 interface Shared {
   readonly joining: Joining
@@ -16,12 +17,14 @@ interface Shared {
 }
 
 /**
- * The peers of this page, one for each room, whatever the number of handles. A peer stays for a
+ * The peers of this page by their rooms' local names, one for each, whatever the number of handles. A peer stays for a
  * moment after its last handle (`linger`).
  */
 const shared = new Map<string, Shared>()
 /** The last `forget` of each room. A later `join` starts after it. */
 const forgetting = new Map<string, Promise<void>>()
+/** The calls of `join` with a secret that have no peer yet. */
+const unlocking = new Set<Joining>()
 
 /**
  * Joins the room of this name, or founds it if it does not exist. Resolves with a handle when the
@@ -41,9 +44,21 @@ export async function join<P = Value, S = Value>(
   room: string,
   options: JoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
 ): Promise<Room<P, S>> {
-  const joining = checkJoin(room, options)
+  let joining = checkJoin(room, options)
+  const secret = secretIn(options)
   joining.signal?.throwIfAborted()
   requirePlatform(joining)
+  if (secret === null) refuseDowngrade(room)
+  else {
+    const asked = joining
+    unlocking.add(asked)
+    try {
+      joining = { ...asked, keys: await keysOf(room, secret) }
+    } finally {
+      unlocking.delete(asked)
+    }
+    joining.signal?.throwIfAborted()
+  }
   const { peer, opened } = shareWith(joining, options)
   const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting)
   peer.hold(handle as unknown as RoomHandle<Value>)
@@ -56,8 +71,16 @@ export async function join<P = Value, S = Value>(
   }
 }
 
+/** A part of an app that lacks the secret must not write into the open room of the same name (K4). */
+function refuseDowngrade(room: string): void {
+  const held = [...shared.values()].filter(({ joining, peer }) => joining.keys && !peer.isIdle)
+  if ([...unlocking, ...held.map(({ joining }) => joining)].some((joining) => joining.room === room))
+    throw new OptionsMismatchError('secret')
+}
+
 function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Shared {
-  const known = shared.get(joining.room)
+  const name = localNameOf(joining)
+  const known = shared.get(name)
   if (known && !known.peer.leaving) {
     if (!known.peer.isIdle) {
       refuseContradiction(known.joining, joining, options)
@@ -66,21 +89,20 @@ function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Share
     if (canContinue(known, joining)) {
       known.peer.updateOptions(joining)
       const entry = { ...known, joining }
-      shared.set(joining.room, entry)
+      shared.set(name, entry)
       return entry
     }
     known.peer.leaveNow()
   }
-  const leaving =
-    known || forgetting.has(joining.room) ? Promise.all([known?.peer.leaving, forgetting.get(joining.room)]) : null
+  const leaving = known || forgetting.has(name) ? Promise.all([known?.peer.leaving, forgetting.get(name)]) : null
   const peer = new PagePeer(joining, browserPlatform, () => {
-    if (shared.get(joining.room)?.peer === peer) shared.delete(joining.room)
+    if (shared.get(name)?.peer === peer) shared.delete(name)
   })
   // The leaving peer may be the only one that has the room, and it uses the identity of this tab.
   // So the new peer starts after it.
   const opened = leaving ? leaving.then(() => peer.open()) : peer.open()
   const entry = { joining, peer, opened }
-  shared.set(joining.room, entry)
+  shared.set(name, entry)
   opened.catch(() => {})
   return entry
 }
@@ -127,6 +149,8 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
 export interface ForgetOptions {
   /** This browser may have the only copy of the room, or a vote that the other members need. */
   acceptDataLoss: true
+  /** The secret of a private room. */
+  secret?: string
   /** As for `join`. */
   worker?: () => Worker
 }
@@ -137,19 +161,23 @@ export interface ForgetOptions {
  *
  * Rejects with the code `conflict`, and deletes nothing, while this page or another tab has the
  * room open: call `leave()` first. Also rejects with `TypeError` or `RangeError` for wrong
- * arguments, `UnsupportedError`, `WorkerBlockedError` and `StorageError`. It can be repeated.
+ * arguments, `RoomAuthError`, `UnsupportedError`, `WorkerBlockedError` and `StorageError`. It can be
+ * repeated.
  */
 export async function forget(room: string, options: ForgetOptions): Promise<void> {
   if (options?.acceptDataLoss !== true)
     throw new TypeError('options.acceptDataLoss: expected true, since this browser may have the only copy of the room')
-  const joining = checkJoin(room, { worker: options.worker })
-  requirePlatform(joining)
-  const peer = shared.get(room)?.peer
+  const asked = checkJoin(room, { worker: options.worker })
+  const secret = secretIn(options)
+  requirePlatform(asked)
+  const joining = secret === null ? asked : { ...asked, keys: await keysOf(room, secret) }
+  const name = localNameOf(joining)
+  const peer = shared.get(name)?.peer
   if (peer && !peer.isIdle) throw new ComityError('conflict', 'this page has the room open: await room.leave() first')
   peer?.leaveNow()
-  const done = Promise.all([peer?.leaving, forgetting.get(room)]).then(() => forgetRoom(joining))
+  const done = Promise.all([peer?.leaving, forgetting.get(name)]).then(() => forgetRoom(joining))
   forgetting.set(
-    room,
+    name,
     done.catch(() => {}),
   )
   await done

@@ -1,5 +1,6 @@
 import type { Limits, RoomSettings, Timing } from '../machine/command.js'
 import { defaultLimits, defaultTiming, durationMax, limitMax, votersMax } from '../machine/settings.js'
+import { type RoomKeys, roomNameMax } from '../shared/secret.js'
 import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
 import { parseSignalingUrls } from '../signaling/urls.js'
 import { checkMembers, checkSignal } from './arguments.js'
@@ -12,6 +13,12 @@ export interface JoinOptions<P = Value> {
    * the page. Default: none, so that only tabs of this browser join, without a server.
    */
   signaling?: string | URL | readonly (string | URL)[]
+  /**
+   * Makes the room private: only pages with this secret from `createSecret` can enter, and signaling
+   * servers learn neither the room's name nor its content. Each secret is a room of its own. Default:
+   * an open room, which any page that knows its name can enter.
+   */
+  secret?: string
   /** Returns the token for a signaling server that requires one. Called for each connection. */
   token?: () => string | Promise<string>
   /**
@@ -122,6 +129,8 @@ export interface JoinOptions<P = Value> {
 /** The checked options, with all defaults. */
 export interface Joining {
   readonly room: string
+  /** Null for an open room. `checkJoin` leaves it null, since keys are derived asynchronously. */
+  readonly keys: RoomKeys | null
   readonly urls: readonly string[]
   readonly token: (() => string | Promise<string>) | null
   readonly links: 'auto' | 'webrtc'
@@ -144,13 +153,13 @@ export interface Joining {
   readonly settings: RoomSettings
 }
 
-const roomNameMax = 256
 const lingerMax = 60_000
-const notYet = ['secret', 'answersBallots'] as const
+const notYet = ['answersBallots'] as const
 /** All options, to find misspelt ones. */
 const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   signaling: true,
   token: true,
+  secret: true,
   links: true,
   iceServers: true,
   serverRelay: true,
@@ -177,12 +186,7 @@ const warned = new Set<string>()
  * Checks the arguments of `join`. Throws a `TypeError` or a `RangeError` that names the wrong one.
  */
 export function checkJoin(room: unknown, options: unknown): Joining {
-  if (typeof room !== 'string')
-    throw new TypeError(`room: expected a string, got ${room === null ? 'null' : typeof room}`)
-  if (room.length === 0 || room.length > roomNameMax) {
-    throw new RangeError(`room: expected 1 to ${roomNameMax} code units, got ${room.length}`)
-  }
-  if (/\p{Surrogate}/u.test(room)) throw new TypeError('room: expected well-formed Unicode, got a lone surrogate')
+  checkRoomName(room)
   const given = checkMembers(options, 'options')
   for (const key of notYet)
     if (given[key] !== undefined) throw new TypeError(`options.${key} is not supported by this version`)
@@ -190,6 +194,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
   warnOfLookalike(room)
   return {
     room,
+    keys: null,
     urls: parseSignalingUrls(given['signaling'] as JoinOptions['signaling']),
     token: functionOf(given, 'token') as Joining['token'],
     links: oneOf(given, 'links', ['auto', 'webrtc']),
@@ -212,6 +217,21 @@ export function checkJoin(room: unknown, options: unknown): Joining {
   }
 }
 
+/** Throws a `TypeError` or a `RangeError` unless this can be the name of a room. */
+export function checkRoomName(room: unknown): asserts room is string {
+  if (typeof room !== 'string')
+    throw new TypeError(`room: expected a string, got ${room === null ? 'null' : typeof room}`)
+  if (room.length === 0 || room.length > roomNameMax) {
+    throw new RangeError(`room: expected 1 to ${roomNameMax} code units, got ${room.length}`)
+  }
+  if (/\p{Surrogate}/u.test(room)) throw new TypeError('room: expected well-formed Unicode, got a lone surrogate')
+}
+
+/** The room's name in the browser's databases, locks and channels (K5). */
+export function localNameOf({ room, keys }: Joining): string {
+  return keys?.localName ?? room
+}
+
 /** An unknown option is no error, since applications may pass on an object that has more in it. */
 function warnOfUnknown(given: Readonly<Record<string, unknown>>): void {
   for (const key of Object.keys(given)) {
@@ -230,7 +250,7 @@ function warnOfLookalike(room: string): void {
   )
 }
 
-function warnOnce(message: string): void {
+export function warnOnce(message: string): void {
   if (!warned.has(message)) console.warn(`comity: ${message}`)
   warned.add(message)
 }

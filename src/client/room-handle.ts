@@ -46,6 +46,7 @@ export interface SharedRoom {
   readonly waiting: Pick<WaitWatch, 'listen'>
   readonly unmerged: PageUnmerged
   readonly partition: Settings['partition']
+  readonly hasSecret: boolean
   readonly settings: RoomSettings
   readonly members: readonly MemberRecord[]
   onpeerchange(listener: () => void): () => void
@@ -155,8 +156,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   get settings(): Settings {
     const { durability, timing, limits } = this.#shared.settings
-    const { partition, storage, isPersisted: persisted } = this.#shared
-    return this.#settings({ durability, partition, timing, limits, storage, persisted })
+    const { partition, storage, isPersisted: persisted, hasSecret } = this.#shared
+    return this.#settings({ durability, partition, timing, limits, storage, persisted, hasSecret })
   }
 
   get leader(): string | null {
@@ -228,7 +229,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   async metrics(): Promise<Metrics> {
     const { connection } = this.#shared
     const metrics = await connection.call({ type: 'metrics' })
-    return { ...metrics, locks: connection.meter.snapshot(), semaphores: connection.permitMeter.snapshot() }
+    const refused = { ...metrics.refused, unsealed: connection.unsealedSignals }
+    return { ...metrics, refused, locks: connection.meter.snapshot(), semaphores: connection.permitMeter.snapshot() }
   }
 
   leave(): Promise<void> {

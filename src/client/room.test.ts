@@ -26,6 +26,7 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
     peerId: 'ann',
     storage: 'indexeddb',
     isPersisted: false,
+    hasSecret: false,
     suspended: false,
     connection,
     partition: 'pause' as const,

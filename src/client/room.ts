@@ -71,6 +71,8 @@ export interface Settings {
    * storage in memory and in browsers without such a promise.
    */
   readonly persisted: boolean
+  /** True in a private room, which this page has joined with a `secret`. */
+  readonly hasSecret: boolean
 }
 
 /**
@@ -78,6 +80,8 @@ export interface Settings {
  * in ms.
  */
 export type Metrics = HostMetrics & {
+  /** `unsealed` counts the signals in a private room that were not sealed with its secret. */
+  readonly refused: { readonly unsealed: number }
   /** How long this page's locks waited and were held, and how they ended. */
   readonly locks: LockMetrics
   /** The same for permits, by the name of their semaphore. */

@@ -27,6 +27,7 @@ export async function endBlocks(): Promise<unknown[]> {
     peerId: 'ann',
     storage: 'indexeddb',
     isPersisted: false,
+    hasSecret: false,
     suspended: false,
     connection,
     partition: 'pause' as const,

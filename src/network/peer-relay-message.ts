@@ -43,7 +43,7 @@ export type SealedMessage =
   | { readonly type: 'piece'; readonly piece: Uint8Array }
   /** The number of all bytes that have arrived in pieces of that lane. */
   | { readonly type: 'ack'; readonly lane: Lane; readonly bytes: number }
-  /** The first message of the side that opened the link. */
+  /** The first message of the side that opened the link, and in a private room of both sides. */
   | { readonly type: 'ready' }
   /** This end closes the link, which counts as a goodbye (M1). */
   | { readonly type: 'close' }

@@ -4,10 +4,11 @@
  * ChaCha20-Poly1305 uses the lane and the message's number as nonce. So a message that was sealed
  * for another life, link, lane or place in the order does not open.
  *
- * All of it is synchronous and deterministic, which WebCrypto is not. The keys themselves are not
- * authenticated: a relay that replaces them from the first message on can read and change
- * everything, until there is a secret of the room to bind them to. The seal protects against a
- * relay that only reads, repeats, reorders or drops messages.
+ * In a private room the room's link key is the salt of HKDF, so a relay that replaces the public
+ * keys gets no key of the link (K8). In an open room such a relay can read and change everything;
+ * there the seal protects against one that only reads, repeats, reorders or drops messages.
+ *
+ * All of it is synchronous and deterministic, which WebCrypto is not.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
 import { pow } from '@noble/curves/abstract/modular.js'
@@ -49,12 +50,14 @@ export interface Party {
  */
 export class RelayIdentity {
   readonly #secret: Uint8Array
+  readonly #linkKey: Uint8Array | null
   #keys: { readonly secretKey: Uint8Array; readonly publicKey: Uint8Array } | null = null
   #nonces = 0
 
-  /** `secret`: 32 random bytes that no other peer knows and no other life has. */
-  constructor(secret: Uint8Array) {
+  /** `secret`: 32 random bytes that no other peer knows and no other life has. `linkKey`: null in an open room. */
+  constructor(secret: Uint8Array, linkKey: Uint8Array | null) {
     this.#secret = secret
+    this.#linkKey = linkKey
   }
 
   get publicKey(): Uint8Array {
@@ -69,7 +72,7 @@ export class RelayIdentity {
   /** Null if the other side's key is invalid. */
   seal(mine: Party, theirs: Party): Seal | null {
     try {
-      return new Seal(x25519.getSharedSecret(this.#pair().secretKey, theirs.publicKey), mine, theirs)
+      return new Seal(x25519.getSharedSecret(this.#pair().secretKey, theirs.publicKey), this.#linkKey, mine, theirs)
     } catch {
       return null
     }
@@ -95,7 +98,7 @@ export class Seal {
   readonly #mine: Uint8Array
   readonly #theirs: Uint8Array
 
-  constructor(shared: Uint8Array, mine: Party, theirs: Party) {
+  constructor(shared: Uint8Array, linkKey: Uint8Array | null, mine: Party, theirs: Party) {
     const isFirst = mine.peerId < theirs.peerId
     const [first, second] = isFirst ? [mine, theirs] : [theirs, mine]
     const info = written((writer) => {
@@ -108,7 +111,7 @@ export class Seal {
         writeBytes(writer, nonce)
       }
     })
-    const bytes = hkdf(sha256, shared, undefined, info, 2 * keyBytes + tagBytes)
+    const bytes = hkdf(sha256, shared, linkKey ?? undefined, info, 2 * keyBytes + tagBytes)
     const ofFirst = bytes.slice(0, keyBytes)
     const ofSecond = bytes.slice(keyBytes, 2 * keyBytes)
     this.#mine = isFirst ? ofFirst : ofSecond

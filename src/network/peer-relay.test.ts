@@ -6,7 +6,7 @@ import { bodyBytesMax, type Carrier, windowBytes } from './carried.js'
 import type { DownReason, Lane, Link, LinkListener, Network } from './link.js'
 import { laneBytesMax } from './outbox.js'
 import { openWithinMs, PeerRelayNetwork, patienceMs, supersededAfterMs, unheardMs } from './peer-relay.js'
-import { readRelayMessage, readSealed } from './peer-relay-message.js'
+import { readRelayMessage, readSealed, writeRelayMessage, writeSealed } from './peer-relay-message.js'
 import { type Party, RelayIdentity } from './peer-relay-seal.js'
 
 interface Body {
@@ -52,7 +52,11 @@ class Web {
   /** Every body that was ever carried. */
   readonly seen: Body[] = []
 
-  constructor(readonly name = '') {
+  /** `linkKeys`: of each peer, in a private room. */
+  constructor(
+    readonly name = '',
+    readonly linkKeys: Record<string, Uint8Array> = {},
+  ) {
     for (const peerId of ['a', 'b']) this.join(peerId, 1)
   }
 
@@ -61,6 +65,7 @@ class Web {
       peerId,
       incarnation: { counter, nonce: `nonce ${counter}` },
       secret: secretOf(`${peerId}${counter}${this.name}`),
+      linkKey: this.linkKeys[peerId] ?? null,
     })
     const other = peerId === 'a' ? 'b' : 'a'
     const web = this
@@ -125,7 +130,7 @@ function relayed(name = ''): Web {
 }
 
 /** It carries asynchronously, and the test sets its clock. */
-async function pairForContract() {
+async function pairForContract(linkKey: Uint8Array | null) {
   const networks = new Map<string, PeerRelayNetwork>()
   let offset = 0
   const end = (peerId: string, other: string): Network => {
@@ -133,6 +138,7 @@ async function pairForContract() {
       peerId,
       incarnation: { counter: 1, nonce: 'n' },
       secret: secretOf(peerId),
+      linkKey,
     })
     networks.set(peerId, network)
     let links = 0
@@ -179,7 +185,8 @@ async function pairForContract() {
   return { a, b, teardown: () => clearInterval(timer), garbage, onGarbage: 'ignored' as const }
 }
 
-describeLinkContract('peer-relay', pairForContract)
+describeLinkContract('peer-relay', () => pairForContract(null))
+describeLinkContract('peer-relay in a private room', () => pairForContract(secretOf('room')))
 
 describe('peer-relay', () => {
   it('relays a peer only after a wait, by the first route', () => {
@@ -384,6 +391,141 @@ describe('peer-relay', () => {
   })
 })
 
+describe('peer-relay in a private room', () => {
+  const key = secretOf('room')
+  const members = { a: key, b: key }
+  const logs = (web: Web) => [web.end('a').log, web.end('b').log]
+  const linked = (linkKeys: Web['linkKeys']) => {
+    const web = new Web('', linkKeys)
+    web.pass(patienceMs + 300)
+    expect(logs(web)).toEqual([['up'], ['up']])
+    return web
+  }
+
+  /** A carrier with keys of its own opens a link to `to` in the name of the other peer, and answers its `open`. */
+  function impersonate(web: Web, to: string, ms: number): void {
+    const peerId = to === 'a' ? 'b' : 'a'
+    const carrier = new RelayIdentity(secretOf('carrier'), null)
+    const own = { incarnation: { counter: 9, nonce: 'n' }, publicKey: carrier.publicKey, nonce: carrier.newNonce() }
+    const send = (message: Parameters<typeof writeRelayMessage>[0]) =>
+      web.deliver({ via: 'c', from: peerId, to, lane: 'control', body: writeRelayMessage(message) })
+    if (web.end(to).link) send({ type: 'open', ...own })
+    for (const end = web.now + ms; web.now < end; web.now += 50) {
+      web.networks[to]?.tick()
+      for (const { body } of web.queue.splice(0)) {
+        const message = readRelayMessage(body)
+        if (!message || message.type === 'sealed') continue
+        if (message.type === 'open') send({ type: 'accept', ...own, echo: message.nonce })
+        const seal = carrier.seal({ peerId, ...own }, { peerId: to, ...message })
+        if (!seal) throw new Error('no seal')
+        send({
+          type: 'sealed',
+          tag: seal.tag,
+          number: 0,
+          sealed: seal.close('control', 0, writeSealed({ type: 'ready' })),
+        })
+      }
+    }
+  }
+
+  it('[K8] both ends prove their keys, the opener first', () => {
+    const types = linked(members).seen.map(({ from, body }) => `${from} ${readRelayMessage(body)?.type}`)
+    expect(types).toEqual(['a open', 'b open', 'b accept', 'a sealed', 'b sealed'])
+  })
+
+  it.each([
+    ['another key', { a: key, b: secretOf('other') }],
+    ['no key', { a: key }],
+  ])('[K8] a member gets no link to a peer with %s', (_what, linkKeys) => {
+    const web = new Web('', linkKeys)
+    web.pass(30_000)
+    expect(web.seen.length).toBeGreaterThan(10)
+    expect(web.end('a').log).toEqual([])
+  })
+
+  it.each(['a', 'b'])('[K8] a carrier that swaps the keys gets no link to %s, as it does in an open room', (to) => {
+    const [open, closed] = [new Web(), new Web('', members)]
+    for (const web of [open, closed]) impersonate(web, to, patienceMs + 2 * openWithinMs)
+    expect([open.end(to).log, closed.end(to).log]).toEqual([['up'], []])
+  })
+
+  it.each(['a', 'b'])('[K8] nor does it replace the link of %s, as it does in an open room', (to) => {
+    const [open, closed] = [linked({}), linked(members)]
+    for (const web of [open, closed]) impersonate(web, to, 2 * openWithinMs)
+    expect([open.end(to).log, closed.end(to).log]).toEqual([['up', 'up', 'down lost'], ['up']])
+    closed.link('a').send('control', Uint8Array.of(1))
+    closed.carry()
+    expect(closed.end('b').frames).toEqual([Uint8Array.of(1)])
+  })
+
+  it('[K8] a replay of everything, also to a later life, delivers nothing twice and reuses no key with a nonce', () => {
+    const web = linked(members)
+    const exchange = (byte: number) => {
+      for (const peerId of ['a', 'b']) web.link(peerId).send('control', Uint8Array.of(byte))
+      web.carry()
+    }
+    const sent: Body[] = []
+    const replay = () => {
+      sent.push(...web.seen.splice(0))
+      for (const body of sent) {
+        web.now += 250
+        web.networks[body.to]?.receive(body.via, body.from, body.lane, body.body)
+        web.carry()
+      }
+    }
+    exchange(1)
+    replay()
+    web.join('b', 2)
+    web.pass(patienceMs + openWithinMs + 300)
+    exchange(2)
+    replay()
+    expect(web.end('a').frames.map(([byte]) => byte)).toEqual([1, 2])
+    expect(web.end('b').frames.map(([byte]) => byte)).toEqual([2])
+    const uses = [...sent, ...web.seen].flatMap(({ from, lane, body }) => {
+      const message = readRelayMessage(body)
+      return message?.type === 'sealed' ? `${from} ${bytesToHex(message.tag)} ${lane} ${message.number}` : []
+    })
+    expect(new Set(uses).size).toBe(uses.length)
+  })
+
+  it('[K8] an `accept` that is repeated before the proof makes no second seal', () => {
+    const web = new Web('', members)
+    web.pass(patienceMs)
+    web.networks['a']?.tick()
+    for (const open of web.queue.splice(0)) web.deliver(open)
+    const accepts = web.queue.splice(0)
+    for (const accept of [...accepts, ...accepts]) web.deliver(accept)
+    expect(web.queue.map(({ body }) => readRelayMessage(body)?.type)).toEqual(['sealed'])
+  })
+
+  it('an opener that misses the proof ends the link at the other side, and opens a new one', () => {
+    const web = new Web('', members)
+    web.pass(patienceMs)
+    web.networks['a']?.tick()
+    for (let step = 0; step < 3; step += 1) for (const body of web.queue.splice(0)) web.deliver(body)
+    web.queue.length = 0
+    web.pass(openWithinMs + 300)
+    expect(logs(web)).toEqual([['up'], ['up', 'down lost', 'up']])
+  })
+
+  it('[K9] a goodbye counts only under the seal of the present link', () => {
+    const web = linked(members)
+    const goodbye = () => web.link('a').sealGoodbye?.(Uint8Array.of(7)) ?? new Uint8Array()
+    const earlier = goodbye()
+    web.join('a', 2)
+    web.pass(patienceMs + 300)
+    const hear = (body: Uint8Array) => web.networks['b']?.receive('c', 'a', 'goodbye', body)
+    const present = readRelayMessage(goodbye())
+    if (present?.type !== 'sealed') throw new Error('no goodbye')
+    hear(earlier)
+    hear(Uint8Array.of(7))
+    hear(writeRelayMessage({ ...present, sealed: Uint8Array.of(7) }))
+    expect(web.end('b').frames).toEqual([])
+    hear(writeRelayMessage(present))
+    expect(web.end('b').frames).toEqual([Uint8Array.of(7)])
+  })
+})
+
 describe('the seal', () => {
   const party = (peerId: string, identity: RelayIdentity): Party => ({
     peerId,
@@ -393,7 +535,7 @@ describe('the seal', () => {
   })
 
   it('opens only at the other end, and only for its place in its lane', () => {
-    const [ann, bob, eve] = [secretOf('ann'), secretOf('bob'), secretOf('eve')].map((s) => new RelayIdentity(s))
+    const [ann, bob, eve] = [secretOf('ann'), secretOf('bob'), secretOf('eve')].map((s) => new RelayIdentity(s, null))
     if (!ann || !bob || !eve) throw new Error('three')
     const [a, b] = [party('a', ann), party('b', bob)]
     const atA = ann.seal(a, b)
@@ -413,7 +555,7 @@ describe('the seal', () => {
   })
 
   it('refuses an invalid key', () => {
-    const ann = new RelayIdentity(secretOf('ann'))
+    const ann = new RelayIdentity(secretOf('ann'), null)
     const zero = { ...party('b', ann), publicKey: new Uint8Array(32) }
     expect(ann.seal(party('a', ann), zero)).toBeNull()
   })

@@ -9,6 +9,9 @@
  * link. The opening side sends `ready`, and only a message sealed with these keys brings the link
  * up on the other side. So a repeated `open` ends nothing. If both sides open at once, the one with
  * the smaller id wins.
+ *
+ * In a private room the other side answers with `ready` too, and the opening side waits for that.
+ * So no link comes up, and none is replaced, for a carrier or a peer that lacks the link key (K8).
  */
 import type { Incarnation } from '../raft/entry.js'
 import { type CarriedNetwork, type Carrier, windowBytes } from './carried.js'
@@ -61,6 +64,8 @@ export interface PeerRelayOptions {
   readonly incarnation: Incarnation
   /** 32 random bytes, new in each life. */
   readonly secret: Uint8Array
+  /** The key that all members of a private room have. Null in an open room. */
+  readonly linkKey: Uint8Array | null
   /** How long a wanted peer may be missing before a relay is tried, ms. @default `patienceMs` */
   readonly patience?: number
 }
@@ -69,8 +74,8 @@ interface Remote {
   readonly peerId: string
   /** The `open` that was sent and not answered yet. */
   opening: { readonly via: string; readonly nonce: Uint8Array; readonly at: number } | null
-  /** The link whose `open` was answered, and whose keys the other side has not proven yet. */
-  answering: PeerRelayLink | null
+  /** The new link whose keys the other side has not proven yet. */
+  unproven: PeerRelayLink | null
   answeredAt: number
   current: PeerRelayLink | null
   /** Since when this peer has been wanted without a link, ms. */
@@ -92,7 +97,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
   constructor(options: PeerRelayOptions) {
     this.#options = options
     this.#medium = options.medium ?? throughPeer
-    this.#identity = new RelayIdentity(options.secret)
+    this.#identity = new RelayIdentity(options.secret, options.linkKey)
   }
 
   get #patience(): number {
@@ -135,9 +140,9 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!carrier) return
     const { isReliable } = this.#medium
     for (const remote of [...this.#remotes.values()]) {
-      const { peerId, current, opening, answering } = remote
+      const { peerId, current, opening, unproven } = remote
       if (isReliable && opening && !carrier.routesTo(peerId).includes(opening.via)) remote.opening = null
-      if (isReliable && answering && !carrier.routesTo(peerId).includes(answering.via)) remote.answering = null
+      if (isReliable && unproven && !carrier.routesTo(peerId).includes(unproven.via)) remote.unproven = null
       if (!current) continue
       const isYoung = !isReliable && carrier.now - current.since < youngMs
       if (isYoung ? !carrier.isDirect(current.via) : !carrier.routesTo(peerId).includes(current.via))
@@ -159,7 +164,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
     const { now } = carrier
     remote.missingSince ??= now
     if (remote.opening && now - remote.opening.at >= this.#medium.openWithinMs) remote.opening = null
-    if (remote.opening || remote.answering || now - remote.missingSince < this.#patience) return
+    if (remote.opening || remote.unproven || now - remote.missingSince < this.#patience) return
     const via = nextRoute(carrier.routesTo(remote.peerId), remote.lastVia)
     if (via === null) return
     const nonce = this.#identity.newNonce()
@@ -170,14 +175,18 @@ export class PeerRelayNetwork implements CarriedNetwork {
 
   #endIfOver(carrier: Carrier, remote: Remote, isWanted: boolean): void {
     const { now } = carrier
-    const { peerId, current, answering } = remote
+    const { peerId, current, unproven } = remote
     if (!isWanted || carrier.isLinked(peerId)) remote.missingSince = null
     remote.directSince = carrier.isDirect(peerId) ? (remote.directSince ?? now) : null
     remote.unwantedSince = isWanted ? null : (remote.unwantedSince ?? now)
-    if (answering && now - answering.since >= this.#medium.openWithinMs) remote.answering = null
+    if (unproven && now - unproven.since >= this.#medium.openWithinMs) {
+      remote.unproven = null
+      // The other side may have brought it up already.
+      if (unproven.isOpener) unproven.end('lost')
+    }
     if (!isWanted) remote.opening = null
     if (current && this.#isOver(current, remote, now)) current.end('lost')
-    else if (!current && !remote.answering && !remote.opening && !isWanted) this.#remotes.delete(peerId)
+    else if (!current && !remote.unproven && !remote.opening && !isWanted) this.#remotes.delete(peerId)
   }
 
   #isOver(link: PeerRelayLink, { directSince, unwantedSince }: Remote, now: number): boolean {
@@ -192,13 +201,13 @@ export class PeerRelayNetwork implements CarriedNetwork {
     const { now } = carrier
     const remote = this.#remote(from)
     if (!remote || now - remote.answeredAt < answerEveryMs) return
-    if (remote.opening && this.#options.peerId < from) return
+    if ((remote.opening || remote.unproven?.isOpener) && this.#options.peerId < from) return
     const nonce = this.#identity.newNonce()
     const link = this.#link(carrier, via, from, nonce, message, false)
     if (!link) return
     remote.opening = null
     remote.answeredAt = now
-    remote.answering = link
+    remote.unproven = link
     const accept = writeRelayMessage({ type: 'accept', ...this.#introduction(nonce), echo: message.nonce })
     carrier.send(via, from, 'control', accept)
   }
@@ -211,8 +220,8 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!link) return
     remote.opening = null
     link.ready()
-    this.#replaceLink(remote, link)
-    link.rise()
+    if (this.#options.linkKey) remote.unproven = link
+    else this.#replaceLink(remote, link)
   }
 
   #onSealed(
@@ -224,13 +233,14 @@ export class PeerRelayNetwork implements CarriedNetwork {
   ): void {
     const remote = this.#remotes.get(from)
     if (!remote) return
-    const { current, answering } = remote
+    const { current, unproven } = remote
     if (current?.via === via && isEqual(current.tag, tag)) current.receive(lane, number, sealed, carrier.now)
-    else if (answering?.via === via && isEqual(answering.tag, tag)) {
+    else if (unproven?.via === via && isEqual(unproven.tag, tag)) {
       // Only a side that has the keys brings the new link up and ends the old one.
-      if (!answering.isNext(lane, number, sealed)) return
-      this.#replaceLink(remote, answering)
-      answering.receive(lane, number, sealed, carrier.now)
+      if (!unproven.isNext(lane, number, sealed)) return
+      if (this.#options.linkKey && !unproven.isOpener) unproven.ready()
+      this.#replaceLink(remote, unproven)
+      unproven.receive(lane, number, sealed, carrier.now)
     }
   }
 
@@ -240,7 +250,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
    */
   #replaceLink(remote: Remote, link: PeerRelayLink): void {
     const before = remote.current
-    remote.answering = null
+    remote.unproven = null
     remote.current = link
     link.rise()
     before?.end('lost')
@@ -293,7 +303,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
     const remote: Remote = {
       peerId,
       opening: null,
-      answering: null,
+      unproven: null,
       answeredAt: Number.NEGATIVE_INFINITY,
       current: null,
       missingSince: null,

@@ -35,6 +35,7 @@ class Pair {
       peerId,
       incarnation: { counter: 1, nonce: 'n' },
       secret: Buffer.alloc(32, peerId),
+      linkKey: null,
       now: () => this.now,
       send: (packet) => this.queue.push({ ...packet, peerId }),
     })

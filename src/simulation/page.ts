@@ -44,8 +44,10 @@ export class SimPage {
     this.#browser = browser
     this.thread = thread
     this.#prng = sim.world.prng.fork(`page ${thread.name}`)
+    const { linkKey } = sim.options
     const joining = {
       ...checkJoin(sim.room, { ...browser.joinOptions, linger: 0 }),
+      keys: linkKey && { address: sim.room, localName: sim.room, signalKey: linkKey, linkKey },
       settings: sim.options.settings,
       learnerOnly: browser.isLearnerOnly,
     }

@@ -62,6 +62,8 @@ export interface SimulationOptions {
   readonly snapshotSizes: SnapshotSizes
   /** A room without a request for this long, ms, is idle (M6). Null for the real time. */
   readonly idleAfter: number | null
+  /** The key of relayed links in a private room (K8). Null in an open room. */
+  readonly linkKey: Uint8Array | null
   readonly surgery: Surgery
 }
 
@@ -72,6 +74,7 @@ export const defaultOptions: SimulationOptions = {
   goodbyeLost: 0,
   snapshotSizes: defaultSnapshotSizes,
   idleAfter: null,
+  linkKey: null,
   surgery: {},
 }
 

@@ -45,7 +45,7 @@ export class SimWorker {
       clock: thread.clock,
       claim: (request) => this.#claim(request, locks),
       openVariables: () => browser.variables,
-      createHost: (wiring) => this.#createHost(wiring),
+      createHost: (wiring, _room, { linkKey }) => this.#createHost(wiring, linkKey),
       peerGone: (life) => this.#peerGone(life),
       machineVersion: (self) => this.#abilities(self).canApply,
       randomText: () => `room-${sim.world.prng.fork(`room of ${thread.name}`).text()}`,
@@ -92,7 +92,7 @@ export class SimWorker {
     return { ...productAbilities, ...this.#sim.options.surgery.abilities?.(self) }
   }
 
-  #createHost(wiring: HostWiring): Host {
+  #createHost(wiring: HostWiring, linkKey: Uint8Array | null): Host {
     const { self, listener } = wiring
     const { surgery, snapshotSizes, idleAfter } = this.#sim.options
     const { peerId, incarnation } = self
@@ -112,6 +112,7 @@ export class SimWorker {
       networks: [surgery.network?.(network, self) ?? network],
       relays: new PeerRelayNetwork({
         ...{ peerId, incarnation, secret: this.#secretOf(self) },
+        linkKey,
         patience: self.resident ? residentPatienceMs : patienceMs,
       }),
       seed: this.#sim.world.prng.fork(`host ${peerId} ${lifeOf(incarnation)}`).uint32(),

@@ -39,7 +39,7 @@ export interface TabPlatform {
   claim(request: ClaimRequest): Promise<TabStorage>
   openVariables(room: string, storage: TabStorage['storage']): VariableStorage
   /** Returns a host that is not started yet. */
-  createHost(wiring: HostWiring, room: string, links: BeginRequest['links']): Host
+  createHost(wiring: HostWiring, room: string, request: Pick<BeginRequest, 'links' | 'linkKey'>): Host
   /** Ends the links of all hosts in this worker to a tab that was proven dead. */
   peerGone(life: PeerLife): void
   /** The machine version of a room that this peer founds (F5). */

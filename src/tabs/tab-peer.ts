@@ -172,7 +172,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const { claim, identities, browserId, cleanupStore } = tab
     const context = this.#contextOf(tab)
     const { room, locks, clock } = context
-    const createHost = (wiring: HostWiring) => this.#platform.createHost(wiring, room, request.links)
+    const createHost = (wiring: HostWiring) => this.#platform.createHost(wiring, room, request)
     this.#watch = new DeathWatch(room, locks, clock, (life) => this.#died(life))
     this.#residents = new Residents({
       ...context,

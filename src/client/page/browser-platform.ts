@@ -4,7 +4,7 @@ import { startWorker } from '../../bridge/client.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { errorOf } from '../error-of.js'
 import { pageTimelines } from '../holds/timeline.js'
-import type { Joining } from '../options.js'
+import { type Joining, localNameOf } from '../options.js'
 import { randomAuthor } from '../variables/author.js'
 import { Leftovers } from '../variables/leftovers.js'
 import { followCondition, isLoneVoter } from './condition.js'
@@ -26,23 +26,29 @@ export const browserPlatform: PagePlatform = {
   warn: (text) => console.warn(text),
   leftovers: (room) => new Leftovers(room),
 
-  async startWorker({ urls, links, worker }) {
+  async startWorker({ urls, links, worker, keys }) {
     // A chunk of its own, loaded while the worker starts. A room of tabs alone does not need it.
     const loading = urls.length > 0 || links === 'webrtc' ? import('./network.js') : null
+    // Another one, which open rooms do not load, so that their import maps need no cipher.
+    const sealing =
+      loading && keys && import('../../network/signal-seal.js').then((m) => new m.SignalSeal(keys.signalKey))
     // A failed load is reported below.
+    sealing?.catch(() => {})
     loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
     const started = await startWorker(worker ?? undefined)
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
-    const opening = loading?.then(
-      ({ PageNetwork }): OpenLinks => {
-        return (joining, claimed, connection, events) => new PageNetwork(joining, claimed, port, connection, events)
+    if (!loading) return { port, links: null }
+    const opening = Promise.all([loading, sealing]).then(
+      ([{ PageNetwork }, seal]): OpenLinks => {
+        return (joining, claimed, connection, events) =>
+          new PageNetwork(joining, claimed, port, connection, events, seal)
       },
       (error: unknown) => {
         throw errorOf({ code: 'signaling', message: `the script that connects browsers could not be loaded: ${error}` })
       },
     )
-    return { port, links: opening ?? null }
+    return { port, links: opening }
   },
 
   listen(peer) {
@@ -66,8 +72,9 @@ export const browserPlatform: PagePlatform = {
 }
 
 /** Deletes a room: its databases in a worker of its own, and what pages have stored themselves. */
-export async function forgetRoom({ room, worker }: Joining): Promise<void> {
-  const started = await startWorker(worker ?? undefined)
+export async function forgetRoom(joining: Joining): Promise<void> {
+  const room = localNameOf(joining)
+  const started = await startWorker(joining.worker ?? undefined)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())
   if (!forgotten.ok) throw errorOf(forgotten.failure)

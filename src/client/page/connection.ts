@@ -86,6 +86,9 @@ export class RoomConnection {
   /** The page has asked for `ready`, or a call was refused for want of a quorum, since the room was last ready. */
   isWanted = false
 
+  /** The signals that were not sealed with the room's secret (K6). */
+  unsealedSignals = 0
+
   /** What this page watches in its host. */
   readonly watches = new HostWatches((notice) => this.notify(notice))
 

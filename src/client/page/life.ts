@@ -3,7 +3,7 @@
 import type { Claimed } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord } from '../../host/page/protocol.js'
 import { errorOf } from '../error-of.js'
-import type { Joining } from '../options.js'
+import { type Joining, localNameOf } from '../options.js'
 import type { OpenLinks, PageLinks, PagePlatform, PeerPort } from './platform.js'
 import type { PageRegistrar } from './registrar.js'
 
@@ -41,7 +41,8 @@ export class PageLife {
    */
   async start(joining: Joining, onlost: () => void): Promise<StartedLife> {
     const platform = this.#platform
-    const { room, storage } = joining
+    const { storage } = joining
+    const room = localNameOf(joining)
     const checked = platform.siteStorage.check()
     const { port, links } = await platform.startWorker(joining)
     this.#port = port

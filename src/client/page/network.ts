@@ -6,6 +6,7 @@ import type { WorkerPort } from '../../bridge/client.js'
 import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord, Reply } from '../../host/page/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
+import type { SignalSeal } from '../../network/signal-seal.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client.js'
@@ -48,6 +49,8 @@ export class PageNetwork {
   readonly #port: WorkerPort
   readonly #connection: RoomConnection
   readonly #events: PageNetworkEvents
+  /** Null in an open room. */
+  readonly #seal: SignalSeal | null
   readonly #signaling: SignalingClient | null
   readonly #serverRelay: PageServerRelay
   readonly #tabs: TabSignaling | null
@@ -77,7 +80,9 @@ export class PageNetwork {
     port: WorkerPort,
     connection: RoomConnection,
     events: PageNetworkEvents,
+    seal: SignalSeal | null,
   ) {
+    this.#seal = seal
     this.#joining = joining
     this.#claimed = claimed
     this.#port = port
@@ -251,11 +256,11 @@ export class PageNetwork {
   }
 
   #createSignaling(): SignalingClient {
-    const { urls, room, token } = this.#joining
+    const { urls, room, keys, token } = this.#joining
     const { peerId, browserId, incarnation } = this.#claimed
     return new SignalingClient({
       urls,
-      room,
+      room: keys?.address ?? room,
       peerId,
       browserId,
       incarnation: incarnation.counter,
@@ -311,8 +316,8 @@ export class PageNetwork {
   }
 
   #createTabs(): TabSignaling {
-    const { room } = this.#joining
-    return new TabSignaling(room, this.#claimed.peerId, {
+    const { room, keys } = this.#joining
+    return new TabSignaling(keys?.localName ?? room, this.#claimed.peerId, {
       entered: (peerId) => {
         this.#visible.set(peerId, this.#claimed.browserId)
         this.#updateConnections()
@@ -325,13 +330,19 @@ export class PageNetwork {
    * Sends a signal through the other tabs or the server if they show the peer, else through the
    * linked peers.
    */
-  #sendSignal(to: string, data: string): void {
+  #sendSignal(to: string, text: string): void {
+    const data = this.#seal ? this.#seal.close(this.#claimed.peerId, to, text) : text
     if (this.#tabs?.send(to, data)) return
     const isSent = this.#isSignalingUp && this.#visible.has(to) && this.#signaling?.signal(to, data)
     if (!isSent) this.#connection.sendSignal(to, data)
   }
 
-  #receiveSignal(from: string, data: string): void {
+  #receiveSignal(from: string, text: string): void {
+    const data = this.#seal ? this.#seal.open(from, this.#claimed.peerId, text) : text
+    if (data === null) {
+      this.#connection.unsealedSignals += 1
+      return
+    }
     if (this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
     // The other peer may need this connection, even if this one does not.
     this.#topology.asked(from, performance.now())

@@ -12,7 +12,7 @@ import { type Failure, internalFailure } from '../../shared/failure.js'
 import type { Value } from '../../shared/value.js'
 import { errorOf } from '../error-of.js'
 import { ComityError, RoomLeftError } from '../errors.js'
-import type { Joining } from '../options.js'
+import { type Joining, localNameOf } from '../options.js'
 import type { RoomHandle, SharedRoom } from '../room-handle.js'
 import { PageUnmerged } from '../unmerged.js'
 import { authorMarkOf } from '../variables/author.js'
@@ -118,6 +118,15 @@ export class PagePeer implements SharedRoom {
 
   get name(): string {
     return this.#joining.room
+  }
+
+  /** The room's name in the browser's databases, locks and channels (K5). */
+  get localName(): string {
+    return localNameOf(this.#joining)
+  }
+
+  get hasSecret(): boolean {
+    return this.#joining.keys !== null
   }
 
   get peerId(): string {
@@ -235,7 +244,7 @@ export class PagePeer implements SharedRoom {
       if (this.#life === life) this.#beginNewLife(failure)
     }
     try {
-      const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.#joining.room)
+      const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.localName)
       const [started] = await Promise.all([life.start(this.#joining, () => lost(null)), leftovers?.opened])
       if (this.#life !== life) return
       const { port, claimed } = started
@@ -254,9 +263,10 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker find or found the room. */
   async #begin(life: PageLife, port: PeerPort): Promise<void> {
-    const { learnerOnly, state, settings, links, create } = this.#joining
+    const { learnerOnly, state, settings, links, create, keys } = this.#joining
     const request = {
       links,
+      linkKey: keys?.linkKey ?? null,
       learnerOnly,
       state,
       settings,
@@ -413,7 +423,7 @@ export class PagePeer implements SharedRoom {
 
   #sayGoodbye(): void {
     this.#life?.links?.sendGoodbyes(this.#life.goodbyes)
-    if (this.#life && this.#claimed) this.#platform.postTabGoodbyes(this.name, this.#claimed, this.#life.goodbyes)
+    if (this.#life && this.#claimed) this.#platform.postTabGoodbyes(this.localName, this.#claimed, this.#life.goodbyes)
   }
 
   /** Begins a new life after a freeze or the back/forward cache (L3). */

@@ -1,0 +1,64 @@
+/** The secrets of private rooms, as an app makes and gives them (K1 to K5). */
+import { newSecret, type RoomKeys, roomKeysOf } from '../shared/secret.js'
+import { RoomAuthError, UnsupportedError } from './errors.js'
+import { checkRoomName, warnOnce } from './options.js'
+
+/**
+ * Makes the secret of a new private room of this name: 40 hex digits. Each call makes another room.
+ * Pass it to `join`, and to other people in the fragment of a link. Also runs in Node.
+ *
+ * Rejects with `TypeError` or `RangeError` for a wrong name, and with `UnsupportedError` in a page
+ * that is no secure context.
+ */
+export async function createSecret(name: string): Promise<string> {
+  checkRoomName(name)
+  requireWebCrypto()
+  return newSecret(name)
+}
+
+/**
+ * The name by which signaling servers know a private room: 32 hex digits, which reveal neither name
+ * nor secret. Use it for tokens, and to tell rooms of one name apart. Also runs in Node.
+ *
+ * Rejects as `createSecret` does, and with `RoomAuthError` if the secret is not one of this name.
+ */
+export async function roomAddress(name: string, secret: string): Promise<string> {
+  checkRoomName(name)
+  return (await keysOf(name, checkSecret(secret, 'secret'))).address
+}
+
+/** The secret among checked options, or null for an open room. Throws a `TypeError` (K4). */
+export function secretIn(options: { readonly secret?: unknown } | null): string | null {
+  if (options?.secret !== undefined) return checkSecret(options.secret, 'options.secret')
+  if (options && 'secret' in options)
+    warnOnce('options.secret is undefined, so this is an open room, which any page that knows its name can enter.')
+  return null
+}
+
+/** Settles after the derivations that were asked for before. */
+let derived: Promise<unknown> = Promise.resolve()
+
+/** Settles in the order of its calls, so that a `join` cannot overtake a `forget`. */
+export function keysOf(name: string, secret: string): Promise<RoomKeys> {
+  const deriving = derived.then(async () => {
+    requireWebCrypto()
+    const keys = await roomKeysOf(name, secret)
+    if (keys) return keys
+    const message = 'this is not a secret of this room: copy the whole link, or make one with createSecret'
+    throw new RoomAuthError(message, 'secret')
+  })
+  derived = deriving.catch(() => {})
+  return deriving
+}
+
+/** The error names the type only, since the value may be close to the secret. */
+function checkSecret(value: unknown, path: string): string {
+  if (typeof value === 'string' && value !== '') return value
+  const got = value === '' ? 'an empty string' : value === null ? 'null' : typeof value
+  throw new TypeError(`${path}: expected the text that createSecret made, got ${got}`)
+}
+
+function requireWebCrypto(): void {
+  if (!globalThis.crypto?.subtle)
+    throw new UnsupportedError('secure-context', 'a secret needs WebCrypto, which is missing: use https or localhost')
+}

@@ -1,0 +1,54 @@
+/** The secret of a private room, and the names and keys that are derived from it (K1). Runs in pages and in Node. */
+
+/** What the holders of a secret share. */
+export interface RoomKeys {
+  /** The room's name at signaling servers: 32 hex digits (K5). */
+  readonly address: string
+  /** The room's name in a browser's databases, locks and channels (K5). */
+  readonly localName: string
+  /** Seals signals (K6). */
+  readonly signalKey: Uint8Array
+  /** Authenticates the links that a peer or a server carries (K8). */
+  readonly linkKey: Uint8Array
+}
+
+/** The longest name of a room, in UTF-16 code units: room for a URL, and short enough for the names of databases. */
+export const roomNameMax = 256
+/** The random part of a secret, bytes: too much to guess. */
+const seedBytes = 16
+/** The output of HKDF, bytes: check 4, address 16, local name 16, and two keys of 32. */
+const derivedBytes = 100
+
+/** A new secret for the room of this name: a random seed and its check, as 40 hex digits. */
+export async function newSecret(name: string): Promise<string> {
+  const seed = crypto.getRandomValues(new Uint8Array(seedBytes))
+  return hexOf(seed) + (await derive(name, seed)).check
+}
+
+/** Null if the text is no secret of this name. Case and outer white space do not count. */
+export async function roomKeysOf(name: string, secret: string): Promise<RoomKeys | null> {
+  const [, seedText, given] = /^([0-9a-f]{32})([0-9a-f]{8})$/.exec(secret.trim().toLowerCase()) ?? []
+  if (seedText === undefined) return null
+  const seed = Uint8Array.from(seedText.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
+  const { check, ...keys } = await derive(name, seed)
+  return check === given ? keys : null
+}
+
+async function derive(name: string, seed: Uint8Array<ArrayBuffer>): Promise<RoomKeys & { check: string }> {
+  const encoder = new TextEncoder()
+  const key = await crypto.subtle.importKey('raw', seed, 'HKDF', false, ['deriveBits'])
+  const hkdf = { name: 'HKDF', hash: 'SHA-256', salt: encoder.encode('comity secret 1'), info: encoder.encode(name) }
+  const bytes = new Uint8Array(await crypto.subtle.deriveBits(hkdf, key, derivedBytes * 8))
+  return {
+    check: hexOf(bytes.slice(0, 4)),
+    address: hexOf(bytes.slice(4, 20)),
+    // Longer than any open room's name, so that no release opens these data without the secret.
+    localName: hexOf(bytes.slice(20, 36)).padEnd(roomNameMax + 1, '-'),
+    signalKey: bytes.slice(36, 68),
+    linkKey: bytes.slice(68),
+  }
+}
+
+function hexOf(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
