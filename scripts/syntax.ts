@@ -11,6 +11,7 @@ export interface Node {
   readonly callee?: unknown
   readonly computed?: unknown
   readonly exportKind?: unknown
+  readonly expressions?: unknown
   readonly importKind?: unknown
   readonly init?: unknown
   readonly key?: unknown
@@ -19,6 +20,7 @@ export interface Node {
   readonly object?: unknown
   readonly operator?: unknown
   readonly property?: unknown
+  readonly quasis?: unknown
   readonly right?: unknown
   readonly shorthand?: unknown
   readonly source?: unknown
@@ -36,10 +38,10 @@ export function isNode(value: unknown): value is Node {
   return typeof value === 'object' && value !== null && typeof (value as Partial<Node>).type === 'string'
 }
 
-/** The syntax tree. Throws on a file that does not parse. */
-export function parse(file: string, source: string): Node {
-  const { program, errors } = parseSync(file, source)
-  const [error] = errors
+/** The syntax tree. Throws on a file that does not parse. `tolerated` matches the messages of errors that leave the tree whole. */
+export function parse(file: string, source: string, tolerated?: RegExp): Node {
+  const { program, errors } = parseSync(file, source, { sourceType: 'module' })
+  const error = errors.find(({ message }) => !tolerated?.test(message))
   if (error !== undefined) throw new SyntaxError(`${file}: ${error.message}`)
   return program as unknown as Node
 }

@@ -12,3 +12,15 @@ export function readSources(): Map<string, string> {
   const sources = files.filter((file) => file.endsWith('.ts') && !file.endsWith('.d.ts')).sort()
   return new Map(sources.map((file) => [file.replaceAll('\\', '/'), readFileSync(join(src, file), 'utf8')]))
 }
+
+/** What users run in a page or copy into one: the demo, the examples and the docs, by their paths from the root with `/`. */
+export function readPages(): Map<string, string> {
+  const filesIn = (folder: string) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file))
+  const files = [
+    ...readdirSync(root).filter((file) => file.endsWith('.md')),
+    ...['demo', 'docs', 'examples'].flatMap(filesIn),
+  ]
+  const pages = files.filter((file) => /\.(ts|js|html|md)$/.test(file)).sort()
+  return new Map(pages.map((file) => [file.replaceAll('\\', '/'), readFileSync(join(root, file), 'utf8')]))
+}

@@ -126,7 +126,7 @@ export function connectLinksSwitch(): 'auto' | 'webrtc' {
   input.addEventListener('change', () => {
     if (input.checked) url.searchParams.set('links', 'webrtc')
     else url.searchParams.delete('links')
-    location.assign(url)
+    location.search = url.search
   })
   return links
 }

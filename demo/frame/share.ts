@@ -17,7 +17,7 @@ export function shareLink(link: string): void {
   // A phone can open the page by http, but its browser then has neither Web Locks nor WebCrypto, and `join` fails.
   const isForPhones = new URL(link).protocol === 'https:'
   address.value = link
-  if (isForPhones) code.src = imageOf(link)
+  if (isForPhones) code.src = `data:image/svg+xml,${encodeURIComponent(codeOf(link))}`
   code.hidden = !isForPhones
   byId('share-scan', HTMLElement).hidden = !isForPhones
   byId('share-needs-https', HTMLElement).hidden = isForPhones
@@ -37,6 +37,6 @@ async function copy(text: string): Promise<void> {
   }
 }
 
-function imageOf(text: string): string {
-  return `data:image/svg+xml,${encodeURIComponent(encodeQR(text, 'svg', { border: quietZone }))}`
+function codeOf(text: string): string {
+  return encodeQR(text, 'svg', { border: quietZone })
 }

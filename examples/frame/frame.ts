@@ -34,7 +34,11 @@ room.members.subscribe((members) => {
 })
 
 onClick('again', () => room.store.set('frame/moved', newAddress()))
-room.store.observe<string>('frame/moved').subscribe((moved) => moved && location.replace(moved.value))
+room.store.observe('frame/moved').subscribe((moved) => {
+  // Any tab can write this value, so only the name of a room is taken from it.
+  const [from, to] = [location.search, moved?.value].map((search) => new URLSearchParams(String(search)).get('room'))
+  if (to && to !== from) location.replace(`?room=${encodeURIComponent(to)}`)
+})
 void showLog()
 
 async function showLog(): Promise<void> {

@@ -46,7 +46,7 @@ async function show(): Promise<void> {
       )
     shapes.set(name, shape)
     const place = vehicles.filter((other) => other.road === road).indexOf(vehicle)
-    shape.style.cssText = `--turn: ${90 * road}deg; --place: ${place}`
+    shape.style.cssText = `--turn: ${90 * road}deg; --place: ${Number(place)}`
     if (name === inside.current?.value) shape.classList.add('crossing')
   }
 }

@@ -174,6 +174,34 @@ test('leader: only an accepted nominee leads, after the old leader has stopped',
   await allShow([a, b], '#outcome', 'Tab 2 leads as a caretaker')
 })
 
+test('what a member writes is shown as text, and is never markup or an address', async ({ index, page }) => {
+  const markup = '</title></text><image href="/none" onerror="document.title = `ran`" />'
+  const member = await page.context().newPage()
+  await member.goto(index)
+  const visit = async (example: string) => {
+    await page.goto(`${index}${example}/?room=text`)
+    await page.locator('.own').waitFor()
+    return member.evaluateHandle(
+      async ([library, name]) => ((await import(library)) as typeof import('../../src/index.js')).join(name),
+      ['/comity/index.js', `/${example}/?room=text`] as const,
+    )
+  }
+
+  const training = await visit('training')
+  const model = { history: [{ loss: markup, workers: markup }] }
+  await training.evaluate(({ store }, model) => store.set('model', model), model)
+  await expect(page.locator('#outcome')).toContainText('Epoch 1 of')
+  expect.soft(await page.locator('#chart image').count()).toBe(0)
+  expect.soft(await page.locator('#chart').textContent()).toContain(`${markup} worker`)
+
+  await training.evaluate(({ store }) => store.set('frame/moved', 'javascript:void(document.title = "ran by address")'))
+  await training.evaluate(({ store }) => store.set('log/last', 'Still here'))
+  await allShow([page], '#log', 'Still here')
+  expect.soft(await page.title()).toBe('Tab 1 · Distributed training')
+  await training.evaluate(({ store }) => store.set('frame/moved', '/auction/?&room=next'))
+  await quickly(page).toHaveURL(`${index}training/?room=next`)
+})
+
 test('search: a coordinator that slept beyond its lease takes part again', { tag: '@more' }, async ({ open }) => {
   const tabs = await open('Hyperparameter search')
   await press(tabs[0], 'Start')
