@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { changed, cut, repeated, weight } from '../../test/damage.js'
 import { decodeMessage, encodeMessage, type Message } from './message.js'
 import { emptyReplica, join, printOf, stateFor } from './replica.js'
 import { contentOf, Writer } from './test-replicas.js'
@@ -42,7 +43,7 @@ function tryToDecode(bytes: Uint8Array): Message | null {
   try {
     return decodeMessage(bytes)
   } catch (error) {
-    expect(error).toBeInstanceOf(Error)
+    expect(error).toBeInstanceOf(RangeError)
     return null
   }
 }
@@ -88,6 +89,27 @@ describe('a message', () => {
         if (read) expect(decodeMessage(encodeMessage(read))).toEqual(read)
       }),
     )
+  })
+
+  it('that is cut or changed, also to huge lengths, is refused with a RangeError or is not much larger than its bytes', () => {
+    const valid = message.map(encodeMessage)
+    fc.assert(fc.property(cut(valid), (bytes) => void expect(() => decodeMessage(bytes)).toThrow(RangeError)))
+    fc.assert(
+      // Two bytes of a dot stand for the id of its author.
+      fc.property(changed(valid), (bytes) => weight(tryToDecode(bytes)) < 40 * bytes.length + 100),
+      { numRuns: 500 },
+    )
+  })
+
+  it('with millions of items of a few bytes is refused before they are built', () => {
+    const [twoMillion, oneMillion] = [
+      [0x80, 0x80, 0x80, 1],
+      [0x80, 0x80, 0x40],
+    ]
+    const authors = repeated([0, ...twoMillion], [0], 2 ** 21)
+    // Only its lists together are too long.
+    const updates = repeated([0, 1, 0, 1, 0, ...oneMillion], [0, 0, 0, 0], 2 ** 20)
+    for (const bytes of [authors, updates]) expect(() => decodeMessage(bytes)).toThrow('items in one message')
   })
 })
 

@@ -47,6 +47,13 @@ const codeOf = { batch: 0, print: 1, ask: 2, state: 3, 'has-saved': 4, saved: 5 
 const authorMax = 64
 /** Longest id of a peer, in UTF-16 code units. */
 const peerIdMax = 256
+/**
+ * Most items of all lists of a message: 256 for each variable of a full room. An item of two bytes
+ * becomes an object of many, so the size of the frame alone does not bound the memory.
+ */
+const itemsMax = 2 ** 20
+
+type MessageReader = ByteReader & { itemsLeft: number }
 
 /** Returns a view, as `written` does. */
 export function encodeMessage(message: Message): Uint8Array {
@@ -81,16 +88,17 @@ export function encodeMessage(message: Message): Uint8Array {
 }
 
 /**
- * Null for a message of a later version. Throws on bytes that `encodeMessage` cannot have written.
+ * Null for a message of a later version. Throws a `RangeError` on bytes that `encodeMessage` cannot
+ * have written, and on more than `itemsMax` items.
  */
 export function decodeMessage(bytes: Uint8Array): Message | null {
-  const reader = readerOf(bytes)
+  const reader = Object.assign(readerOf(bytes), { itemsLeft: itemsMax })
   const message = readMessage(reader)
   if (message) assertEnd(reader)
   return message
 }
 
-function readMessage(reader: ByteReader): Message | null {
+function readMessage(reader: MessageReader): Message | null {
   switch (readByte(reader)) {
     case codeOf.batch:
       return { type: 'batch', batch: readBatch(reader) }
@@ -134,7 +142,7 @@ function writeBatch(writer: ByteWriter, { author, number, after, updates }: Batc
   }
 }
 
-function readBatch(reader: ByteReader): Batch {
+function readBatch(reader: MessageReader): Batch {
   const authors = readList(reader, () => readAuthor(reader))
   const [author = refuse('a batch without an author')] = authors
   const number = readCount(reader)
@@ -170,7 +178,7 @@ function writeState(writer: ByteWriter, { clock, tips, versions }: State): void 
   }
 }
 
-function readState(reader: ByteReader): State {
+function readState(reader: MessageReader): State {
   const clock = readClock(reader, () => readAt(reader))
   const authors = [...clock.keys()]
   const tips = new Set(readDots(reader, authors))
@@ -185,7 +193,7 @@ function readState(reader: ByteReader): State {
   return { clock, tips, versions }
 }
 
-function readClock(reader: ByteReader, readAt: () => number): Map<Author, Seen> {
+function readClock(reader: MessageReader, readAt: () => number): Map<Author, Seen> {
   return new Map(readList(reader, () => [readAuthor(reader), { number: readCount(reader), at: readAt() }]))
 }
 
@@ -211,7 +219,7 @@ function writeDots(writer: ByteWriter, dots: readonly Dot[], places: ReadonlyMap
   }
 }
 
-function readDots(reader: ByteReader, authors: readonly Author[]): Dot[] {
+function readDots(reader: MessageReader, authors: readonly Author[]): Dot[] {
   return readList(reader, () => {
     const author = authors[readCount(reader)] ?? refuse('an author that is not listed')
     return dotOf(author, readCount(reader))
@@ -228,8 +236,11 @@ function readValue(reader: ByteReader): Uint8Array | null {
 }
 
 /** Does not allocate the list in advance: a damaged count may be huge, while the bytes end soon. */
-function readList<T>(reader: ByteReader, read: () => T): T[] {
+function readList<T>(reader: MessageReader, read: () => T): T[] {
+  const length = readCount(reader)
+  reader.itemsLeft -= length
+  if (reader.itemsLeft < 0) refuse(`more than ${itemsMax} items in one message`)
   const list: T[] = []
-  for (let left = readCount(reader); left > 0; left--) list.push(read())
+  for (let left = length; left > 0; left--) list.push(read())
   return list
 }

@@ -1,9 +1,9 @@
 /**
  * Writes and reads numbers, texts and bytes one after another, without names, for data whose order
  * both ends know. Uses the encoding of lib0: seven bits of a number in each byte, texts as UTF-8.
- * Readers check every length and every range, and throw instead of reading on.
+ * Readers check every length and every range, and throw a `RangeError` instead of reading on.
  */
-import { createDecoder, type Decoder, hasContent, readFloat64, readVarString, readVarUint } from 'lib0/decoding'
+import { createDecoder, type Decoder, hasContent, readFloat64, readVarString } from 'lib0/decoding'
 import {
   createEncoder,
   type Encoder,
@@ -107,8 +107,14 @@ export function readCount(reader: ByteReader): number {
     reader.pos++
     return first
   }
-  const value = readVarUint(reader)
-  return value <= Number.MAX_SAFE_INTEGER ? value : refuse('a number above 2^53 - 1')
+  let value = 0
+  for (let weight = 1; weight <= Number.MAX_SAFE_INTEGER; weight *= 128) {
+    const byte = readByte(reader)
+    value += (byte & 127) * weight
+    if (value > Number.MAX_SAFE_INTEGER) break
+    if (byte < 128) return value
+  }
+  return refuse('a number above 2^53 - 1')
 }
 
 /** Writes a time in ms of any clock, which is any finite number. */
@@ -117,6 +123,7 @@ export function writeTime(writer: ByteWriter, value: number): void {
 }
 
 export function readTime(reader: ByteReader): number {
+  if (reader.arr.length - reader.pos < 8) refuse('the bytes end too early')
   const value = readFloat64(reader)
   return Number.isFinite(value) ? value : refuse('not a finite number')
 }
@@ -127,10 +134,22 @@ export function writeText(writer: ByteWriter, value: string): void {
 
 /** `lengthMax`: in UTF-16 code units. */
 export function readText(reader: ByteReader, lengthMax: number): string {
-  const value = readVarString(reader)
+  const { pos } = reader
+  // A code unit takes at most three bytes.
+  if (readCount(reader) > 3 * lengthMax) refuse(`a text of more than ${lengthMax} code units`)
+  reader.pos = pos
+  const value = readUtf8(reader)
   return value.length <= lengthMax
     ? value
     : refuse(`a text of ${value.length} code units, at most ${lengthMax} are allowed`)
+}
+
+function readUtf8(reader: ByteReader): string {
+  try {
+    return readVarString(reader)
+  } catch {
+    return refuse('a text that is cut, or is not UTF-8')
+  }
 }
 
 export function writeBytes(writer: ByteWriter, value: Uint8Array): void {

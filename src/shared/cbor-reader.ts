@@ -3,6 +3,12 @@ import { major, scratch, simple, tagRawString, utf8Decoder } from './cbor.js'
 /** Longest ASCII text that a loop reads, bytes. Calling the platform pays only for longer ones. */
 const shortTextMax = 32
 
+/**
+ * Deepest nesting of arrays, objects and tags: twice that of the deepest value. Without a limit the
+ * size of its stack would decide what a peer accepts.
+ */
+const depthMax = 1_024
+
 /** Makes a value from the item that follows a tag. Throws if that item does not fit the tag. */
 export type TagDecoder = (content: unknown) => unknown
 
@@ -14,11 +20,16 @@ export interface CborRules {
   readonly strict: boolean
   /** The tags that are allowed beside `tagRawString`. */
   readonly tags: { readonly [tag: number]: TagDecoder }
+  /**
+   * Most items of all arrays and objects together, keys included. One byte can become an object of
+   * a hundred, so the size of the input is a weak bound on memory. Default: no limit.
+   */
+  readonly itemsMax?: number
 }
 
 /**
- * Reads exactly one item, which shares no memory with `bytes`. Throws on anything else, on items of
- * indefinite length, and on keys that are repeated or are not strings.
+ * Reads exactly one item, which shares no memory with `bytes`. Throws a `TypeError` on anything
+ * else, on items of indefinite length, and on keys that are repeated or are not strings.
  */
 export function readCbor(bytes: Uint8Array, rules: CborRules): unknown {
   if (!(bytes instanceof Uint8Array)) refuse('not bytes')
@@ -29,19 +40,22 @@ class CborReader {
   readonly #bytes: Uint8Array
   readonly #rules: CborRules
   #at = 0
+  #itemsLeft: number
 
   constructor(bytes: Uint8Array, rules: CborRules) {
     // The `slice` of Node's Buffer does not copy.
     this.#bytes = bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes)
     this.#rules = rules
+    this.#itemsLeft = rules.itemsMax ?? Number.POSITIVE_INFINITY
   }
 
   whole(): unknown {
-    const item = this.#item()
+    const item = this.#item(0)
     return this.#at < this.#bytes.length ? refuse('more bytes than expected') : item
   }
 
-  #item(): unknown {
+  #item(depth: number): unknown {
+    if (depth > depthMax) refuse(`more than ${depthMax} levels`)
     const first = this.#byte()
     const kind = first & 0xe0
     if (kind === major.simple) return this.#simple(first)
@@ -56,17 +70,24 @@ class CborReader {
       case major.text:
         return this.#text(count)
       case major.array: {
+        this.#reserve(count)
         const items: unknown[] = []
-        while (items.length < count) items.push(this.#item())
+        while (items.length < count) items.push(this.#item(depth + 1))
         return items
       }
       case major.map:
-        return this.#object(count)
+        this.#reserve(2 * count)
+        return this.#object(count, depth + 1)
       default: {
         const decode = count === tagRawString ? decodeRawString : this.#rules.tags[count]
-        return decode ? decode(this.#item()) : refuse(`the unknown tag ${count}`)
+        return decode ? decode(this.#item(depth + 1)) : refuse(`the unknown tag ${count}`)
       }
     }
+  }
+
+  #reserve(items: number): void {
+    this.#itemsLeft -= items
+    if (this.#itemsLeft < 0) refuse('too many items')
   }
 
   /** The length, tag or value of an item whose first byte ends in `minor`. Rounded above 2^53. */
@@ -119,12 +140,12 @@ class CborReader {
     return ascii
   }
 
-  #object(size: number): object {
+  #object(size: number, depth: number): object {
     const object: Record<string, unknown> = {}
     for (let i = 0; i < size; i++) {
-      const key = this.#item()
+      const key = this.#item(depth)
       if (typeof key !== 'string' || Object.hasOwn(object, key)) refuse('a key that is repeated or not a string')
-      const value = this.#item()
+      const value = this.#item(depth)
       if (key !== '__proto__') object[key] = value
       else Object.defineProperty(object, key, { value, configurable: true, enumerable: true, writable: true })
     }

@@ -1,6 +1,7 @@
 /**
  * The part of CBOR (RFC 8949) that Comity uses. Peers compare these bytes and have to refuse the
  * same entries, so neither the writer's bytes nor what the reader accepts may ever change (F5).
+ * (Released readers differ from each other on nesting that no writer makes: their stack is the limit.)
  * `cbor.test.ts` compares both with cborg, which released peers use.
  */
 

@@ -11,11 +11,11 @@ export function encode(value: unknown): Uint8Array {
 }
 
 /**
- * Decodes plain data. Throws on bytes that are not exactly one well-formed item, so catch this for
- * bytes from outside.
+ * Decodes plain data. Throws a `TypeError` on bytes that are not exactly one well-formed item, or
+ * whose arrays and objects have more than `itemsMax` items. So catch this for bytes from outside.
  */
-export function decode(bytes: Uint8Array): unknown {
-  return readCbor(bytes, { strict: false, tags: {} })
+export function decode(bytes: Uint8Array, itemsMax: number = Number.POSITIVE_INFINITY): unknown {
+  return readCbor(bytes, { strict: false, tags: {}, itemsMax })
 }
 
 /** The order of strings on every peer: by UTF-16 code units, and never by locale. */

@@ -97,7 +97,7 @@ export function encodeValue(value: unknown, name = 'value'): Uint8Array {
   return writeCbor((writer) => write(writer, value, name, []))
 }
 
-/** Decodes a value. Throws on bytes that are not the encoding of exactly one value. */
+/** Decodes a value. Throws a `TypeError` on bytes that are not the encoding of exactly one value. */
 export function decodeValue(bytes: Uint8Array): Value {
   return readCbor(bytes, { strict: true, tags: tagDecoders }) as Value
 }
@@ -227,9 +227,17 @@ const tagDecoders: { readonly [tag: number]: TagDecoder } = {
   ...Object.fromEntries(
     [...typedArrays.values()].map(({ tag, build }): [number, TagDecoder] => [
       tag,
-      (content) => build(bufferOf(content)),
+      (content) => decodeTypedArray(bufferOf(content), build),
     ]),
   ),
+}
+
+function decodeTypedArray(buffer: ArrayBuffer, build: Builder): TypedArray {
+  try {
+    return build(buffer)
+  } catch {
+    throw new TypeError('a typed array ends inside an element')
+  }
 }
 
 function decodeMap(items: readonly unknown[]): Map<unknown, unknown> {

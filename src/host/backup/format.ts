@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { bytes, integer, natural } from '../../machine/schema.js'
 import { crc32 } from '../../raft/checksum.js'
 import { decode, encode } from '../../shared/codec.js'
-import { decodeValue } from '../../shared/value.js'
+import { decodeValue, valueBytesMax } from '../../shared/value.js'
 import { HostFailure } from '../failure.js'
 
 /** Names with encoded values. */
@@ -24,6 +24,8 @@ export interface Backup {
 
 const mark = 'comity'
 const format = 1
+/** Most CBOR items of an export, without those inside values: over four times those of a full room. */
+const itemsMax = 2 ** 17
 
 const values = v.array(v.strictTuple([v.string(), bytes]))
 const backupSchema = v.strictObject({
@@ -43,15 +45,16 @@ export function encodeBackup(backup: Backup): Uint8Array {
 export function decodeBackup(data: Uint8Array): Backup {
   if (data.length === 0) refuse('empty', 'the export is empty')
   const [, found, checksum, body] = orDamaged('is cut off, or was not made by room.export()', () =>
-    v.parse(headSchema, decode(data)),
+    v.parse(headSchema, decode(data, itemsMax), { abortEarly: true }),
   )
   if (found > format) refuse('newer-format', `the export has format ${found}, and this release reads format ${format}`)
   if (found !== format || !(body instanceof Uint8Array) || crc32(body) !== checksum)
     refuse('damaged', 'the export was altered, since its checksum does not fit')
   return orDamaged('has malformed content', () => {
-    const backup = v.parse(backupSchema, decode(body))
+    const backup = v.parse(backupSchema, decode(body, itemsMax), { abortEarly: true })
     const { keys, counters, variables } = backup
-    for (const [, value] of [...keys, ...variables]) decodeValue(value)
+    // A larger value is never imported: `planImport` names the limit.
+    for (const [, value] of [...keys, ...variables]) if (value.length <= valueBytesMax) decodeValue(value)
     for (const list of [keys, counters, variables])
       if (new Set(list.map(([name]) => name)).size < list.length) throw new TypeError('a name is repeated')
     return backup

@@ -4,6 +4,7 @@
 import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
+import { arrayHead, changed, repeated, shortestTime, weight } from '../../../test/damage.js'
 import type { Configuration, Entry } from '../../raft/entry.js'
 import type { Message, MessageOf } from '../../raft/message.js'
 import { Cluster } from '../../raft/test-cluster.js'
@@ -287,16 +288,6 @@ function frameOf(entry: Entry): Frame {
   }
 }
 
-/** The size of a value: one for each value in it, plus the length of strings, keys and bytes. */
-function weight(value: unknown): number {
-  if (typeof value === 'string') return 1 + value.length
-  if (value instanceof Uint8Array) return 1 + value.length
-  if (typeof value !== 'object' || value === null) return 1
-  let sum = 1
-  for (const [key, item] of Object.entries(value)) sum += (Array.isArray(value) ? 0 : key.length) + weight(item)
-  return sum
-}
-
 /** Decodes the bytes, and checks that the result is not much larger than they are. */
 function take(bytes: Uint8Array): ReturnType<typeof decodeFrame> {
   const decoded = decodeFrame(bytes)
@@ -352,6 +343,21 @@ describe('damaged and invented bytes', () => {
       }),
       { numRuns: 200 },
     )
+  })
+
+  it('a frame in which bytes were removed or added, or that announces huge lengths', () => {
+    const valid = frame.map((frame) => encodeFrame(frame))
+    fc.assert(
+      fc.property(changed(valid), (bytes) => void take(bytes)),
+      { numRuns: 300 },
+    )
+  })
+
+  it('a configuration of empty items costs about as much as one of a single item of that size', () => {
+    const size = 2 ** 18
+    const [flood, single] = [repeated(arrayHead(size), [0x40], size), encode(new Uint8Array(size))]
+    const timeOf = (frame: Uint8Array) => shortestTime(() => decodeFrame(frame))
+    expect(timeOf(aroundConfiguration(flood)) / timeOf(aroundConfiguration(single))).toBeLessThan(50)
   })
 
   it('nested CBOR items that announce any length', () => {

@@ -203,13 +203,16 @@ function readSnapshot(reader: ByteReader, from: PeerId, to: PeerId, term: number
   return { type: 'snapshot', from, to, term, meta, size, checksum, offset, data }
 }
 
+/** Most CBOR items of a configuration: twice those of one whose four lists have 256 peers each. */
+const configurationItemsMax = 2 ** 14
+
 /** Configurations are rare and small, so they are CBOR with named fields. */
 function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   writeBytes(writer, encode(configuration))
 }
 
 function readConfiguration(reader: ByteReader): Configuration {
-  return v.parse(configurationSchema, decode(readBytes(reader)), { abortEarly: true })
+  return v.parse(configurationSchema, decode(readBytes(reader), configurationItemsMax), { abortEarly: true })
 }
 
 /**
