@@ -4,8 +4,11 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
 
 /** Three browsers, all voters. The first and the second never connect. */
-async function estranged(seed: string): Promise<{ story: Story; a: SimTab; b: SimTab; c: SimTab }> {
-  const story = new Story(seed, { registrar: true })
+async function estranged(
+  seed: string,
+  linkKey: Uint8Array | null = null,
+): Promise<{ story: Story; a: SimTab; b: SimTab; c: SimTab }> {
+  const story = new Story(seed, { registrar: true, linkKey })
   const browsers = [story.sim.createBrowser(), story.sim.createBrowser(), story.sim.createBrowser()]
   const [first, second, third] = browsers
   if (!first || !second || !third) throw new Error('three browsers')
@@ -46,6 +49,21 @@ it('[F4] of three browsers the two that never connect vote too, since the third 
   await story.pass(200)
   await story.settle(lock.release())
   await story.until(() => granted.value !== undefined, 2_000, 'b')
+})
+
+it('[K8] in a private room the relayed peers share a lock, also after a reload and with the log of a crashed tab', async () => {
+  const { story, a, b, c } = await estranged('relays private', new Uint8Array(32).fill(7))
+  expect([linkAt(a, b), linkAt(b, a)]).toEqual(['peer-relay', 'peer-relay'])
+  await story.acquire(b, 'paragraph')
+  const granted = story.ask(a, 'paragraph')
+  b.reload()
+  await story.until(() => granted.value !== undefined && linkAt(a, b) === 'peer-relay', 20_000, 'relayed again')
+  const spare = story.sim.openTab(c.browser)
+  await story.until(() => spare.page.room.status === 'ready', 15_000, 'the second tab of the relay')
+  b.crash()
+  c.crash()
+  await story.pass(15_000)
+  await story.acquire(spare, 'other paragraph')
 })
 
 it('[F4][M5] when the relay dies, the two have no quorum, and they have one again when it returns', async () => {

@@ -1,0 +1,50 @@
+import { expect, it, vi } from 'vitest'
+import { type Room, roomAddress } from '../../src/index.js'
+import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
+
+const page = 'docs/private-rooms.md'
+const signaling = 'wss://signal.example.org'
+/** Checks name and secret as `join` does, and gives the address of the room. */
+const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)
+
+async function open(link: string) {
+  const given = { join, signaling, location: new URL(link), showCutLink: () => 'cut', showWaiting() {} }
+  return evaluate(blockOf(page, 'openInvitation'), given, 'await openInvitation()')
+}
+
+it('a link leads to the room of its maker, and each cut of it says so', async () => {
+  const made = await evaluate<{ room: string; link: string }>(
+    blockOf(page, 'const link = `'),
+    { join, signaling },
+    '{ room, link }',
+  )
+  expect(new URL(made.link).search).toBe('')
+  expect(await open(made.link)).toBe(made.room)
+  for (let end = made.link.indexOf('#'); end < made.link.length; end += 1)
+    expect(await open(made.link.slice(0, end))).toBe('cut')
+})
+
+it('[K13] a move takes keys, counters and variables along, and the old room sees no later write', async () => {
+  const [before, after] = [new RecipeStory('old secret'), new RecipeStory('new secret')]
+  const [[mover, removed], [moved]] = [await before.open(2), await after.open(1)]
+  if (!mover || !removed || !moved) throw new Error('three tabs')
+  const { room } = mover.page
+  await before.settle(
+    Promise.all([room.store.set('title', 'Minutes'), room.counter('votes').add(3), room.variable('draft').set('text')]),
+  )
+  const joinNext = vi.fn(
+    async (name: string, options: { secret: string }) => (await join(name, options)) && moved.page.room,
+  )
+  const moving = before.start<Room>(mover, blockOf(page, 'const next'), { join: joinNext, signaling }, 'next')
+  await vi.waitFor(async () => {
+    for (const story of [before, after]) await story.pass(500)
+    expect(moving.at).not.toBeNull()
+  }, 60_000)
+  const next = await before.end(moving)
+  await after.settle(Promise.all([next.store.set('later', 'secret'), next.variable('draft').loaded]))
+  expect((await after.settle(next.store.get('title')))?.value).toBe('Minutes')
+  expect([await after.settle(next.counter('votes').get()), next.variable('draft').current]).toEqual([3, 'text'])
+  expect([room.status, await before.settle(removed.page.room.store.get('later'))]).toEqual(['left', undefined])
+})
+
+itRunsEveryBlock(page)
