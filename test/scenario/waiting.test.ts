@@ -155,6 +155,21 @@ describe("[N6] partition: 'continue'", () => {
     expect(await storeOf(story, a)).toEqual({ a: 'of a', b: 'of b', c: 'of c' })
   })
 
+  it('gives signaling time to answer after a worker that was slow to load', async () => {
+    const { story, a } = await pair('slow line')
+    story.sim.registrar?.goDown()
+    const late = visit(story, continuing)
+    void late.page.room.ready
+    late.page.thread.block()
+    await story.pass(5_000)
+    late.page.thread.unblock()
+    await story.pass(1_500)
+    expect(lineageOf(late)).toBeNull()
+    story.sim.registrar?.comeUp(false)
+    await ready(story, late)
+    expect(lineageOf(late)).toEqual(lineageOf(a))
+  })
+
   it('[N4] keeps the write that a leader had in its log when it was cut off', async () => {
     const story = new Story('cut-off leader', abroad)
     const tabs: SimTab[] = []

@@ -250,6 +250,7 @@ export class PagePeer implements SharedRoom {
       const { port, claimed } = started
       this.#claimed = claimed
       life.members = []
+      this.waiting.workerStarted()
       this.#startLinks(life, started, waitsForServers)
       this.#startVariables(life, started, leftovers)
       void this.#begin(life, port)

@@ -51,7 +51,7 @@ export interface WaitWatchOptions {
 const tellAfter = 2_500
 /** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
 const lookEvery = 250
-/** A page that has seen no other peer goes on this long after its start, ms. Signaling answers well before. */
+/** A page that has seen no other peer goes on this long after its worker's start, ms. Signaling answers well before. */
 const aloneAfter = 3_000
 /** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
 const beyondLease = 5_000
@@ -114,6 +114,11 @@ export class WaitWatch {
     this.#download = {}
     if (expectsPeers) this.stop()
     if (!this.#wait) this.#begin(tellAfter, !expectsPeers)
+  }
+
+  /** The worker runs. Signaling can show peers only from now on, and the download may have taken seconds. */
+  workerStarted(): void {
+    if (this.#wait) this.#wait.retryAt = this.#options.connection.clock.now().monotonic + aloneAfter
   }
 
   stop(): void {
