@@ -67,6 +67,15 @@ describe('a connection that does not come up', () => {
     }
   })
 
+  it('is told to both pages if the blocked one finds that out late', () => {
+    const [a, b] = pair()
+    a.gather(open)
+    vi.advanceTimersByTime(8_000)
+    b.gather({ ...open, types: [] })
+    vi.advanceTimersByTime(6_000)
+    for (const { failures } of [a, b]) expect(failures).toMatchObject([{ details: { reason: 'blocked' } }])
+  })
+
   it('is no error if a busy page connects late', () => {
     const [a, b] = pair()
     a.gather(bare)

@@ -10,8 +10,8 @@ import type { Clock } from '../../shared/instant.js'
 
 /** Time between two looks, ms. Waits are counted in looks, so that a long task of this page counts once. */
 const lookEvery = 1_000
-/** The other page is asked for its own fault at this look. Its STUN and TURN servers have answered by then. */
-const askAt = 5
+/** Looks between two requests for the other page's own fault. Its STUN and TURN servers have answered by then. */
+const askEvery = 5
 /** The cause is told from this look on. A relay over a slow line is up before. */
 const tellAt = 7
 /** Looks that ICE gets after a late first address of the other page: enough for its handshakes. */
@@ -134,7 +134,7 @@ export class Unreached {
     outage.looks += 1
     if (findings.hasPair && !outage.hasPair) outage.looks = Math.min(outage.looks, tellAt - looksForIce)
     outage.hasPair = findings.hasPair
-    if (outage.looks === askAt) sendSignal(peerId, probeText())
+    if (outage.looks % askEvery === 0) sendSignal(peerId, probeText())
     if (outage.looks < tellAt) return
     const { reason, text } = findings.diagnose(outage.reply?.fault ?? null)
     const message = `no connection to the peer ${peerId} comes up: ${text}`
