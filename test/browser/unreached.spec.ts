@@ -5,13 +5,7 @@ import { test as base } from './profiles.js'
 
 const test = base.extend({
   server: async ({ profile: _ }, use) => {
-    // It keeps the room through a reload, however slow the machine is.
-    const server = await createSignalingServer({
-      port: 0,
-      host: '127.0.0.1',
-      settleMs: 0,
-      limits: { roomLeftMs: 60_000 },
-    })
+    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
     await use(server)
     await server.close()
   },
@@ -54,7 +48,11 @@ test('[N3] both pages hear why they cannot connect, neither forks, and the join 
   ).toMatchObject({ code: 'conflict', message: expect.stringContaining('is online') })
   expect(await guest.page.evaluate(() => window.kit.room.status)).not.toBe('ready')
   await guest.page.evaluate(() => window.kit.wallIn(false))
-  await host.reload('apart', options)
+  // This saves the wait for the attempt's time-out. A slow reload would let the guest go on alone.
+  for (const { page } of [host, guest])
+    await page.evaluate(() => {
+      for (const connection of window.kit.connections) connection.close()
+    })
   await joined
   expect(await guest.get('title')).toBe('of the host')
 })
