@@ -12,6 +12,7 @@ export type {
 } from './client/barrier.js'
 export type { BookingRequest, BookOptions, Calendar, CalendarOptions, FreeQuery, TimeRange } from './client/calendar.js'
 export type { Booking, Slot } from './client/calendar-slots.js'
+export type { Channel, ChannelListener, ChannelPeer, SendOptions, Sent } from './client/channels/channel.js'
 export type { Counter } from './client/counter.js'
 export type {
   CandidateView,

@@ -162,6 +162,24 @@ export class StorageError extends ComityError {
   }
 }
 
+/** A stream of a channel has ended, or a message cannot be read. The room goes on. */
+export class ChannelError extends ComityError {
+  override readonly name = 'ChannelError'
+  /**
+   * `stopped`: the other page no longer listens, or has left. `unresponsive`: one of the two pages
+   * did not answer for 10 s. `lost`: the way between them broke. `damaged`: a message cannot be read.
+   */
+  readonly reason: 'stopped' | 'unresponsive' | 'lost' | 'damaged'
+  /** The other page. */
+  readonly peerId: string
+
+  constructor(message: string, reason: ChannelError['reason'], peerId: string, options?: { cause: unknown }) {
+    super('channel', message, options)
+    this.reason = reason
+    this.peerId = peerId
+  }
+}
+
 /** `room.import()` cannot read the data. Nothing was written. */
 export class InvalidExportError extends ComityError {
   override readonly name = 'InvalidExportError'

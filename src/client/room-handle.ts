@@ -9,6 +9,7 @@ import { exportRoom, type ImportResult, importRoom } from './backup.js'
 import { type Ballots, RoomBallots } from './ballots/ballots.js'
 import { type Barrier, type BarrierOptions, checkStages, RoomBarrier } from './barrier.js'
 import { type Calendar, type CalendarOptions, RoomCalendar } from './calendar.js'
+import { type Channel, openChannel } from './channels/channel.js'
 import { type Counter, RoomCounter } from './counter.js'
 import { endWithBlock } from './disposal.js'
 import { type Election, type ElectionOptions, RoomElection } from './election.js'
@@ -224,6 +225,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T> {
     return openVariableMap<T>(this.#scope, this.#shared.variables, prefix, options)
+  }
+
+  channel<T = Value>(name: string): Channel<T> {
+    return openChannel<T>(this.#scope, name)
   }
 
   async metrics(): Promise<Metrics> {

@@ -7,6 +7,7 @@ import type { ImportResult } from './backup.js'
 import type { Ballots } from './ballots/ballots.js'
 import type { Barrier, BarrierOptions } from './barrier.js'
 import type { Calendar, CalendarOptions } from './calendar.js'
+import type { Channel } from './channels/channel.js'
 import type { Counter } from './counter.js'
 import type { Election, ElectionOptions } from './election.js'
 import type { ComityError } from './errors.js'
@@ -241,6 +242,11 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * wrong arguments, and sends nothing.
    */
   variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T>
+  /**
+   * Returns the channel of that name, for messages between pages: the same object for each call.
+   * Throws `TypeError`, and `LimitExceededError` for a name of more than 256 code units.
+   */
+  channel<T = Value>(name: string): Channel<T>
   /**
    * Resolves with the metrics of this page's peer. Sends nothing to other peers. Rejects with
    * `RoomLeftError`, or with `error` if the room has failed.

@@ -51,6 +51,7 @@ export class Host {
         turns.run(() => {
           peers.down(link, reason)
           presence.parted(link.peerId)
+          if (link.kind !== 'peer-relay') this.#parts.channels.parted(link.peerId)
         }),
       foreign: (peerId, version) => turns.run(() => admission.foreign(peerId, version)),
     })
@@ -84,6 +85,8 @@ export class Host {
     if (notice.type === 'declare') {
       // Presence needs no turn, and does not wake an idle room.
       if (!shutdown.isStopped) presence.declare(notice.declaration)
+    } else if (notice.type === 'channel') {
+      if (!shutdown.isStopped) this.#parts.channels.notice(notice.notice)
     } else if (notice.type === 'request' || notice.type === 'about' || notice.type === 'amend') {
       turns.gather(() => {
         timing.idle.noteActivity()
@@ -92,7 +95,7 @@ export class Host {
     } else turns.run(() => this.#noticeInTurn(notice))
   }
 
-  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' }>): void {
+  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' }>): void {
     const { inbox, admission, conditions, relay, page, leadership } = this.#parts
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)

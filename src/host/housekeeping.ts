@@ -49,6 +49,7 @@ export class Housekeeping {
     relay.tick()
     this.#parts.options.fallback?.tick((peerId) => reachOf(peerId, this.#parts.peers, relay))
     presence.tick()
+    this.#parts.channels.tick()
     if (!timing.idle.isCalm) this.#pingNeighbours()
     else if (leadership.leading) page.beat()
   }

@@ -9,7 +9,7 @@ import type { HistoryClaim } from './history/compare.js'
 import type { PeerLife } from './members/departures.js'
 import type { HostParts } from './parts.js'
 import { isOfPresence, type PageLife } from './presence/message.js'
-import type { Item } from './wire/frame.js'
+import type { ChannelItem, Item } from './wire/frame.js'
 import type { Peer, PeersListener, Stranger } from './wire/peers.js'
 import type { DropReason, Refusal } from './wire/refusals.js'
 
@@ -52,6 +52,7 @@ export class Inbox implements PeersListener {
       case 'hello':
       case 'part':
       case 'partReply':
+      case 'channel':
       case 'signal':
       case 'relay':
         // Handled by `Peers` and `Relay`.
@@ -142,6 +143,7 @@ export class Inbox implements PeersListener {
     const { peerId, incarnation } = life
     presence.ended(pageLifeOf(life), proof === 'death')
     if (!departures.note(peerId, incarnation, proof, lastNumber)) return
+    this.#parts.channels.departed(peerId)
     timing.idle.noteActivity()
     if (proof === 'goodbye') options.listener?.parted?.(life)
     // The leader may be a later life of that peer.
@@ -177,6 +179,7 @@ export class Inbox implements PeersListener {
     relay.met(peer.peerId)
     options.variables?.met(peer.peerId)
     presence.met(pageLifeOf(peer))
+    this.#parts.channels.met(peer.peerId)
     page.membersChanged()
     if (peer.founded) admission.ask([peer])
   }
@@ -216,11 +219,16 @@ export class Inbox implements PeersListener {
     history.metStranger(stranger)
     options.variables?.met(stranger.peerId)
     presence.met(pageLifeOf(stranger))
+    this.#parts.channels.met(stranger.peerId)
   }
 
   claimed(stranger: Stranger, claim: HistoryClaim): void {
     this.#parts.timing.idle.noteActivity()
     this.#parts.history.claimed(stranger, claim)
+  }
+
+  channelItem({ peerId }: Peer, item: ChannelItem): void {
+    this.#parts.channels.receive(peerId, item)
   }
 
   replicated({ peerId }: Peer, body: Uint8Array): boolean {

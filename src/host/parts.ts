@@ -10,6 +10,7 @@ import { votersOf } from '../raft/configuration.js'
 import { Raft } from '../raft/raft.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Admission } from './admission.js'
+import { Channels } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
 import { OwnHistory } from './history/history.js'
@@ -32,7 +33,7 @@ import { Outputs } from './outputs.js'
 import { PageSide } from './page/calls.js'
 import { Loading } from './page/loading.js'
 import { Presence } from './presence/presence.js'
-import { linksForPresence } from './replica-neighbours.js'
+import { linksForChannels, linksForPresence } from './replica-neighbours.js'
 import { Shutdown } from './shutdown.js'
 import { HostTiming, timingOf } from './timing/timing.js'
 import { Turns } from './turns.js'
@@ -75,6 +76,7 @@ export class HostParts {
   readonly inherited: InheritedLosses
   readonly history: OwnHistory
   readonly presence: Presence
+  readonly channels: Channels
   readonly page: PageSide
   readonly loading: Loading
   readonly timing: HostTiming
@@ -130,6 +132,12 @@ export class HostParts {
     this.relay = new Relay(this.context, options.relays ?? null)
     const life = self.incarnation.counter
     this.presence = new Presence({ life, links: linksForPresence(this), clock, emit: options.emit })
+    this.channels = new Channels({
+      life,
+      links: linksForChannels(this),
+      now: () => clock.now().monotonic,
+      emit: (news) => options.emit({ type: 'channel', news }),
+    })
     this.page = new PageSide(this.context, {
       state: options.state,
       tokenFloor: options.tokenFloor,

@@ -1,7 +1,8 @@
 /**
- * The links of a host, as its variables and its presence use them. Their messages need no turn, so
+ * The links of a host, as its variables, presence and channels use them. Their messages need no turn, so
  * they do not wake an idle room.
  */
+import type { ChannelLinks } from './channels/routes.js'
 import type { HostParts } from './parts.js'
 import type { PresenceLinks } from './presence/presence.js'
 import type { Neighbours } from './variables/variables.js'
@@ -26,5 +27,16 @@ export function linksForPresence({ options, peers, relay, shutdown }: HostParts)
     send: (to, body) => peers.replicas.send(to, 'control', body),
     buffered: (to) => peers.buffered(to, 'control'),
     isLinked: (peerId, other) => relay.isLinkedTo(peerId, other),
+  }
+}
+
+export function linksForChannels({ options, peers, relay }: HostParts): ChannelLinks {
+  return {
+    self: options.self.peerId,
+    known: () => [...peers.channels.all(), ...relay.linkedWithNeighbours],
+    hears: (peerId) => peers.channels.hears(peerId),
+    carriersTo: (peerId) => relay.routesTo(peerId),
+    send: (to, item) => peers.channels.send(to, item),
+    buffered: (to) => peers.channels.buffered(to),
   }
 }

@@ -38,6 +38,7 @@ export const failureCodes = [
   'internal',
   'invalid-export',
   'connection',
+  'channel',
 ] as const
 export type FailureCode = (typeof failureCodes)[number]
 

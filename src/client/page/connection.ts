@@ -23,6 +23,7 @@ import type {
 import type { Command, RoomSettings } from '../../machine/command.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Clock } from '../../shared/instant.js'
+import { PageChannels } from '../channels/page-channels.js'
 import { errorOf } from '../error-of.js'
 import { type ComityError, RoomLeftError } from '../errors.js'
 import type { Certainty } from '../holds/hold.js'
@@ -103,6 +104,8 @@ export class RoomConnection {
   /** What the pages of the room declare about themselves. */
   readonly declarations: Declarations
 
+  readonly channels = new PageChannels((notice) => this.notify({ type: 'channel', notice }))
+
   /** `timelines` receive the waits and holds, if the platform can show them. */
   constructor(clock: Clock, timelines: Timelines | null = null) {
     this.#clock = clock
@@ -151,7 +154,9 @@ export class RoomConnection {
 
   /** Connects to a host, and sends it the watches and the waiting requests. */
   attach(port: HostPort): void {
+    this.channels.detach()
     this.#port = port
+    this.channels.attached()
     port.onevent = (event) => {
       if (this.#port === port) this.#handle(event)
     }
@@ -175,6 +180,7 @@ export class RoomConnection {
     this.missedSince = null
     this.declarations.detach()
     this.loseHolds(reason)
+    this.channels.detach()
     const why = reason === 'reset' ? 'the room continued in another history' : 'the peer of this page ended'
     const failure: Failure = {
       code: 'outcome-unknown',
@@ -205,6 +211,7 @@ export class RoomConnection {
     }
     for (const { reject } of [...this.#waiting]) reject(error)
     this.#waiting.clear()
+    this.channels.detach()
     this.#certainty = []
     for (const go of this.#attached) go()
     this.#attached = []
@@ -375,6 +382,9 @@ export class RoomConnection {
         break
       case 'acknowledged':
         this.declarations.hearAcknowledged(event)
+        break
+      case 'channel':
+        this.channels.hear(event.news)
         break
       case 'refused':
         for (const listener of this.#listeners) listener.refused?.(event.peerId, event.failure)

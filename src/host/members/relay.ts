@@ -109,6 +109,11 @@ export class Relay implements Carrier {
     return this.#context.peers.isDirect(peerId)
   }
 
+  /** The peers to which a neighbour has told of a link. */
+  get linkedWithNeighbours(): readonly PeerId[] {
+    return this.#links.known
+  }
+
   /** Whether `peerId` has told of a link to `other`. */
   isLinkedTo(peerId: PeerId, other: PeerId): boolean {
     return this.#links.isLinked(peerId, other)

@@ -177,7 +177,9 @@ export class PageSide {
     }
   }
 
-  notice(notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' }>): void {
+  notice(
+    notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' | 'channel' }>,
+  ): void {
     if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {
       this.#deferred.push(() => this.notice(notice))
       return

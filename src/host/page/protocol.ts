@@ -13,6 +13,7 @@ import type { Instant } from '../../shared/instant.js'
 import type { ImportPlan } from '../backup/backup.js'
 import type { NamedValues } from '../backup/format.js'
 import type { Merges } from '../carry/records.js'
+import type { ChannelNews, ChannelNotice } from '../channels/messages.js'
 import type {
   ChangesRecord,
   EntryRecord,
@@ -196,6 +197,7 @@ export type Notice =
   | { readonly type: 'foreign'; readonly peerId: PeerId; readonly version: number }
   /** For all other pages of the room, until this page leaves. */
   | { readonly type: 'declare'; readonly declaration: Declaration }
+  | { readonly type: 'channel'; readonly notice: ChannelNotice }
 
 /** What the host tells the page. */
 export type HostEvent =
@@ -282,6 +284,7 @@ export type HostEvent =
       readonly by: readonly PeerId[]
       readonly isAll: boolean
     }
+  | { readonly type: 'channel'; readonly news: ChannelNews }
   /** The host has stopped, and answers nothing more. */
   | { readonly type: 'failed'; readonly failure: Failure }
 

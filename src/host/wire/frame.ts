@@ -23,6 +23,7 @@ import {
 } from '../../shared/bytes.js'
 import type { GroupId, Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
+import type { Packet } from './channel-packet.js'
 import type { Flow } from './flows.js'
 import { greetingVersion, type HelloItem, readHello, readRange, writeHello, writeRange } from './greeting.js'
 import { readEntryId, readIncarnation, readPeerId, readShortText, writeEntryId, writeIncarnation } from './ids.js'
@@ -128,6 +129,17 @@ export type Item =
   | Part
   | PartReply
   | Backlog
+  | ChannelItem
+
+/** A packet of channels. It belongs to no history of the room, and is the only item of its frame. */
+export interface ChannelItem {
+  readonly type: 'channel'
+  /** Set if the sender of the frame passes the packet on: the peer that it is from. */
+  readonly from: PeerId | null
+  /** Set if the receiver of the frame should pass the packet on: the peer that it is for. */
+  readonly to: PeerId | null
+  readonly packet: Packet
+}
 
 /** Bytes of a large frame (`part-sender.ts`). It is the only item of its own frame, and so is its reply. */
 export interface Part {

@@ -13,6 +13,7 @@ import { decode, encode } from '../../shared/codec.js'
 import { flows } from './flows.js'
 import { decodeFrame, emptyHeadCache, encodeFrame, type Frame, type Item, protocolVersion } from './frame.js'
 import { greetingVersion } from './greeting.js'
+import { packet } from './test-packets.js'
 
 // Generators of all that a host may send.
 
@@ -170,6 +171,7 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
   }),
   partReply: fc.record({ flow: fc.constantFrom(...flows), frame: fc.nat(), end: fc.nat() }),
   backlog: fc.record({ bytes: fc.nat(), index: fc.nat() }),
+  channel: fc.record({ from: fc.option(peerId), to: fc.option(peerId), packet }),
   wake: fc.record({}),
 }
 const item: fc.Arbitrary<Item> = fc.oneof(

@@ -123,7 +123,7 @@ describe('[F1] versions', () => {
     const listener = { met() {}, unreachable() {}, roomFound() {}, dropped() {}, strangerMet() {}, claimed() {} }
     const replicated = () => true
     const refused: PeersListener['refused'] = ({ message }) => told.push(message)
-    const cid = new Peers(self('cid'), null, () => 0, { ...listener, replicated, refused })
+    const cid = new Peers(self('cid'), null, () => 0, { ...listener, channelItem() {}, replicated, refused })
     const link = new TestLink('bob')
     cid.up(link)
     const speaks = { oldest: 6, newest: 7 }

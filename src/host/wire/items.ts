@@ -20,6 +20,7 @@ import {
   writeText,
   writeTime,
 } from '../../shared/bytes.js'
+import { readPacket, writePacket } from './channel-packet.js'
 import { type Flow, flows } from './flows.js'
 import type { Item, Part } from './frame.js'
 import { readEntryId, readIncarnation, readPeerId, readShortText, writeEntryId, writeIncarnation } from './ids.js'
@@ -54,6 +55,7 @@ const codeOf = {
   part: 24,
   partReply: 25,
   backlog: 26,
+  channel: 27,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 const instructionsMax = 1_024
@@ -170,6 +172,13 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       writeCount(writer, item.bytes)
       writeCount(writer, item.index)
       break
+    case 'channel':
+      for (const peerId of [item.from, item.to]) {
+        writeFlag(writer, peerId !== null)
+        if (peerId !== null) writeText(writer, peerId)
+      }
+      writePacket(writer, item.packet)
+      break
     default:
       item satisfies never
   }
@@ -267,6 +276,11 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return { type: 'partReply', flow: readFlow(reader), frame: readCount(reader), end: readCount(reader) }
     case codeOf.backlog:
       return { type: 'backlog', bytes: readCount(reader), index: readCount(reader) }
+    case codeOf.channel: {
+      const origin = readFlag(reader) ? readPeerId(reader) : null
+      const target = readFlag(reader) ? readPeerId(reader) : null
+      return { type: 'channel', from: origin, to: target, packet: readPacket(reader) }
+    }
     default:
       return refuse('unknown item type')
   }

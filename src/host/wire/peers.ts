@@ -7,9 +7,11 @@ import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
 import { type Abilities, productAbilities } from './abilities.js'
+import { DirectChannelLinks } from './channel-links.js'
 import { type Connection, Connections, isCarried } from './connections.js'
 import { flows, laneOf } from './flows.js'
 import {
+  type ChannelItem,
   decodeFrame,
   emptyHeadCache,
   type Frame,
@@ -44,6 +46,8 @@ export interface PeersListener {
    * malformed.
    */
   replicated(peer: Peer, body: Uint8Array): boolean
+  /** A packet of channels, from a peer of any history. */
+  channelItem(peer: Peer, item: ChannelItem): void
   /** A stranger has described the state of its history. */
   claimed(stranger: Stranger, claim: HistoryClaim): void
   /** The peer uses an unknown version, or its life is not plausible (F2). */
@@ -68,6 +72,7 @@ export class Peers {
   readonly #outbox: FrameOutbox
   /** The links for variables and presence. */
   readonly replicas: ReplicaLinks
+  readonly channels: DirectChannelLinks
   received = 0
   dropped = 0
   bytesReceived = 0
@@ -89,6 +94,7 @@ export class Peers {
     this.#handshake = new Handshake(self, lineage, abilities)
     this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake, clock)
     this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox, now)
+    this.channels = new DirectChannelLinks(this.#connections, this.#outbox)
   }
 
   get sent(): number {
@@ -340,6 +346,7 @@ export class Peers {
     }
     if (first?.type === 'part' || first?.type === 'partReply') return this.#acceptPart(connection, frame, first)
     if (first?.type === 'replica') return this.#acceptReplica(connection, frame, first.body)
+    if (first?.type === 'channel') return this.#acceptChannel(connection, frame, first)
     if (connection.stranger) return this.#acceptFromStranger(connection.stranger, connection.version, frame)
     const { peer } = connection
     if (!peer || version !== connection.version || !this.#isForThisLife(frame, peer)) return this.#drop('stale')
@@ -372,6 +379,14 @@ export class Peers {
     if (this.#listener.replicated(peer, body)) return null
     connection.link.close('malformed message')
     return this.#drop('malformed')
+  }
+
+  #acceptChannel(connection: Connection, { fromIncarnation, version }: Frame, item: ChannelItem): null {
+    const peer = this.channels.peerAt(connection)
+    if (!peer || version !== connection.version || !sameIncarnation(fromIncarnation, peer.incarnation))
+      return this.#drop('stale')
+    this.#listener.channelItem(peer, item)
+    return null
   }
 
   /** Strangers may only describe their history. All other items are ignored. */

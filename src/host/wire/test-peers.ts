@@ -66,6 +66,7 @@ export function setUp(own: Self, room: Lineage | null = lineage, abilities: Part
     roomFound: ({ roomId }) => heard.push(`found ${roomId}`),
     refused: ({ peerId, reason }) => heard.push(`refused ${peerId} ${reason}`),
     dropped: (reason) => counts.push(reason),
+    channelItem: ({ peerId }) => heard.push(`channel item of ${peerId}`),
     replicated: ({ peerId }, body) => heard.push(`replica of ${peerId}: ${body}`) > 0 && body.byteLength > 0,
   }
   const peers = new Peers(own, room, () => clock.now, listener, { ...productAbilities, ...abilities })

@@ -30,16 +30,18 @@ export type Protocol = readonly [Dialect, ...Dialect[]]
 export const protocolVersion = 5
 /** The first version in which large frames travel in parts. */
 export const partsVersion = 5
+/** The first version with channels. */
+export const channelsVersion = 5
 
 function isInVersion4({ type }: Item): boolean {
-  return type !== 'part' && type !== 'partReply' && type !== 'backlog'
+  return type !== 'part' && type !== 'partReply' && type !== 'backlog' && type !== 'channel'
 }
 
 export const protocol: Protocol = [
   { version: 3, knows: (item) => isInVersion4(item) && item.type !== 'replica', writeItem, readItem },
   /** Adds variables and presence. */
   { version: 4, knows: isInVersion4, writeItem, readItem },
-  /** Adds parts and backlogs. */
+  /** Adds parts, backlogs and channels. */
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 

@@ -1,0 +1,143 @@
+/** The channels of a page, for all its handles: its listeners, its streams and its unsettled messages. */
+import type { ChannelNews, ChannelNotice } from '../../host/channels/messages.js'
+import { channelsMax, messageBytesMax, type StreamEnd, unsettledBytesMax, unsettledMax } from '../../shared/channel.js'
+import { decodeValue } from '../../shared/value.js'
+import { ChannelError, LimitExceededError } from '../errors.js'
+import { report } from '../observable.js'
+import type { ChannelListener, ChannelPeer } from './channel.js'
+
+interface Stream {
+  readonly name: string
+  readonly peer: ChannelPeer
+  readonly controller: AbortController
+}
+
+const endings: Readonly<Record<StreamEnd, string>> = {
+  stopped: 'no longer listens',
+  unresponsive: 'or this page did not answer for 10 s',
+  lost: 'was cut off from this page',
+}
+
+export class PageChannels {
+  /** Each is called with the name of a channel whose peers have changed. */
+  readonly watchers = new Set<(name: string) => void>()
+  readonly #notify: (notice: ChannelNotice) => void
+  readonly #streams = new Map<number, Stream>()
+  readonly #listening = new Map<number, { readonly name: string; readonly listeners: Set<ChannelListener<unknown>> }>()
+  readonly #unsettled = new Map<number, (delivered: readonly string[]) => void>()
+  #unsettledBytes = 0
+  #number = 0
+  #isUsed = false
+
+  constructor(notify: (notice: ChannelNotice) => void) {
+    this.#notify = notify
+  }
+
+  /** From now on the worker looks for the pages that listen. */
+  use(): void {
+    if (!this.#isUsed) this.#notify({ type: 'use' })
+    this.#isUsed = true
+  }
+
+  peers(name: string): ChannelPeer[] {
+    return [...this.#streams.values()].filter((stream) => stream.name === name).map(({ peer }) => peer)
+  }
+
+  /** Returns a function that ends the listening. */
+  listen(name: string, listener: ChannelListener<unknown>): () => void {
+    const known = [...this.#listening].find(([, one]) => one.name === name)
+    const [listening, entry] = known ?? [++this.#number, { name, listeners: new Set() }]
+    if (!known) {
+      checkLimit('channels with listeners', this.#listening.size + 1, 'channels', channelsMax)
+      this.#listening.set(listening, entry)
+      this.#notify({ type: 'listen', listening, name })
+    }
+    entry.listeners.add(listener)
+    return () => {
+      if (!entry.listeners.delete(listener) || entry.listeners.size > 0) return
+      this.#listening.delete(listening)
+      this.#notify({ type: 'unlisten', listening })
+    }
+  }
+
+  /** Calls `settle` once, with the peers that have the message. Returns a function that drops what is unsent. */
+  send(
+    name: string,
+    to: readonly string[],
+    body: Uint8Array,
+    settle: (delivered: readonly string[]) => void,
+  ): () => void {
+    const { length } = body
+    checkLimit('bytes in an encoded message', length, 'messageBytes', messageBytesMax)
+    const streams = [...this.#streams].filter(([, one]) => one.name === name && to.includes(one.peer.peerId))
+    const message = ++this.#number
+    if (streams.length === 0) settle([])
+    else {
+      checkLimit('unsettled messages', this.#unsettled.size + 1, 'unsettledMessages', unsettledMax)
+      checkLimit('bytes of unsettled messages', this.#unsettledBytes + length, 'unsettledBytes', unsettledBytesMax)
+      this.#unsettledBytes += length
+      this.#unsettled.set(message, (delivered) => {
+        this.#unsettled.delete(message)
+        this.#unsettledBytes -= length
+        settle(delivered)
+      })
+      this.#notify({ type: 'send', message, streams: streams.map(([stream]) => stream), body })
+    }
+    return () => this.#notify({ type: 'abort', message })
+  }
+
+  /** Tells a new host what this page listens to. */
+  attached(): void {
+    for (const [listening, { name }] of this.#listening) this.#notify({ type: 'listen', listening, name })
+    if (this.#isUsed) this.#notify({ type: 'use' })
+  }
+
+  /** The host is gone, and with it all streams. */
+  detach(): void {
+    for (const stream of this.#streams.keys()) this.hear({ type: 'ended', stream, reason: 'lost' })
+    for (const settle of this.#unsettled.values()) settle([])
+  }
+
+  hear(news: ChannelNews): void {
+    if (news.type === 'settled') this.#unsettled.get(news.message)?.(news.delivered)
+    else if (news.type === 'message') {
+      const listeners = this.#listening.get(news.listening)?.listeners
+      if (listeners) deliver(listeners, news.body, news.from)
+      this.#notify({ type: 'taken' })
+    } else if (news.type === 'stream') {
+      const { name, peerId } = news
+      const controller = new AbortController()
+      this.#streams.set(news.stream, { name, controller, peer: { peerId, signal: controller.signal } })
+      for (const changed of this.watchers) changed(name)
+    } else {
+      const stream = this.#streams.get(news.stream)
+      if (!stream) return
+      const { name, peer, controller } = stream
+      this.#streams.delete(news.stream)
+      const text = `channel ${JSON.stringify(name)}: ${peer.peerId} ${endings[news.reason]}`
+      controller.abort(new ChannelError(text, news.reason, peer.peerId))
+      for (const changed of this.watchers) changed(name)
+    }
+  }
+}
+
+function deliver(listeners: ReadonlySet<ChannelListener<unknown>>, body: Uint8Array, from: string): void {
+  let value: unknown
+  try {
+    value = decodeValue(body)
+  } catch (cause) {
+    report(new ChannelError(`${from} sent a message that is no value`, 'damaged', from, { cause }))
+    return
+  }
+  for (const listener of [...listeners]) {
+    try {
+      if (listeners.has(listener)) listener(value, from)
+    } catch (error) {
+      report(error)
+    }
+  }
+}
+
+function checkLimit(what: string, count: number, limit: string, max: number): void {
+  if (count > max) throw new LimitExceededError(`expected at most ${max} ${what}, got ${count}`, limit, max)
+}
