@@ -33,10 +33,13 @@ const contracts = [
 ]
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
 const signalingServer = [
+  'address',
   'connection',
   'ice',
   'index',
   'limits',
+  'origins',
+  'pending-sockets',
   'public',
   'relay-quotas',
   'rooms',
@@ -44,6 +47,7 @@ const signalingServer = [
   'service',
   'state-file',
   'stun*',
+  'token',
 ].map((name) => `signaling/${name}.ts`)
 const pageSignaling = ['signaling/**', ...signalingServer.map((file) => `!${file}`)]
 // What a page may load: names and limits to check arguments against, never what applies a command.

@@ -1,5 +1,5 @@
 /** The documentation leads somewhere: its links, its paths, and the rules that the code cites. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../scripts/tree.js'
@@ -47,4 +47,13 @@ it('docs/protocol.md has every rule that the sources cite', () => {
   const cited = sources.flatMap((file) => found(file, /[[(]([A-Z]\d{1,2})[\]),]/g).map((rule) => ({ file, rule })))
   expect(cited).not.toEqual([])
   expect(cited.filter(({ rule }) => !rules.includes(rule))).toEqual([])
+})
+
+it('no file runs `comity` by a command that could fetch a package of that name', () => {
+  const files = [...readdirSync(root), ...[...folders, 'deploy', 'scripts', '.github', '.ci'].flatMap(filesIn)]
+  const texts = files.filter((file) => !file.endsWith('.png') && statSync(join(root, file)).isFile())
+  const runner = /\b((?:npx|pnpx|bunx|npm exec|npm x|dlx)(?:\s+-[\w=-]*)*\s+comity)\b/g
+  const commands = texts.flatMap((file) => found(file, runner).map((command) => ({ file, command })))
+  expect(commands).not.toEqual([])
+  expect(commands.filter(({ command }) => command !== 'npx --no comity')).toEqual([])
 })

@@ -14,7 +14,8 @@ describe('comity', () => {
   it('lists its commands', async () => {
     const { exited, output } = program.run([])
     expect(await exited()).toBe(0)
-    for (const name of ['signal', 'demo', 'bench']) expect(output.stdout).toMatch(new RegExp(`^  ${name} `, 'm'))
+    for (const name of ['signal', 'token', 'secret', 'demo', 'bench'])
+      expect(output.stdout).toMatch(new RegExp(`^  ${name} `, 'm'))
   })
 
   it.each([

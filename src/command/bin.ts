@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program `comity`: `npx comity signal`, `npx comity demo`, `npx comity bench`. */
+/** The program `comity`: finds a command by its name, as in `npx --no comity signal`. */
 import process from 'node:process'
 import { explain, UsageError } from './mistake.js'
 
@@ -12,6 +12,14 @@ const commands: Readonly<Record<string, Command>> = {
   signal: {
     summary: 'run a signaling server, which introduces browsers to each other',
     load: async () => (await import('./signal.js')).signal,
+  },
+  token: {
+    summary: 'print a token for a signaling server that requires one',
+    load: async () => (await import('./token.js')).token,
+  },
+  secret: {
+    summary: 'print the secret and the address of a new private room',
+    load: async () => (await import('./secret.js')).secret,
   },
   demo: {
     summary: 'watch a room at work in this terminal',

@@ -11,8 +11,18 @@ export function readFlags<T extends NonNullable<ParseArgsConfig['options']>>(
   args: readonly string[],
   options: T,
 ): ReturnType<typeof parseArgs<{ options: T; strict: true; allowPositionals: false }>>['values'] {
+  return readArguments(command, args, options, false).values
+}
+
+/** Like `readFlags`, and with `allowPositionals` also returns the arguments that are no options. */
+export function readArguments<T extends NonNullable<ParseArgsConfig['options']>>(
+  command: string,
+  args: readonly string[],
+  options: T,
+  allowPositionals: boolean,
+): ReturnType<typeof parseArgs<{ options: T; strict: true; allowPositionals: boolean }>> {
   try {
-    return parseArgs({ args: [...args], options, strict: true, allowPositionals: false }).values
+    return parseArgs({ args: [...args], options, strict: true, allowPositionals })
   } catch (error) {
     // Node adds advice after the first sentence that does not fit here.
     const [sentence = ''] = String((error as Error).message).split(/\.\s/)

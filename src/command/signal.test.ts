@@ -76,6 +76,16 @@ describe('comity signal', () => {
     )
   })
 
+  it('goes on when its stderr is closed', async () => {
+    const cli = run({ PORT: '0', HOST: '127.0.0.1', ORIGINS: 'https://app.example.org' })
+    await cli.firstLine()
+    const url = cli.output.stdout.trim()
+    cli.child.stderr.destroy()
+    for (const origin of ['https://a.example', 'https://b.example'])
+      await (await bench.raw(url, { origin })).take('error')
+    expect((await bench.entered(url, 'room', 'alice')).answer.peers).toEqual([])
+  })
+
   withSignals('[N1] stores the ids of its rooms in a file', async () => {
     const args = ['--port', '0', '--host', '127.0.0.1', '--state', join(program.folder, 'rooms.json')]
     for (const roomId of [null, 'id']) {

@@ -2,13 +2,14 @@
  * The command `comity signal`: a signaling server with options from flags or, where a flag is
  * missing, from the environment. Its URL is the only line that it prints to stdout.
  */
-import { accessSync, constants, readFileSync } from 'node:fs'
-import { tmpdir, userInfo } from 'node:os'
-import { join } from 'node:path'
+import { tmpdir } from 'node:os'
 import process from 'node:process'
 import { defaultSignalingLimits, type SignalingLimits } from '../signaling/limits.js'
 import type { IceServer, StunOptions } from '../signaling/public.js'
 import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server.js'
+import { requireToken } from '../signaling/token.js'
+import { prepareDefaultState } from './default-state.js'
+import { readKeyFile, readTokenKey } from './key-file.js'
 import { readFlags, UsageError } from './mistake.js'
 
 /**
@@ -21,6 +22,7 @@ const flags = {
   host: { type: 'string' },
   path: { type: 'string' },
   origin: { type: 'string', multiple: true },
+  'token-key-file': { type: 'string' },
   state: { type: 'string' },
   'trust-proxy': { type: 'string' },
   stun: { type: 'string' },
@@ -40,7 +42,11 @@ Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
   --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
   --host ADDRESS       of this machine                            HOST, default all
   --path PATH          takes connections there alone              default every path
-  --origin URL         lets in pages of this origin; repeatable   ORIGINS (a,b), default all
+  --origin URL         lets in pages of this origin, which may be as in
+                       https://*.example.org; repeatable          ORIGINS (a,b), default all
+  --token-key-file FILE
+                       lets in only pages with a token of this
+                       key: see comity token --help               COMITY_TOKEN_KEY (the key itself)
   --state FILE         keeps the ids of rooms there, so that they outlive
                        a restart of this server                   STATE_FILE, default in ${tmpdir()}
   --trust-proxy NUMBER behind this many proxies of your own: clients are told
@@ -68,13 +74,18 @@ export async function signal(args: readonly string[]): Promise<void> {
     process.stdout.write(help)
     return
   }
-  const options = readOptions(given, process.env)
-  const server = await createSignalingServer({ ...options, onRefusedOrigin: createReporter() }).catch(
-    (error: unknown) => {
-      // The server refuses wrong options so.
-      throw error instanceof TypeError || error instanceof RangeError ? new UsageError(error.message) : error
-    },
-  )
+  // The server outlives the reader of its log.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
+  const { stateFile: namedFile, ...options } = readOptions(given, process.env)
+  const stateFile = namedFile ?? (await prepareDefaultState(options.port, warn))
+  const server = await createSignalingServer({
+    ...options,
+    ...(stateFile ? { stateFile } : {}),
+    onRefusedOrigin: createReporter(),
+  }).catch((error: unknown) => {
+    // The server refuses wrong options so.
+    throw error instanceof TypeError || error instanceof RangeError ? new UsageError(error.message) : error
+  })
   const stop = () => {
     // A second signal ends the process at once, by its default action.
     process.removeAllListeners('SIGINT')
@@ -89,46 +100,41 @@ export async function signal(args: readonly string[]): Promise<void> {
 function readOptions(
   given: ReturnType<typeof readFlags<typeof flags>>,
   environment: NodeJS.ProcessEnv,
-): SignalingServerOptions {
+): SignalingServerOptions & { port: number } {
   const { PORT, HOST, ORIGINS, STATE_FILE, TRUST_PROXY, STUN, ICE_SERVERS, TURN_SECRET_FILE } = environment
   const host = given.host ?? HOST
   const port = given.port === undefined ? readPort('PORT', PORT || undefined) : readPort('--port', given.port)
-  const stateFile = given.state ?? (STATE_FILE || defaultStateFile(port))
+  const stateFile = given.state ?? (STATE_FILE || undefined)
   const origins = given.origin ?? (ORIGINS ? [ORIGINS] : [])
   const stun = given.stun ?? (STUN || undefined)
   const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
+  const tokenKey = readTokenKey(given['token-key-file'], environment)
   return {
     port,
+    ...(tokenKey === undefined ? {} : { authorize: requireToken(tokenKey) }),
     ...(stun === undefined ? {} : { stun: readStun(given.stun === undefined ? 'STUN' : '--stun', stun) }),
     iceServers: (given['ice-server'] ?? (ICE_SERVERS ? ICE_SERVERS.split(',') : [])).map(readIceServer),
-    ...(secretFile === undefined ? {} : { turnSecret: readSecret(secretFile) }),
+    ...(secretFile === undefined
+      ? {}
+      : {
+          turnSecret: readKeyFile(
+            given['turn-secret-file'] === undefined ? 'TURN_SECRET_FILE' : '--turn-secret-file',
+            secretFile,
+          ),
+        }),
     relay: !given['no-relay'],
     ...(host ? { host } : {}),
     ...(given.path === undefined ? {} : { path: given.path }),
     ...(origins.length > 0
       ? { origins: origins.flatMap((list) => list.split(',')).map((origin) => origin.trim()) }
       : {}),
-    ...(stateFile ? { stateFile } : {}),
+    // An empty `--state` turns the file off.
+    ...(stateFile === undefined ? {} : { stateFile }),
     trustProxy:
       given['trust-proxy'] === undefined
         ? readProxies('TRUST_PROXY', TRUST_PROXY || '0')
         : readProxies('--trust-proxy', given['trust-proxy']),
     limits: Object.fromEntries((given.limit ?? []).map(readLimit)) as Partial<SignalingLimits>,
-  }
-}
-
-/**
- * A file that outlives the process, though not always the machine. Undefined if the port is drawn
- * anew at each start, since no page can know it, or if the folder is not writable.
- */
-function defaultStateFile(port: number): string | undefined {
-  if (port === 0) return undefined
-  try {
-    accessSync(tmpdir(), constants.W_OK)
-    // Each user of a machine has an own file.
-    return join(tmpdir(), `comity-signal-${userInfo().uid}-${port}.json`)
-  } catch {
-    return undefined
   }
 }
 
@@ -154,14 +160,6 @@ function readIceServer(text: string): IceServer {
   }
 }
 
-function readSecret(file: string): string {
-  try {
-    return readFileSync(file, 'utf8').trim()
-  } catch (error) {
-    throw new UsageError(`--turn-secret-file: ${error instanceof Error ? error.message : String(error)}`)
-  }
-}
-
 function readProxies(name: string, text: string): number {
   if (/^\d$/.test(text)) return Number(text)
   throw new UsageError(`${name}: expected how many proxies are in front, as in 1, got ${JSON.stringify(text)}`)
@@ -184,6 +182,10 @@ function createReporter(): (origin: string) => void {
       told.size > originsPrinted
         ? 'more origins are refused, and not printed any more'
         : `refused a page of ${origin}, which neither --origin nor ORIGINS names`
-    process.stderr.write(`comity signal: ${line}\n`)
+    warn(line)
   }
+}
+
+function warn(line: string): void {
+  process.stderr.write(`comity signal: ${line}\n`)
 }

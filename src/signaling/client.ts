@@ -24,7 +24,7 @@ export interface SignalingClientOptions extends Partial<ChannelPlatform> {
   room: string
   peerId: string
   browserId: string
-  /** The peer's life (F2). A connection of a lower one never replaces one of a higher one. */
+  /** The peer's life (F2). A lower one replaces a higher one only if it goes on dialing. */
   incarnation?: number
   /** Called at each dial. */
   token?: () => string | Promise<string>

@@ -4,7 +4,7 @@ import { frameBytesMax, peersListMax } from './protocol.js'
 export interface SignalingLimits {
   /** Open connections in all. */
   connections: number
-  /** Open connections of one address. Tabs behind one NAT share it. */
+  /** Open connections of one IPv4 address or IPv6 /64. Tabs behind one NAT share it. */
   connectionsPerAddress: number
   rooms: number
   peersPerRoom: number

@@ -5,7 +5,8 @@
 const lanes = ['control', 'bulk', 'goodbye'] as const
 const headBytes = 3
 const encoder = new TextEncoder()
-const decoder = new TextDecoder()
+/** Strict, so that no id is read as another one: by default a BOM is dropped, and bad bytes are replaced. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export interface Packet {
   /** The receiver on the way to the server, and the sender on the way from it. */
@@ -35,5 +36,9 @@ export function readPacket(frame: Uint8Array): Packet | null {
   const lane = lanes[number]
   const bodyAt = headBytes + (high << 8) + low
   if (!lane || bodyAt === headBytes || bodyAt >= frame.length) return null
-  return { peerId: decoder.decode(frame.subarray(headBytes, bodyAt)), lane, body: frame.subarray(bodyAt) }
+  try {
+    return { peerId: decoder.decode(frame.subarray(headBytes, bodyAt)), lane, body: frame.subarray(bodyAt) }
+  } catch {
+    return null
+  }
 }

@@ -85,7 +85,7 @@ const clientMessageSchema = v.variant('type', [
     room: roomSchema,
     peerId: idSchema,
     browserId: idSchema,
-    /** The life of the peer's identity (F2). A lower one never replaces a higher one. */
+    /** The life of the peer's identity (F2). A lower one replaces a higher one only if it goes on dialing. */
     incarnation: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
     /**
      * The server life that this client knew before. A server with another id learns from it that it

@@ -15,6 +15,15 @@ export interface AuthorizeRequest {
 }
 export type Authorize = (request: AuthorizeRequest, room: string) => boolean | Promise<boolean>
 
+export interface TokenOptions {
+  /** The server's key: at least 32 bytes of UTF-8. Outer white space does not count. */
+  readonly key: string
+  /** The name of an open room, the `roomAddress` of a private one, or null for every room. */
+  readonly room: string | null
+  /** How long the token is valid, ms. */
+  readonly ttl: number
+}
+
 /**
  * Plain counters. `connections`, `rooms` and `peers` are present numbers, the others count since
  * the start.

@@ -130,6 +130,15 @@ describe('entering', () => {
     expect(() => enter('room', member('bob', 1), 0)).toThrow('replaced')
   })
 
+  it('[F2] lets an earlier incarnation in that still dials 2 s after its first refusal', () => {
+    enter('room', member('bob', 2), 0)
+    for (const now of [60_000, 61_999]) expect(() => enter('room', member('bob', 1), now)).toThrow('replaced')
+    enter('room', member('bob', 1), 62_000)
+    // The later life comes back at once, and the earlier one has to wait again.
+    enter('room', member('bob', 2), 62_001)
+    expect(() => enter('room', member('bob', 1), 70_000)).toThrow('replaced')
+  })
+
   it('makes space by dropping the room that has been empty longest, never one in use', () => {
     const [alice, bob] = [member('alice'), member('bob')]
     for (const [name, who, now] of [

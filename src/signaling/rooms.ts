@@ -47,6 +47,11 @@ const bringMs = 2_000
  * minute, but a new room should not wait for that.
  */
 const restartFactor = 4
+/**
+ * How long a connection keeps out an earlier life of its peer, from the first refusal, ms. A refused
+ * page dials once a second, and its `join` fails at the fourth refusal.
+ */
+const earlierLifeWaitsMs = 2_000
 
 export class Rooms<M extends RoomMember> {
   readonly #limits: RoomLimits
@@ -55,6 +60,8 @@ export class Rooms<M extends RoomMember> {
   /** No new id is registered before this time (N1). */
   #settledAt: number
   readonly #rooms = new Map<string, Room<M>>()
+  /** When a member first kept out an earlier life of its peer. */
+  readonly #contestedAt = new WeakMap<M, number>()
   #peers = 0
 
   /**
@@ -93,7 +100,8 @@ export class Rooms<M extends RoomMember> {
   enter(name: string, member: M, options: { now: number; fromOtherLife: boolean }): EnterResult<M> {
     let room = this.#live(name, options.now)
     const replaced = room?.members.get(member.peerId) ?? null
-    if (replaced && isOlder(member, replaced)) return refusal('replaced', 'a later life of this peer is connected')
+    if (replaced && this.#keepsOut(replaced, member, options.now))
+      return refusal('replaced', 'a later life of this peer is connected')
     if (room && !replaced && room.members.size >= this.#limits.peersPerRoom) {
       return refusal('room-full', `expected at most ${this.#limits.peersPerRoom} peers in a room`)
     }
@@ -187,6 +195,18 @@ export class Rooms<M extends RoomMember> {
     room.forgetAt = null
   }
 
+  /**
+   * A page of an earlier life must not replace a later one (F2). Such a page stops dialing, since it
+   * ends when it learns that it has lost its identity. But any client can claim a later life. So a
+   * page that goes on dialing is taken to be alive, and is let in.
+   */
+  #keepsOut(present: M, member: M, now: number): boolean {
+    if (!isOlder(member, present)) return false
+    const since = this.#contestedAt.get(present) ?? now
+    this.#contestedAt.set(present, since)
+    return now - since < earlierLifeWaitsMs
+  }
+
   #unhold(room: Room<M>, member: M, forgetAt: number): void {
     if (room.holders.delete(member) && room.holders.size === 0) room.forgetAt = forgetAt
   }
@@ -224,7 +244,6 @@ function refusal(reason: Refused['reason'], message: string): Refused {
   return { type: 'refused', reason, message }
 }
 
-/** A page of an earlier life must not replace a later one (F2). */
 function isOlder(member: RoomMember, present: RoomMember): boolean {
   if (member.incarnation === undefined || present.incarnation === undefined) return false
   return member.incarnation < present.incarnation

@@ -5,11 +5,14 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
+import { addressKey } from './address.js'
 import { IceOffer } from './ice.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
+import { allowOrigins, nameOrigin } from './origins.js'
+import { PendingSockets } from './pending-sockets.js'
 import { settleMsDefault, waitMsMax } from './protocol.js'
 import type { Authorize, IceServer, SignalingMetrics, StunOptions } from './public.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
@@ -25,15 +28,15 @@ export interface SignalingServerOptions {
   host?: string
   /**
    * Your own HTTP server, used instead of `port` and `host`. `close()` leaves it open, and it
-   * answers `/healthz` and `/metrics` itself.
+   * answers `/healthz` and `/metrics` and limits its silent sockets itself.
    */
   server?: Server | HttpsServer
   /** The path for connections. Default: every path, or `/signal` on your own server. */
   path?: string
   /**
-   * Origins of the pages that may connect, such as `https://example.org`. Default: all. Clients
-   * other than browsers send no origin and are let in. This list protects users from foreign pages;
-   * `authorize` protects rooms.
+   * Origins of the pages that may connect, such as `https://example.org`, `https://*.example.org`
+   * or `capacitor://localhost`. Default: all. Clients other than browsers send no origin and are let
+   * in. This list protects users from foreign pages; `authorize` protects the server.
    */
   origins?: readonly string[]
   /** Called with the origin of each page that `origins` refuses. */
@@ -41,7 +44,8 @@ export interface SignalingServerOptions {
   limits?: Partial<SignalingLimits>
   /**
    * Called for each client that wants to enter `room`. Only `true` lets it in. If the hook throws,
-   * the client tries again later. With a room secret, `room` is a hash of the name.
+   * the client tries again later. For a private room, `room` is its address. `requireToken` makes
+   * such a hook.
    */
   authorize?: Authorize
   /**
@@ -96,12 +100,12 @@ export interface SignalingServer {
  * connection with 1009.
  */
 const payloadFactor = 2
-/** A client that has not sent its HTTP headers within this time is cut, ms. */
-const headersMs = 10_000
-/** The longest origin that is repeated in messages. A host name has at most 253 characters. */
-const originLengthMax = 300
 /** Sockets in addition to the WebSocket connections: for `/healthz`, `/metrics` and handshakes. */
 const httpSocketsMax = 256
+/** Pending sockets that one address may have however low its limit is, so that its pages hear why they are refused. */
+const pendingPerAddressMin = 16
+/** The metrics that are present numbers. All others count since the start. */
+const gauges: readonly string[] = ['connections', 'rooms', 'peers'] satisfies (keyof SignalingMetrics)[]
 
 /**
  * Starts a signaling server. Resolves when it listens. Rejects with Node's own error (`EADDRINUSE`,
@@ -121,7 +125,7 @@ class WebSocketSignalingServer implements SignalingServer {
   readonly #path: string | undefined
   readonly #port: number
   readonly #host: string | undefined
-  readonly #origins: ReadonlySet<string> | undefined
+  readonly #allowsOrigin: (origin: string) => boolean
   readonly #onRefusedOrigin: (origin: string) => void
   readonly #proxies: number
   #hasWarnedOfProxy = false
@@ -129,6 +133,7 @@ class WebSocketSignalingServer implements SignalingServer {
   readonly #service: SignalingService
   readonly #state: StateFile | null
   readonly #sockets: WebSocketServer
+  readonly #pending = new PendingSockets()
   readonly #onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => this.#upgrade(request, socket, head)
   #stun: StunServer | null = null
   #closing: Promise<void> | null = null
@@ -147,7 +152,7 @@ class WebSocketSignalingServer implements SignalingServer {
       throw new RangeError(`settleMs: expected 0 to ${waitMsMax}, got ${settleMs}`)
     }
     this.#path = parsePath(options.path ?? (server ? '/signal' : undefined))
-    this.#origins = parseOrigins(options.origins)
+    this.#allowsOrigin = allowOrigins(options.origins)
     this.#onRefusedOrigin = options.onRefusedOrigin ?? (() => {})
     this.#proxies = Number(options.trustProxy ?? 0)
     if (!Number.isInteger(this.#proxies) || this.#proxies < 0) {
@@ -261,10 +266,15 @@ class WebSocketSignalingServer implements SignalingServer {
 
   #createHttp(): Server {
     const http = createServer((request, response) => this.#onRequest(request, response))
-    http.headersTimeout = headersMs
-    http.requestTimeout = headersMs
-    http.maxConnections = this.#limits.connections + httpSocketsMax
-    return http
+    return http.on('connection', (socket) => this.#onSocket(socket))
+  }
+
+  #onSocket(socket: Socket): void {
+    const { connections, connectionsPerAddress } = this.#limits
+    const inAll = connections + httpSocketsMax - this.#service.connections
+    // Behind a proxy all sockets have its address.
+    const ofAddress = this.#proxies > 0 ? inAll : Math.max(connectionsPerAddress, pendingPerAddressMin)
+    this.#pending.add(socket, addressOfSocket(socket), { inAll, ofAddress })
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
@@ -272,6 +282,8 @@ class WebSocketSignalingServer implements SignalingServer {
       response.writeHead(status, {
         'content-type': 'text/plain; charset=utf-8',
         'cache-control': 'no-store',
+        // A socket that is kept for the next request could be cut in the middle of it.
+        connection: 'close',
         ...headers,
       })
       response.end(request.method === 'HEAD' ? undefined : text)
@@ -303,19 +315,22 @@ class WebSocketSignalingServer implements SignalingServer {
         : ({ reason: 'origin', message: `the server lets in no pages of ${foreignOrigin}` } as const)
     this.#sockets.handleUpgrade(request, socket, head, (webSocket) => {
       if (refusal) this.#service.turnAway(webSocket, refusal)
-      else this.#service.accept(webSocket, { url, headers, address })
+      else {
+        this.#pending.remove(socket)
+        this.#service.accept(webSocket, { url, headers, address })
+      }
       if (foreignOrigin !== null) this.#onRefusedOrigin(foreignOrigin)
     })
   }
 
   /** The origin of a page that may not connect, or null. */
   #foreignOriginOf(origin: string | undefined): string | null {
-    if (!this.#origins || origin === undefined || this.#origins.has(origin)) return null
+    if (origin === undefined || this.#allowsOrigin(origin)) return null
     return nameOrigin(origin)
   }
 
   #addressOf(request: IncomingMessage): string {
-    const { remoteAddress = 'unknown' } = request.socket
+    const remoteAddress = addressOfSocket(request.socket)
     const header = request.headers['x-forwarded-for']
     if (header === undefined) return remoteAddress
     if (this.#proxies === 0) {
@@ -325,7 +340,7 @@ class WebSocketSignalingServer implements SignalingServer {
     // Each proxy appends the address that called it. The client itself may have written the entries
     // before those of our own proxies.
     const entries = String(header).split(',')
-    return entries[Math.max(0, entries.length - this.#proxies)]?.trim() || remoteAddress
+    return addressKey(entries[Math.max(0, entries.length - this.#proxies)]?.trim() ?? '') ?? remoteAddress
   }
 
   #warnOfProxy(): void {
@@ -336,6 +351,10 @@ class WebSocketSignalingServer implements SignalingServer {
       `comity signaling: connections come through a proxy, and all of its clients together may have ${connectionsPerAddress}. If the proxy is your own, say so: --trust-proxy 1, or trustProxy: 1`,
     )
   }
+}
+
+function addressOfSocket({ remoteAddress = '' }: Socket): string {
+  return addressKey(remoteAddress) ?? 'unknown'
 }
 
 function refuseHandshake(socket: Duplex, status: number, reason: string): void {
@@ -361,33 +380,13 @@ function parsePath(path: string | undefined): string | undefined {
   throw new TypeError(`path: expected a path that starts with '/', got ${JSON.stringify(path)}`)
 }
 
-function parseOrigins(origins: readonly string[] | undefined): ReadonlySet<string> | undefined {
-  if (origins === undefined || origins.includes('*')) return undefined
-  return new Set(origins.map(parseOrigin))
-}
-
-/**
- * The origin as browsers send it: without a path or default port, in lower case. A page from a file
- * has the origin `null`.
- */
-function parseOrigin(origin: string): string {
-  if (origin === 'null') return origin
-  const url = URL.canParse(origin) ? new URL(origin) : undefined
-  if (url && url.origin !== 'null') return url.origin
-  throw new TypeError(`origins: expected an origin as in 'https://example.org', got ${JSON.stringify(origin)}`)
-}
-
-/** An origin for messages and logs. A text that no browser sends as an origin is not repeated. */
-function nameOrigin(origin = ''): string {
-  const isOrigin = origin.length <= originLengthMax && URL.canParse(origin) && new URL(origin).origin === origin
-  return isOrigin || origin === 'null' ? origin : 'no valid origin'
-}
-
 /** The text format that Prometheus reads. */
 function formatMetrics({ refused, ...counters }: SignalingMetrics): string {
-  const lines = Object.entries(counters).map(
-    ([name, value]) => `comity_signaling_${name.replace(/[A-Z]/g, '_$&').toLowerCase()} ${value}`,
-  )
+  const lines = Object.entries(counters).flatMap(([key, value]) => {
+    const name = `comity_signaling_${key.replace(/[A-Z]/g, '_$&').toLowerCase()}`
+    return [`# TYPE ${name} ${gauges.includes(key) ? 'gauge' : 'counter'}`, `${name} ${value}`]
+  })
+  lines.push('# TYPE comity_signaling_refused counter')
   for (const [reason, count] of Object.entries(refused)) {
     lines.push(`comity_signaling_refused{reason="${reason}"} ${count}`)
   }

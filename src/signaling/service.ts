@@ -93,6 +93,10 @@ export class SignalingService implements ConnectionListener {
     this.#pingTimer.unref()
   }
 
+  get connections(): number {
+    return this.#connections.size
+  }
+
   /** Why another connection of this address cannot be taken now, or null. */
   fullFor(address: string): TurningAway | null {
     const { connections, connectionsPerAddress } = this.#limits

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -57,6 +57,15 @@ describe('a server with a state file', () => {
       expect(await readFile(stateFile, 'utf8')).toBe(text)
     },
   )
+
+  it.skipIf(process.platform === 'win32')('writes through no symlink beside the file', async () => {
+    stateFile = join(folder, 'rooms.json')
+    const target = join(folder, 'target')
+    await writeFile(target, 'notes')
+    await symlink(target, `${stateFile}.${process.pid}.tmp`)
+    await (await bench.server({ stateFile })).close()
+    expect(await readFile(target, 'utf8')).toBe('notes')
+  })
 
   it('refuses to start if it cannot write the file', async () => {
     await writeFile(join(folder, 'file'), '')

@@ -2,6 +2,7 @@
  * The room ids on the disk, so that a restarted server knows its rooms. The file contains only
  * names of rooms and their ids, never members, signals or tokens.
  */
+import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
@@ -106,10 +107,10 @@ function format(rooms: RoomIds): string {
 
 /** Replaces the whole file or nothing, even if the machine stops meanwhile. */
 async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = `${path}.${process.pid}.tmp`
+  const temporary = `${path}.${randomUUID()}.tmp`
   try {
-    // Only this user may read the names of rooms.
-    const file = await open(temporary, 'w', 0o600)
+    // Only this user may read the names of rooms. 'x' follows no symlink.
+    const file = await open(temporary, 'wx', 0o600)
     try {
       await file.writeFile(text)
       await file.sync()

@@ -2,6 +2,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIPv6 } from 'node:net'
+import { addressKey } from './address.js'
 import type { SignalingLimits } from './limits.js'
 import type { StunOptions } from './public.js'
 import { answerBinding } from './stun-message.js'
@@ -46,7 +47,7 @@ export class StunServer {
     // Sending to port 0 would throw.
     const answer = from.port === 0 ? null : answerBinding(datagram, from)
     if (!answer) this.counts.stunMalformed += 1
-    else if (!this.#allows(from.address)) this.counts.stunLimited += 1
+    else if (!this.#allows(addressKey(from.address) ?? from.address)) this.counts.stunLimited += 1
     else {
       this.counts.stunAnswers += 1
       this.#socket.send(answer, from.port, from.address)

@@ -1,4 +1,4 @@
-import { createSignalingServer } from '../../src/signaling/index.js'
+import { createSignalingServer, createToken, requireToken } from '../../src/signaling/index.js'
 import { expect, openTab, test } from './kit.js'
 
 test('[N1] browsers that come just after all others have left found the room again, once, and lose no call', async ({
@@ -26,5 +26,27 @@ test('a page whose origin the server does not let in is told so', async ({ page 
   const joined = await page.evaluate((signaling) => window.kit.join('foreign', { signaling }), server.url)
   expect(joined).toMatchObject({ ok: false, name: 'SignalingError', details: { reason: 'origin' } })
   expect(joined).toHaveProperty('message', expect.stringContaining(`lets in no pages of ${new URL(page.url()).origin}`))
+  await server.close()
+})
+
+test('a page enters with a token for the address of its private room, and is told when its token is refused', async ({
+  page,
+}) => {
+  const key = 'k'.repeat(32)
+  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', authorize: requireToken(key) })
+  await page.goto('/test/browser/pages/room.html')
+  await page.waitForFunction(() => 'kit' in window)
+  const secret = await page.evaluate(() => window.kit.comity.createSecret('minutes'))
+  const address = await page.evaluate((secret) => window.kit.comity.roomAddress('minutes', secret), secret)
+  const joinWith = (token: string | null) =>
+    page.evaluate(
+      ({ token, ...options }) => window.kit.join('minutes', { ...options, ...(token && { token: () => token }) }),
+      { token, secret, signaling: server.url },
+    )
+  for (const token of [null, createToken({ key, room: 'minutes', ttl: 3_600_000 })]) {
+    expect(await joinWith(token)).toMatchObject({ ok: false, name: 'RoomAuthError', details: { reason: 'token' } })
+  }
+  expect(await joinWith(createToken({ key, room: address, ttl: 3_600_000 }))).toMatchObject({ ok: true })
+  expect(server.metrics()).toMatchObject({ peers: 1, registrations: 1 })
   await server.close()
 })

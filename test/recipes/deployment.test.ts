@@ -5,6 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkJoin, type Joining } from '../../src/client/options.js'
 import { IceServers } from '../../src/client/page/ice-servers.js'
 import type { Room } from '../../src/index.js'
+import { createToken, requireToken } from '../../src/signaling/index.js'
 import type { SignalingServer, SignalingServerOptions } from '../../src/signaling/server.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
@@ -29,6 +30,18 @@ it('the server admits by token, also after `mayEnter` has failed', async () => {
   expect(await (await enter('for minutes')).take('error')).toMatchObject({ code: 'server-error' })
   expect(await (await enter('for another')).take('error')).toMatchObject({ code: 'unauthorized' })
   expect(await (await enter('for minutes')).take('entered')).toMatchObject({ type: 'entered' })
+})
+
+it('the server takes the token that the backend makes, for its room alone', async () => {
+  const bench = new Bench()
+  onTestFinished(() => bench.dispose())
+  const createSignalingServer = (options: SignalingServerOptions) => bench.server(options)
+  const given = { createSignalingServer, createToken, requireToken, key: 'k'.repeat(32) }
+  const [url, token] = await evaluate<[string, string]>(block('requireToken'), given, '[server.url, token]')
+  await bench.entered(url, 'minutes', 'ann', { token })
+  const other = await bench.raw(url)
+  other.send(enterMessage('other', 'ann', { token }))
+  expect(await other.take('error')).toMatchObject({ code: 'unauthorized' })
 })
 
 // The simulator has no ICE, so these two end at the servers that a new connection would get.

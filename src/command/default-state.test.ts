@@ -1,0 +1,93 @@
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { Bench } from '../signaling/test-kit.js'
+import { buildProgram, type Program } from './test-program.js'
+
+const bench = new Bench()
+let program: Program
+let place: { port: string; temporary: string; released: string; folder: string; file: string }
+beforeAll(async () => {
+  program = await buildProgram()
+})
+beforeEach(async () => {
+  const free = await bench.server()
+  await free.close()
+  const { port } = new URL(free.url)
+  const temporary = mkdtempSync(join(program.folder, 'tmp-'))
+  const folder = join(temporary, `comity-signal-${process.geteuid?.()}`)
+  place = { port, temporary, released: `${folder}-${port}.json`, folder, file: join(folder, `${port}.json`) }
+})
+afterEach(async () => {
+  await bench.dispose()
+  program.killAll()
+})
+afterAll(() => program.remove())
+
+const stateWith = (roomId: string): string => `{"comitySignaling":1,"rooms":[["room","${roomId}"]]}\n`
+
+/** Starts and stops the command. Resolves with the id that it had for the room, and its warnings. */
+async function runOnce(): Promise<{ roomId: string | null; stderr: string }> {
+  const cli = program.run(['signal'], { PORT: place.port, HOST: '127.0.0.1', TMPDIR: place.temporary })
+  await cli.firstLine()
+  const { roomId } = (await bench.entered(cli.output.stdout.trim(), 'room', 'alice')).answer
+  cli.child.kill('SIGTERM')
+  expect(await cli.exited()).toBe(0)
+  return { roomId, stderr: cli.output.stderr }
+}
+
+// Windows has a temporary folder for each user, and neither modes nor signals.
+describe.skipIf(process.platform === 'win32')('the default state file', () => {
+  it('[N1] is in a private folder, and begins with the ids that 0.2.0 has left', async () => {
+    writeFileSync(place.released, stateWith('old'))
+    expect(await runOnce()).toEqual({ roomId: 'old', stderr: '' })
+    expect([place.folder, place.file].map((path) => statSync(path).mode & 0o777)).toEqual([0o700, 0o600])
+    writeFileSync(place.released, stateWith('outdated'))
+    expect(await runOnce()).toEqual({ roomId: 'old', stderr: '' })
+  })
+
+  it('ignores junk in the place of 0.2.0, and leaves it there', async () => {
+    writeFileSync(place.released, 'junk')
+    expect(await runOnce()).toEqual({ roomId: null, stderr: '' })
+    expect(readFileSync(place.released, 'utf8')).toBe('junk')
+  })
+
+  it('replaces junk in its own place, and says so once', async () => {
+    mkdirSync(place.folder, { mode: 0o700 })
+    writeFileSync(place.file, 'junk')
+    expect(await runOnce()).toEqual({
+      roomId: null,
+      stderr: expect.stringContaining(`${place.file} was no state file`),
+    })
+    expect((await runOnce()).stderr).toBe('')
+  })
+
+  it.each(['released', 'file'] as const)('follows no symlink in the place "%s"', async (name) => {
+    const target = join(place.temporary, 'target')
+    writeFileSync(target, stateWith('linked'))
+    mkdirSync(place.folder, { mode: 0o700 })
+    symlinkSync(target, place[name])
+    expect((await runOnce()).roomId).toBeNull()
+    expect(readFileSync(target, 'utf8')).toBe(stateWith('linked'))
+  })
+
+  it.each(['a symlink', 'open to others', 'a file'])('is not used if its folder is %s', async (kind) => {
+    const target = kind === 'open to others' ? place.folder : join(place.temporary, 'target')
+    mkdirSync(target, { mode: 0o700 })
+    if (kind === 'a symlink') symlinkSync(target, place.folder)
+    else if (kind === 'a file') writeFileSync(place.folder, 'junk')
+    else chmodSync(target, 0o777)
+    expect((await runOnce()).stderr).toMatch(/is no private folder of this user.*--state/)
+    expect([readdirSync(target), existsSync(place.released)]).toEqual([[], false])
+  })
+})
