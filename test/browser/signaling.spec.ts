@@ -1,5 +1,7 @@
 import { createSignalingServer, createToken, requireToken } from '../../src/signaling/index.js'
-import { expect, openTab, test } from './kit.js'
+import { Bench } from '../../src/signaling/test-kit.js'
+import { expect, more, openTab, test } from './kit.js'
+import { loadBuild } from './released.js'
 
 test('[N1] browsers that come just after all others have left found the room again, once, and lose no call', async ({
   browser,
@@ -50,3 +52,23 @@ test('a page enters with a token for the address of its private room, and is tol
   expect(server.metrics()).toMatchObject({ peers: 1, registrations: 1 })
   await server.close()
 })
+
+for (const build of ['0.2.0', 'present'] as const) {
+  test(
+    `[F2] a page of ${build} takes its place at the server back from a socket that claims a later life`,
+    more,
+    async ({ meet }) => {
+      const meadow = await meet('three browsers')
+      const open = () => meadow.open((tab) => loadBuild(tab, build))
+      const [ann, bob] = [await open(), await open()]
+      const bench = new Bench()
+      const peerId = await ann.page.evaluate(() => window.kit.room.peerId)
+      const other = await bench.entered(meadow.signaling?.url ?? '', meadow.room, peerId, { incarnation: 2 ** 40 })
+      expect((await bob.set('text', 'meanwhile')).ok).toBe(true)
+      expect(await ann.get('text')).toBe('meanwhile')
+      expect((await other.closed).reason).toBe('replaced')
+      expect(await (await open()).get('text')).toBe('meanwhile')
+      await bench.dispose()
+    },
+  )
+}
