@@ -143,6 +143,13 @@ export const layers: readonly Layer[] = [
     packages: ['valibot'],
   },
   {
+    name: 'inspector',
+    files: ['inspector/**'],
+    may: ['client/**', 'shared/**', ...constants],
+    mayTypes: ['host/**'],
+    packages: [],
+  },
+  {
     name: 'simulation',
     files: ['simulation/**'],
     // Everything but the glue of a client in a worker, and what needs a browser: doubles stand in for that.

@@ -16,7 +16,7 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 7
+export const bridgeVersion = 8
 
 export interface ClaimRequest {
   readonly room: string

@@ -79,6 +79,11 @@ export interface JoinOptions<P = Value> {
    */
   onWaiting?: (why: Waiting) => void
   /**
+   * Logs links, elections, merges and failures, a line each: to `console.info`, or to this function.
+   * No line has a value, a key's name or a secret. Default: false.
+   */
+  debug?: boolean | ((line: string) => void)
+  /**
    * False: this page never founds the room, and waits for a member instead, as the page of an
    * invitation should. Default: true.
    */
@@ -144,6 +149,7 @@ export interface Joining {
   readonly until: 'ready' | 'local'
   readonly whenNoQuorum: 'wait' | 'reject'
   readonly onWaiting: ((why: Waiting) => void) | null
+  readonly debug: ((line: string) => void) | null
   readonly create: boolean
   readonly partition: 'pause' | 'continue'
   readonly linger: number
@@ -169,6 +175,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   until: true,
   whenNoQuorum: true,
   onWaiting: true,
+  debug: true,
   create: true,
   linger: true,
   worker: true,
@@ -207,6 +214,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     until: oneOf(given, 'until', ['ready', 'local']),
     whenNoQuorum: oneOf(given, 'whenNoQuorum', ['wait', 'reject']),
     onWaiting: functionOf(given, 'onWaiting') as Joining['onWaiting'],
+    debug: debugOf(given['debug']),
     create: oneOf(given, 'create', [true, false]),
     partition: oneOf(given, 'partition', ['pause', 'continue']),
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
@@ -273,6 +281,12 @@ function functionOf(given: Record<string, unknown>, key: string): unknown {
   if (value === undefined) return null
   if (typeof value !== 'function') throw new TypeError(`options.${key}: expected a function, got ${typeof value}`)
   return value
+}
+
+function debugOf(value: unknown = false): Joining['debug'] {
+  if (typeof value === 'boolean') return value ? (line) => console.info(line) : null
+  if (typeof value === 'function') return value as Joining['debug']
+  throw new TypeError(`options.debug: expected a boolean or a function, got ${typeof value}`)
 }
 
 /**

@@ -60,6 +60,9 @@ export interface SharedRoom {
   release(handle: RoomHandle<Value>): Promise<void>
 }
 
+/** Names the symbol under which `comity/inspector` finds the peer, also from a bundle of its own. */
+const peerKey = 'comity.peer'
+
 export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> {
   readonly #shared: SharedRoom
   readonly #members: ObservableValue<readonly Member<P>[]>
@@ -115,6 +118,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     )
     // A function of its own, since two handles may have one listener.
     if (onWaiting) this.#stop.push(shared.waiting.listen((why) => onWaiting(why)))
+    Object.defineProperty(this, Symbol.for(peerKey), { value: shared })
     endWithBlock(this, 'asyncDispose', () => this.leave())
     this.#show()
   }

@@ -5,6 +5,7 @@
 
 import type { MachineState } from '../machine/machine.js'
 import { storedSince } from '../machine/store/view.js'
+import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import { endedStoreOf } from './carry/ended-store.js'
 import { countersSince } from './history/counter-losses.js'
@@ -32,6 +33,7 @@ export class HistoryActions implements OwnHistoryActions {
 
   entered(lineage: Lineage): void {
     const { options, conditions, page } = this.#parts
+    this.#parts.log.history(`this peer, ${shortId(options.self.peerId)}, is in the history`, lineage)
     options.listener?.joined?.(lineage)
     this.#reportInherited(lineage)
     conditions.entered()
@@ -48,10 +50,12 @@ export class HistoryActions implements OwnHistoryActions {
   }
 
   foundedAnew(lineage: Lineage): void {
+    this.#parts.log.history('the room is founded anew, as', lineage)
     this.#parts.options.listener?.foundedAnew?.(lineage)
   }
 
   wentOver(lineage: Lineage): void {
+    this.#parts.log.history('the room goes on without its old quorum, as', lineage)
     this.#reportInherited(lineage)
     this.#parts.page.enteredNewHistory()
   }
@@ -83,6 +87,7 @@ export class HistoryActions implements OwnHistoryActions {
     // would free this page's locks there before the page knows that they are lost.
     if (machine.successor) shutdown.sayGoodbye()
     peers.flush()
+    this.#parts.log.history('this history ends, and merges into', successor)
     options.emit({
       type: 'reset',
       reset: { cause: 'merged', ...lost },

@@ -43,12 +43,14 @@ export class Host {
     network.listen({
       up: (link) =>
         turns.run(() => {
+          this.#parts.log.link(link, null)
           this.#parts.timing.trips.relinked(link.peerId)
           peers.up(link)
         }),
       frame: (link, lane, frame) => turns.gather(() => inbox.frame(link, lane, frame)),
       down: (link, reason) =>
         turns.run(() => {
+          this.#parts.log.link(link, reason)
           peers.down(link, reason)
           presence.parted(link.peerId)
           if (link.kind !== 'peer-relay') this.#parts.channels.parted(link.peerId)

@@ -3,6 +3,7 @@
 import type { DownReason, Lane, Link } from '../network/link.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
+import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import { roomGroup } from './context.js'
 import type { HistoryClaim } from './history/compare.js'
@@ -145,6 +146,10 @@ export class Inbox implements PeersListener {
     if (!departures.note(peerId, incarnation, proof, lastNumber)) return
     this.#parts.channels.departed(peerId)
     timing.idle.noteActivity()
+    this.#parts.log.note(
+      'member',
+      `${shortId(peerId)} ${proof === 'goodbye' ? 'has left' : 'has ended without a goodbye'}`,
+    )
     if (proof === 'goodbye') options.listener?.parted?.(life)
     // The leader may be a later life of that peer.
     const present = peers.peer(peerId)
@@ -216,6 +221,7 @@ export class Inbox implements PeersListener {
   strangerMet(stranger: Stranger): void {
     const { timing, history, options, presence } = this.#parts
     timing.idle.noteActivity()
+    this.#parts.log.history(`${shortId(stranger.peerId)} is in another history:`, stranger.lineage)
     history.metStranger(stranger)
     options.variables?.met(stranger.peerId)
     presence.met(pageLifeOf(stranger))

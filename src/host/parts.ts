@@ -8,6 +8,7 @@ import { defaultSettings } from '../machine/settings.js'
 import type { Network } from '../network/link.js'
 import { votersOf } from '../raft/configuration.js'
 import { Raft } from '../raft/raft.js'
+import { shortId } from '../shared/log-text.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Admission } from './admission.js'
 import { Channels } from './channels/channels.js'
@@ -18,6 +19,7 @@ import { InheritedLosses } from './history/losses.js'
 import { HistoryActions } from './history-actions.js'
 import { Housekeeping } from './housekeeping.js'
 import { Inbox } from './inbox.js'
+import { EventLog } from './inspection/event-log.js'
 import { Leadership } from './leader/leadership.js'
 import { LifeProof } from './log/life-proof.js'
 import { foundedRoom, refuseLogOfOther } from './log/room-check.js'
@@ -54,6 +56,7 @@ export class HostParts {
   /** The networks of the options, and that of the relayed links. */
   readonly networks: readonly Network[]
 
+  readonly log: EventLog
   readonly turns: Turns
   readonly inbox: Inbox
   readonly outputs: Outputs
@@ -86,6 +89,7 @@ export class HostParts {
     const { self, storage, stored, clock } = options
     const abilities = { ...productAbilities, ...options.abilities }
     this.networks = [...options.networks, options.relays, options.fallback].filter((network) => network !== undefined)
+    this.log = new EventLog(clock, options.emit)
     this.turns = new Turns(this)
     this.inbox = new Inbox(this)
     this.outputs = new Outputs(this)
@@ -127,7 +131,10 @@ export class HostParts {
     this.conditions = new PageConditions(this.context, () => this.admission.isLearnerOnly)
     this.leadership = new Leadership(this.context, this.departures, this.conditions, {
       withdrawVote: () => this.page.withdrawVote(),
-      handedOver: (to) => options.listener?.handedOver?.(to),
+      handedOver: (to) => {
+        this.log.note('election', `this peer hands leadership to ${shortId(to)}`)
+        options.listener?.handedOver?.(to)
+      },
     })
     this.relay = new Relay(this.context, options.relays ?? null)
     const life = self.incarnation.counter
@@ -148,6 +155,7 @@ export class HostParts {
       continues: options.continues ?? false,
       wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
+      log: this.log,
     })
     this.loading = new Loading(this.context)
     this.history = this.#createHistory()
@@ -223,7 +231,10 @@ export class HostParts {
       get patience() {
         return parts.timing.patience
       },
-      emit: (event) => emit(event),
+      emit: (event) => {
+        this.log.emitted(event)
+        emit(event)
+      },
       send: (to, item) => {
         if (to === self.peerId) this.inbox.item(myself(), item)
         else this.peers.send(to, item)

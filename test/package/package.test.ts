@@ -169,7 +169,7 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
 })
 
 describe('in Node', () => {
-  it.each(['comity', 'comity/signaling', 'comity/raft'])('%s can be imported', async (name) => {
+  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft'])('%s can be imported', async (name) => {
     const imported = await consumer.node(
       `const module = await import('${name}'); console.log(Object.keys(module).length)`,
     )

@@ -18,6 +18,7 @@ import { PageUnmerged } from '../unmerged.js'
 import { authorMarkOf } from '../variables/author.js'
 import { PageVariables, type VariablesPort } from '../variables/page-variables.js'
 import { RoomConnection } from './connection.js'
+import { startDebugLog } from './debug-log.js'
 import { Handles } from './handles.js'
 import { PageLife, type StartedLife } from './life.js'
 import { PatientPort } from './patient-port.js'
@@ -69,6 +70,7 @@ export class PagePeer implements SharedRoom {
   #merges: Merges | null = null
   /** When the browser last lost a write, ms of monotonic time. */
   #lastLostWrite = -badDiskWithin
+  #isLogging = false
   #isClosed = false
   #leaving: Promise<void> | null = null
 
@@ -114,6 +116,7 @@ export class PagePeer implements SharedRoom {
       },
       failed: (failure) => this.#fail(failure),
     })
+    this.#startDebugLog()
   }
 
   get name(): string {
@@ -127,6 +130,10 @@ export class PagePeer implements SharedRoom {
 
   get hasSecret(): boolean {
     return this.#joining.keys !== null
+  }
+
+  get hasSignaling(): boolean {
+    return this.#joining.urls.length > 0
   }
 
   get peerId(): string {
@@ -219,6 +226,13 @@ export class PagePeer implements SharedRoom {
   updateOptions(joining: Joining): void {
     this.#joining = joining
     this.#life?.links?.updateOptions(joining)
+    this.#startDebugLog()
+  }
+
+  #startDebugLog(): void {
+    if (this.#isLogging || !this.#joining.debug) return
+    this.#isLogging = true
+    startDebugLog(this, (line) => this.#joining.debug?.(line))
   }
 
   /**

@@ -100,7 +100,12 @@ export class WaitWatch {
 
   /** Why the room is not ready now. */
   get reason(): Waiting['reason'] {
-    return this.#why(this.#options.surroundings()).reason
+    return this.why.reason
+  }
+
+  /** The same with its details. Unlike `listen`, this leaves the console's warning on. */
+  get why(): Waiting {
+    return this.#why(this.#options.surroundings())
   }
 
   /** Calls the listener with each new reason. Returns a function that ends this. */

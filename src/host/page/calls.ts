@@ -24,10 +24,13 @@ import { Carrier } from '../carry/carrier.js'
 import type { MergeRecords } from '../carry/records.js'
 import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
+import type { EventLog } from '../inspection/event-log.js'
+import { takeInventory } from '../inspection/inventory.js'
+import type { InventoryQuery } from '../inspection/records.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
 import { OwnLease } from './lease.js'
-import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply } from './protocol.js'
+import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from './protocol.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
 import { OwnSession } from './session.js'
@@ -49,6 +52,7 @@ export interface PageSideOptions {
   readonly wrote: () => void
   /** The peer that should lead if this one leaves, or null. */
   readonly heir: () => PeerId | null
+  readonly log: EventLog
 }
 
 export class PageSide {
@@ -200,11 +204,14 @@ export class PageSide {
         break
       case 'watch':
         if (notice.what.type === 'changes') this.#storeWatches.watch(notice.id, notice.what)
+        else if (notice.what.type === 'log') this.#options.log.watch(notice.id)
+        else if (notice.what.type === 'inventory') this.#sendInventory(notice.id, notice.what)
         else this.#watches.watch(notice.id, notice.what)
         break
       case 'unwatch':
         this.#watches.unwatch(notice.id)
         this.#storeWatches.unwatch(notice.id)
+        this.#options.log.unwatch(notice.id)
         break
       case 'taken':
         this.#storeWatches.taken(notice.id)
@@ -223,6 +230,7 @@ export class PageSide {
     this.#watches.happened(applied)
     this.#storeWatches.happened(entry.index, applied.events)
     this.#status.happened(entry, applied.events)
+    this.#options.log.applied(applied.events)
   }
 
   /** A snapshot has replaced the machine (S10). */
@@ -325,7 +333,13 @@ export class PageSide {
     this.#reads.fail(failure)
   }
 
+  #sendInventory(id: WatchId, query: InventoryQuery): void {
+    const inventory = takeInventory(this.#context.machine, this.#metrics(), query)
+    this.#context.emit({ type: 'watched', id, value: { type: 'inventory', inventory } })
+  }
+
   #resume(): void {
+    this.#options.log.note('history', 'the writes of the ended history are carried over, or listed in room.unmerged')
     const deferred = this.#deferred ?? []
     this.#deferred = null
     for (const run of deferred) run()

@@ -14,6 +14,7 @@ import type { ImportPlan } from '../backup/backup.js'
 import type { NamedValues } from '../backup/format.js'
 import type { Merges } from '../carry/records.js'
 import type { ChannelNews, ChannelNotice } from '../channels/messages.js'
+import type { InspectionValue, InspectionWatch } from '../inspection/records.js'
 import type {
   ChangesRecord,
   EntryRecord,
@@ -178,6 +179,7 @@ export type Notice =
         | { readonly type: 'part'; readonly primitive: string; readonly name: string; readonly current?: true }
         /** Changes of the store, from a position on. Null: from now on. */
         | { readonly type: 'changes'; readonly prefix: string; readonly from: WatchPosition | null }
+        | InspectionWatch
     }
   | { readonly type: 'unwatch'; readonly id: WatchId }
   /** The page has handled the last message of a watch of changes. The next one may be sent. */
@@ -250,6 +252,7 @@ export type HostEvent =
         /** As the primitive's `view` gives it. */
         | { readonly type: 'part'; readonly view: unknown }
         | ChangesRecord
+        | InspectionValue
     }
   /**
    * The frames that the page sends in `pagehide`, one for each link (M1). Replaces the earlier

@@ -7,8 +7,8 @@ import type { HostContext } from '../context.js'
 import { LockWatch } from './lock-events.js'
 import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from './protocol.js'
 
-/** What the page can observe, except for changes of the store (`StoreWatches`). */
-type WatchTarget = Exclude<Extract<Notice, { type: 'watch' }>['what'], { type: 'changes' }>
+/** What the page can observe, except for changes of the store (`StoreWatches`) and the inspector's watches. */
+type WatchTarget = Exclude<Extract<Notice, { type: 'watch' }>['what'], { type: 'changes' | 'log' | 'inventory' }>
 /** Targets whose current state is sent. For `locks` every event is sent. */
 type StateTarget = Exclude<WatchTarget, { type: 'locks' }>
 
