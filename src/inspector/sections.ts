@@ -2,6 +2,7 @@
 import type { Member } from '../client/room.js'
 import type { Claim, LimitUse, Listing } from '../host/inspection/records.js'
 import { variablesBytesMax, variablesMax } from '../replica/limits.js'
+import { channelsMax, unsettledBytesMax, unsettledMax } from '../shared/channel.js'
 import { shortId } from '../shared/log-text.js'
 import { type RoomReader, rowsMax } from './reader.js'
 import { peerName } from './summary.js'
@@ -31,6 +32,7 @@ export const sections: readonly Section[] = [
   { title: 'Unmerged writes', startsOpen: false, isList: true, read: unmerged },
   { title: 'Presence', startsOpen: false, isList: true, read: presence },
   { title: 'Intents', startsOpen: false, isList: true, read: intents },
+  { title: 'Channels', startsOpen: false, isList: true, read: channels },
   { title: 'Limits', startsOpen: false, isList: false, read: limits },
   { title: 'This peer', startsOpen: false, isList: false, read: thisPeer },
   { title: 'Events', startsOpen: false, isList: true, read: events },
@@ -138,7 +140,20 @@ function intents(reader: RoomReader): Table {
   return table(['Resource', 'Action', 'Peer'], rows, found.total)
 }
 
-function limits({ inventory, peer: { variables } }: RoomReader): Table {
+/** A page hears of the listeners of others only once it uses a channel itself. */
+function channels(reader: RoomReader): Table {
+  const { streams, listening } = reader.peer.connection.channels.usage
+  const names = new Set([...listening, ...streams.map(({ name }) => name)])
+  const found = filtered(reader, [...names].sort(), (name) => name)
+  const rows = found.rows.map((name) => {
+    const others = streams.flatMap((stream) => (stream.name === name ? shortId(stream.peer.peerId) : []))
+    return [{ name }, [...(listening.includes(name) ? ['this page'] : []), ...others].join(', ')]
+  })
+  return table(['Name', 'Listening'], rows, found.total)
+}
+
+function limits({ inventory, peer: { variables, connection } }: RoomReader): Table {
+  const { listening, unsettled, unsettledBytes } = connection.channels.usage
   const names = variables.names('')
   let bytes = 0
   for (const name of names) for (const { value } of variables.versions(name)) bytes += name.length + value.byteLength
@@ -146,6 +161,9 @@ function limits({ inventory, peer: { variables } }: RoomReader): Table {
     ...(inventory?.limits ?? []),
     { limit: 'variables', used: names.length, max: variablesMax },
     { limit: 'variablesBytes', used: bytes, max: variablesBytesMax },
+    { limit: 'channels', used: listening.length, max: channelsMax },
+    { limit: 'unsettledMessages', used: unsettled, max: unsettledMax },
+    { limit: 'unsettledBytes', used: unsettledBytes, max: unsettledBytesMax },
   ]
   const rows = uses.map(({ limit, used, max }) => {
     const write = limit.endsWith('Bytes') ? size : String

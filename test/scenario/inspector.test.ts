@@ -39,6 +39,7 @@ it('names the peers that each wait is behind, also without a quorum, and reports
   await story.settle(other.variable('draft').set('hidden'))
   await story.settle(other.intents.announce({ resource: 'doc', action: 'hidden' }))
   other.presence.declare('hidden')
+  for (const room of [mine, other]) room.channel('reactions').listen(() => {})
   other.ballots.respond('rule', () => new Promise(() => {}))
   await story.pass(500)
   story.ask(a, 'doc/1')
@@ -61,6 +62,7 @@ it('names the peers that each wait is behind, also without a quorum, and reports
   expect(rowsOf(reader, 'Holders and waiters')).toContain(`task “jobs/1”\ntries: 1 | ${idOf(b)} | `)
   for (const title of ['Store', 'Variables', 'Presence', 'Intents'])
     expect(rowsOf(reader, title).join()).toContain('"hidden"')
+  expect(rowsOf(reader, 'Channels')).toEqual([`reactions | this page, ${idOf(b)}`])
   expect(rowsOf(reader, 'Counters')).toEqual(['visits | 987654'])
   expect(reportOf(reader, 'a browser')).toContain('visits | (omitted)')
   expect(reportOf(reader, 'a browser')).not.toMatch(/hidden|987654/)
@@ -87,7 +89,8 @@ it('lists a bounded part of a large store, finds the rest by the filter, and get
 
 it('does not wake an idle room, and does not make a page go on alone', async () => {
   const story = new Story('only reads', abroad)
-  const [a, b] = [await ready(story, visit(story, { partition: 'continue' })), await ready(story, visit(story))]
+  // The leader of two voters goes on alone in any case (M2), so the other one is inspected.
+  const [b, a] = [await ready(story, visit(story)), await ready(story, visit(story, { partition: 'continue' }))]
   const framesOf20s = async (): Promise<number> => {
     const before = metricsOf(a).framesSent
     await story.pass(20_000)
@@ -121,7 +124,7 @@ it('logs links, elections and a merge without names or values, and shows what th
   await allInOne(story, [alone, visit(story, {}, a)])
   await story.pass(1_000)
   const log = lines.join('\n')
-  expect(log).toMatch(/no-quorum.*without its old quorum.*this peer leads.*link: .* is up.*merges into.*carried over/s)
+  expect(log).toMatch(/no-quorum.*this peer leads.*without its old quorum.*link: .* is up.*merges into.*carried over/s)
   expect(log).not.toContain('hidden')
   expect(lines.length).toBeLessThan(60)
   expect(causesOf(reader)).toContain('A merge has left 1 write unmerged.')

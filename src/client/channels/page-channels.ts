@@ -39,6 +39,16 @@ export class PageChannels {
     this.#isUsed = true
   }
 
+  /** For the inspector. */
+  get usage(): { streams: Stream[]; listening: string[]; unsettled: number; unsettledBytes: number } {
+    return {
+      streams: [...this.#streams.values()],
+      listening: [...this.#listening.values()].map(({ name }) => name),
+      unsettled: this.#unsettled.size,
+      unsettledBytes: this.#unsettledBytes,
+    }
+  }
+
   peers(name: string): ChannelPeer[] {
     return [...this.#streams.values()].filter((stream) => stream.name === name).map(({ peer }) => peer)
   }

@@ -42,8 +42,9 @@ export class EventLog {
     this.#watches.delete(id)
   }
 
-  /** `text` must not contain a name or a value of the app. */
+  /** `text` must not contain a name or a value of the app. A repetition is dropped. */
   note(topic: LogEntry['topic'], text: string): void {
+    if (text === this.#entries.at(-1)?.text) return
     const entry = { at: this.#clock.now().wall, topic, text }
     if (this.#entries.push(entry) > entriesMax) this.#entries.shift()
     for (const id of this.#watches) this.#tell(id, [entry])
