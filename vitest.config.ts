@@ -15,11 +15,13 @@ if (process.env['COMITY_SEED'] === undefined) {
   if (isThorough) console.log(`fast-check draws from COMITY_SEED=${process.env['COMITY_SEED']}`)
 }
 
-/** Tests that replace modules or globals. They share nothing with others, which may have loaded the real ones. */
+/** Tests that replace modules or globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
 function findMocking(): string[] {
   const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
   const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => `src/${file.replaceAll('\\', '/')}`)
-  return tests.filter((file) => /\bvi\.(mock|stubGlobal)\(/.test(readFileSync(join(root, file), 'utf8')))
+  return tests.filter((file) =>
+    /\bvi\.(mock|stubGlobal)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
+  )
 }
 
 const mocking = findMocking()

@@ -26,6 +26,7 @@ import { BenchRoom } from './room.js'
 import { median, summarize } from './samples.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
+import { benchTesting } from './testing.js'
 import { benchTransfer } from './transfer.js'
 import { benchVariables } from './variables.js'
 import { reasonOf } from './waiting.js'
@@ -57,6 +58,7 @@ async function main(args: BenchArguments): Promise<void> {
   try {
     if (args.cores.includes('raft')) add(benchRaft())
     if (args.cores.includes('replica')) add(benchReplica())
+    if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
     if (browser) {
       site = await openSite(join(folder, 'site'))
       const surroundings = { folder, executablePath: browser.path, url: site.url }

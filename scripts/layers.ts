@@ -158,6 +158,13 @@ export const layers: readonly Layer[] = [
     packages: ['valibot'],
   },
   {
+    name: 'testing',
+    files: ['testing/**'],
+    may: ['simulation/**', 'client/**', 'host/log/state-machine.ts', 'shared/**'],
+    mayTypes: ['**'],
+    packages: [],
+  },
+  {
     name: 'command',
     files: ['command/**'],
     may: ['simulation/**', 'signaling/**', 'host/wire/**', 'raft/**', 'machine/**', 'shared/**'],

@@ -1,30 +1,23 @@
 import type { Storable, Value } from '../shared/value.js'
-import { whenAborted } from './aborted.js'
-import { ComityError, OptionsMismatchError } from './errors.js'
-import { checkJoin, type Joining, type JoinOptions, localNameOf } from './options.js'
+import type { JoinOptions } from './options.js'
 import { browserPlatform, forgetRoom } from './page/browser-platform.js'
 import { PagePeer } from './page/peer.js'
-import { untilReady } from './page/until-ready.js'
+import { createRooms, type ForgetOptions, type PageRooms } from './page-rooms.js'
 import { requirePlatform } from './platform.js'
 import type { Room } from './room.js'
-import { RoomHandle } from './room-handle.js'
-import { keysOf, secretIn } from './secret.js'
+import { keysOf } from './secret.js'
 
-interface Shared {
-  readonly joining: Joining
-  readonly peer: PagePeer
-  readonly opened: Promise<void>
-}
+export type { ForgetOptions }
 
-/**
- * The peers of this page by their rooms' local names, one for each, whatever the number of handles. A peer stays for a
- * moment after its last handle (`linger`).
- */
-const shared = new Map<string, Shared>()
-/** The last `forget` of each room. A later `join` starts after it. */
-const forgetting = new Map<string, Promise<void>>()
-/** The calls of `join` with a secret that have no peer yet. */
-const unlocking = new Set<Joining>()
+const ofBrowser = createRooms({
+  require: requirePlatform,
+  keysOf,
+  createPeer: (joining, onClosed) => new PagePeer(joining, browserPlatform, onClosed),
+  forgetRoom,
+})
+
+/** The pages that `comity/testing` has installed. The last one stands in for the browser's page. */
+export const installed: PageRooms[] = []
 
 /**
  * Joins the room of this name, or founds it if it does not exist. Resolves with a handle when the
@@ -40,119 +33,11 @@ const unlocking = new Set<Joining>()
  *
  * This module can be imported on a server; only the call needs a page.
  */
-export async function join<P = Value, S = Value>(
+export function join<P = Value, S = Value>(
   room: string,
   options: JoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
 ): Promise<Room<P, S>> {
-  let joining = checkJoin(room, options)
-  const secret = secretIn(options)
-  joining.signal?.throwIfAborted()
-  requirePlatform(joining)
-  if (secret === null) refuseDowngrade(room)
-  else {
-    const asked = joining
-    unlocking.add(asked)
-    try {
-      joining = { ...asked, keys: await keysOf(room, secret) }
-    } finally {
-      unlocking.delete(asked)
-    }
-    joining.signal?.throwIfAborted()
-  }
-  const { peer, opened } = shareWith(joining, options)
-  const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting)
-  peer.hold(handle as unknown as RoomHandle<Value>)
-  try {
-    await withAbort(joining.until === 'local' ? opened : opened.then(() => untilReady(peer, handle)), joining.signal)
-    return handle
-  } catch (error) {
-    void handle.leave().catch(() => {})
-    throw error
-  }
-}
-
-/** A part of an app that lacks the secret must not write into the open room of the same name (K4). */
-function refuseDowngrade(room: string): void {
-  const held = [...shared.values()].filter(({ joining, peer }) => joining.keys && !peer.isIdle)
-  if ([...unlocking, ...held.map(({ joining }) => joining)].some((joining) => joining.room === room))
-    throw new OptionsMismatchError('secret')
-}
-
-function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Shared {
-  const name = localNameOf(joining)
-  const known = shared.get(name)
-  if (known && !known.peer.leaving) {
-    if (!known.peer.isIdle) {
-      refuseContradiction(known.joining, joining, options)
-      return known
-    }
-    if (canContinue(known, joining)) {
-      known.peer.updateOptions(joining)
-      const entry = { ...known, joining }
-      shared.set(name, entry)
-      return entry
-    }
-    known.peer.leaveNow()
-  }
-  const leaving = known || forgetting.has(name) ? Promise.all([known?.peer.leaving, forgetting.get(name)]) : null
-  const peer = new PagePeer(joining, browserPlatform, () => {
-    if (shared.get(name)?.peer === peer) shared.delete(name)
-  })
-  // The leaving peer may be the only one that has the room, and it uses the identity of this tab.
-  // So the new peer starts after it.
-  const opened = leaving ? leaving.then(() => peer.open()) : peer.open()
-  const entry = { joining, peer, opened }
-  shared.set(name, entry)
-  opened.catch(() => {})
-  return entry
-}
-
-/**
- * Whether an idle peer can continue with new options. Only the options that cannot change while it
- * runs are compared. A peer that stores the room in memory may be the only one that has it, so a
- * new `state` alone does not replace it.
- */
-function canContinue({ joining: first, peer }: Shared, joining: Joining): boolean {
-  const fixed = ({
-    urls,
-    token,
-    links,
-    iceServers,
-    storage,
-    learnerOnly,
-    state,
-    channels,
-    partition,
-    ...more
-  }: Joining) => {
-    const declared = peer.storage === 'memory' ? null : state && [...state]
-    const ice = [typeof iceServers === 'function' || iceServers, more.hasIceServers, more.serverRelay]
-    return JSON.stringify([urls, token !== null, links, ice, storage, learnerOnly, declared, channels, partition])
-  }
-  return fixed(first) === fixed(joining) && (first.create === joining.create || peer.members.length > 0)
-}
-
-/** Only options that the second `join` names can contradict the first. */
-function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOptions, 'state'>): void {
-  if (given.signaling !== undefined && first.urls.join() !== second.urls.join())
-    throw new OptionsMismatchError('signaling')
-  if (given.links !== undefined && first.links !== second.links) throw new OptionsMismatchError('links')
-  if (given.serverRelay !== undefined && first.serverRelay !== second.serverRelay)
-    throw new OptionsMismatchError('serverRelay')
-  if (given.storage !== undefined && first.storage !== second.storage) throw new OptionsMismatchError('storage')
-  if (given.role !== undefined && first.learnerOnly !== second.learnerOnly) throw new OptionsMismatchError('role')
-  if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
-  if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
-}
-
-/** The options of `forget`. */
-export interface ForgetOptions {
-  /** This browser may have the only copy of the room, or a vote that the other members need. */
-  acceptDataLoss: true
-  /** The secret of a private room. */
-  secret?: string
-  /** As for `join`. */
-  worker?: () => Worker
+  return (installed.at(-1) ?? ofBrowser).join(room, options)
 }
 
 /**
@@ -164,29 +49,6 @@ export interface ForgetOptions {
  * arguments, `RoomAuthError`, `UnsupportedError`, `WorkerBlockedError` and `StorageError`. It can be
  * repeated.
  */
-export async function forget(room: string, options: ForgetOptions): Promise<void> {
-  if (options?.acceptDataLoss !== true)
-    throw new TypeError('options.acceptDataLoss: expected true, since this browser may have the only copy of the room')
-  const asked = checkJoin(room, { worker: options.worker })
-  const secret = secretIn(options)
-  requirePlatform(asked)
-  const joining = secret === null ? asked : { ...asked, keys: await keysOf(room, secret) }
-  const name = localNameOf(joining)
-  const peer = shared.get(name)?.peer
-  if (peer && !peer.isIdle) throw new ComityError('conflict', 'this page has the room open: await room.leave() first')
-  peer?.leaveNow()
-  const done = Promise.all([peer?.leaving, forgetting.get(name)]).then(() => forgetRoom(joining))
-  forgetting.set(
-    name,
-    done.catch(() => {}),
-  )
-  await done
-}
-
-function withAbort<T>(promise: Promise<T>, signal: AbortSignal | null): Promise<T> {
-  if (!signal) return promise
-  return new Promise((resolve, reject) => {
-    const stop = whenAborted(signal, () => reject(signal.reason))
-    promise.then(resolve, reject).finally(stop)
-  })
+export function forget(room: string, options: ForgetOptions): Promise<void> {
+  return (installed.at(-1) ?? ofBrowser).forget(room, options)
 }

@@ -22,10 +22,10 @@ it.each([
   ['Node', {}],
   // Both have a window without `isSecureContext`.
   ['jsdom and happy-dom', { window: {}, location: new URL('http://localhost/') }],
-])('in %s, the error says how to test: mock the library, or run the test in a browser', (_title, globals) => {
+])('in %s, the error says how to test: install a test page, or run the test in a browser', (_title, globals) => {
   const error = refusal(globals)
   expect(error).toMatchObject({ name: 'UnsupportedError', missing: 'workers' })
-  expect(String(error)).toMatch(/no window with workers, IndexedDB.*mock 'comity'/)
+  expect(String(error)).toMatch(/no window with workers, IndexedDB.*'comity\/testing'/)
 })
 
 it.each([

@@ -8,7 +8,7 @@ import type { Joining } from './options.js'
  */
 const noPage =
   'join() works only in the page of a browser: this environment has no window with workers, IndexedDB and Web Locks. ' +
-  "In a unit test (Node, jsdom, happy-dom) mock 'comity', or run the test in a browser; on a server, import it and join in the page"
+  "In a unit test (Node, jsdom, happy-dom) install a page of 'comity/testing', or run the test in a browser; on a server, import it and join in the page"
 
 /** Throws an `UnsupportedError` that names what is missing. */
 export function requirePlatform({ links, urls, storage }: Pick<Joining, 'links' | 'urls' | 'storage'>): void {

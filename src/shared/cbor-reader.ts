@@ -134,7 +134,7 @@ class CborReader {
     let ascii = ''
     for (let i = start; i < this.#at; i++) {
       const byte = this.#bytes[i] ?? 0
-      if (byte > 0x7f || length > shortTextMax) return utf8Decoder.decode(this.#bytes.subarray(start, this.#at))
+      if (byte > 0x7f || length > shortTextMax) return utf8Decoder().decode(this.#bytes.subarray(start, this.#at))
       ascii += String.fromCharCode(byte)
     }
     return ascii

@@ -99,7 +99,7 @@ export class CborWriter {
   #utf8(text: string): void {
     const start = this.#length + 9
     this.#reserve(9 + 3 * text.length)
-    const { written } = utf8Encoder.encodeInto(text, this.#buffer.subarray(start))
+    const { written } = utf8Encoder().encodeInto(text, this.#buffer.subarray(start))
     this.head(major.text, written)
     this.#buffer.copyWithin(this.#length, start, start + written)
     this.#length += written

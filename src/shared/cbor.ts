@@ -36,12 +36,24 @@ interface Utf8Encoder {
   encodeInto(text: string, target: Uint8Array): { readonly written: number }
 }
 
-// Every platform has these two, but the pure layers are compiled without a platform's types.
+// Every browser has these two, but the pure layers are compiled without a platform's types.
 declare const TextEncoder: new () => Utf8Encoder
 declare const TextDecoder: new () => { decode(bytes: Uint8Array): string }
 
-export const utf8Encoder: Utf8Encoder = new TextEncoder()
-export const utf8Decoder: { decode(bytes: Uint8Array): string } = new TextDecoder()
+let encoder: Utf8Encoder | undefined
+let decoder: InstanceType<typeof TextDecoder> | undefined
+
+/** Made at first use, so that this module loads in Jest's jsdom, which has no `TextEncoder`. */
+export function utf8Encoder(): Utf8Encoder {
+  encoder ??= new TextEncoder()
+  return encoder
+}
+
+/** Made at first use, like the encoder. */
+export function utf8Decoder(): InstanceType<typeof TextDecoder> {
+  decoder ??= new TextDecoder()
+  return decoder
+}
 
 /** Eight bytes through which floats and large integers are converted. */
 export const scratch: DataView = new DataView(new ArrayBuffer(8))

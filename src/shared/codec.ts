@@ -56,8 +56,8 @@ function compareAscii(a: string, b: string): number {
 }
 
 function compareUtf8(a: string, b: string): number {
-  const first = utf8Encoder.encode(a)
-  const second = utf8Encoder.encode(b)
+  const first = utf8Encoder().encode(a)
+  const second = utf8Encoder().encode(b)
   const at = first.findIndex((byte, i) => byte !== second[i])
   return first.length - second.length || (first[at] ?? 0) - (second[at] ?? 0)
 }

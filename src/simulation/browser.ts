@@ -6,6 +6,7 @@ import type { SharedRecord, Storage } from '../storage/storage.js'
 import type { IdentityStore } from '../tabs/browser.js'
 import type { CleanupStore, Remains } from '../tabs/cleanup.js'
 import { DeviceClock, type DeviceClockOptions } from './clock.js'
+import { copyOf } from './copy.js'
 import { SimDisk, type WriteListener } from './disk.js'
 import { SimLocks } from './locks.js'
 import type { Prng } from './prng.js'
@@ -24,7 +25,7 @@ export class SimBrowser {
   /** Identities of histories that have ended, with the highest token of each (N2, N3). */
   readonly archived = new Map<PeerId, number>()
   /** The disk of the variables. It never fails here; `test/variables` simulates its faults. */
-  readonly variables = new MemoryVariables()
+  variables = new MemoryVariables()
   roomId: string | null = null
   /** A phone may stop hidden pages. */
   isPhone = false
@@ -41,6 +42,7 @@ export class SimBrowser {
   readonly #onwrite: WriteListener
   readonly #prng: Prng
   #identities = 0
+  #memories = 0
 
   constructor(world: World, id: string, clock: DeviceClockOptions, onwrite: WriteListener = () => {}) {
     this.#world = world
@@ -77,6 +79,24 @@ export class SimBrowser {
     }
   }
 
+  /** The storage of one tab in memory. It knows the room of this browser's disk (N1), and no other tab reads it. */
+  createMemory(): SimBrowser {
+    this.#memories += 1
+    const clock = { rate: 1, wallOffset: 0, countsSleep: true }
+    const memory = new SimBrowser(this.#world, `${this.id}m${this.#memories}-`, clock, this.#onwrite)
+    memory.roomId = this.roomId
+    return memory
+  }
+
+  /** Deletes all that is stored of the room, which no tab may have open. */
+  forgetRoom(): void {
+    for (const peerId of [...this.disks.keys()]) this.lose(peerId)
+    this.archived.clear()
+    this.variables = new MemoryVariables()
+    this.roomId = null
+    this.merges = undefined
+  }
+
   /** The record of merges as a thread has it. */
   mergesOf(thread: Thread): SharedRecord<Merges> {
     const later = this.#laterOn(thread)
@@ -86,7 +106,7 @@ export class SimBrowser {
       read: () => later('read merges', () => this.merges),
       update: (change) =>
         later('update merges', () => {
-          this.merges = structuredClone(change(this.merges))
+          this.merges = copyOf(change(this.merges))
           for (const other of this.#mergeReaders) if (other !== tell) other()
           return this.merges
         }),

@@ -2,7 +2,7 @@ import type { Instant } from '../shared/instant.js'
 import type { World } from './world.js'
 
 /** The present at the beginning of a run: a day in 2026, in ms since 1970. */
-const epoch = 1_780_000_000_000
+export const epoch = 1_780_000_000_000
 
 export interface DeviceClockOptions {
   /** Device ms per true ms: within 1 % of 1 (C2). */

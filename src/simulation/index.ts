@@ -1,4 +1,4 @@
-/** Rooms in virtual time, for tests of programs that use this library (later: `comity/testing`). */
+/** Rooms in virtual time, with random users, faults and checkers. */
 export { allFaults, Faults, type FaultWeights } from './faults.js'
 export { fairWeather, type Weather } from './network.js'
 export type { SimPage } from './page.js'

@@ -12,6 +12,7 @@ import {
   replay,
 } from '../storage/journal.js'
 import type { GroupId, StoredState, WriteBatch } from '../storage/storage.js'
+import { copyOf } from './copy.js'
 
 export class JournalBooks {
   #records: (readonly [JournalKey, JournalRecord])[] = []
@@ -37,7 +38,7 @@ export class JournalBooks {
     const step = this.#journal.step(batch)
     if (!step) return
     for (const [from, to] of step.obsolete) this.lose(from, to)
-    this.#records.push([step.key, structuredClone(step.record)])
+    this.#records.push([step.key, copyOf(step.record)])
   }
 
   /** From now on another life writes. */

@@ -82,6 +82,8 @@ export class Ether {
   bulkBreaks = false
   /** Whether two pages of different browsers can find each other now. */
   signaling: (a: Station, b: Station) => boolean = () => true
+  /** Called for each frame that a host sends. */
+  onframe: ((frame: Uint8Array) => void) | null = null
 
   constructor(world: World, weather: Weather) {
     this.world = world
@@ -243,6 +245,7 @@ export class Ether {
       enqueue: (end, bytes) => this.#enqueue(end, bytes),
       lostAfter: () => (kind === 'webrtc' ? prng.between(10, lostWithin) : prng.between(0, 20)),
       isBlocked: (from, to) => this.isBlocked(from.peerId, to.peerId),
+      sent: (frame) => this.onframe?.(frame),
       breaksUnder: (lane) => this.#breaksUnder(lane),
       // Links inside one worker lose nothing.
       disturb: kind === 'memory' ? null : (end, frame, deliver) => this.#disturb(prng, end, frame, deliver),

@@ -1,16 +1,12 @@
-import type { Claimed } from '../bridge/protocol.js'
 import { checkJoin } from '../client/options.js'
 import type { RoomConnection } from '../client/page/connection.js'
 import { PagePeer } from '../client/page/peer.js'
-import type { PageLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
 import { RoomHandle } from '../client/room-handle.js'
-import type { Goodbye, MemberRecord, PageCondition } from '../host/page/protocol.js'
+import type { MemberRecord, PageCondition } from '../host/page/protocol.js'
 import type { RoomSettings } from '../machine/command.js'
-import { lifeLockName, lifeOf } from '../shared/life.js'
 import type { Value } from '../shared/value.js'
 import type { SimBrowser } from './browser.js'
-import { SimPort } from './port.js'
-import type { Prng } from './prng.js'
+import { SimPlatform } from './platform.js'
 import type { Simulation } from './simulation.js'
 import type { Thread } from './thread.js'
 import type { SimWorker } from './worker.js'
@@ -22,14 +18,7 @@ export class SimPage {
   readonly thread: Thread
   /** What the page has written to its console. */
   readonly warnings: string[] = []
-  readonly #sim: Simulation
-  readonly #browser: SimBrowser
-  readonly #prng: Prng
-  #workers = 0
-  #lastPort: SimPort | null = null
-  /** The peer, while it listens to the events of the page. */
-  #listener: PagePeer | null = null
-  #sendsGoodbyes = true
+  readonly #platform: SimPlatform
   #isClosed = false
 
   /** `session` is what the tab remembers over a reload. `condition` is null if it never changes. */
@@ -40,10 +29,15 @@ export class SimPage {
     session: { peerId: string | null },
     condition: PageCondition | null,
   ) {
-    this.#sim = sim
-    this.#browser = browser
     this.thread = thread
-    this.#prng = sim.world.prng.fork(`page ${thread.name}`)
+    this.#platform = new SimPlatform(sim, {
+      name: thread.name,
+      browser,
+      thread,
+      session,
+      warn: (text) => this.warnings.push(text),
+      leftovers: () => null,
+    })
     const { linkKey } = sim.options
     const joining = {
       ...checkJoin(sim.room, { ...browser.joinOptions, linger: 0 }),
@@ -51,7 +45,7 @@ export class SimPage {
       settings: sim.options.settings,
       learnerOnly: browser.isLearnerOnly,
     }
-    this.peer = new PagePeer(joining, this.#platform(session), () => {
+    this.peer = new PagePeer(joining, this.#platform, () => {
       this.#isClosed = true
       sim.world.note(`${thread.name} ends its room: ${this.room.error?.message ?? 'left'}`)
     })
@@ -83,12 +77,12 @@ export class SimPage {
   }
 
   get worker(): SimWorker | null {
-    return this.#port?.worker ?? null
+    return this.#platform.port?.worker ?? null
   }
 
   /** Calls to the host without an answer. */
   get unanswered(): readonly string[] {
-    return [...(this.#port?.unanswered ?? [])]
+    return [...(this.#platform.port?.unanswered ?? [])]
   }
 
   get isClosed(): boolean {
@@ -102,104 +96,16 @@ export class SimPage {
 
   /** The event `pagehide`. `arrives`: whether the browser sends the page's last frames (M1). */
   hide(arrives: boolean): void {
-    this.#sendsGoodbyes = arrives
-    this.#listener?.suspend()
-    this.#sendsGoodbyes = true
+    this.#platform.hide(arrives)
   }
 
   /** The event `freeze`. */
   freeze(): void {
-    this.#listener?.freeze()
+    this.#platform.listener?.freeze()
   }
 
   /** The event `resume`, or `pageshow` after the back/forward cache. */
   show(): void {
-    this.#listener?.resume()
-  }
-
-  get #port(): SimPort | null {
-    return this.#lastPort?.isClosed ? null : this.#lastPort
-  }
-
-  #platform(session: { peerId: string | null }): PagePlatform {
-    const { clock, name } = this.thread
-    const authors = this.#sim.world.prng.fork(`authors ${name}`)
-    return {
-      clock: this.#sim.options.surgery.pageClock?.(clock) ?? clock,
-      timelines: null,
-      siteStorage: { isPersisted: false, check: async () => {}, persist: async () => false },
-      randomAuthor: () => authors.text(),
-      startWorker: () => this.#startWorker(),
-      recallIdentity: () => session.peerId,
-      rememberIdentity: (_room, peerId) => {
-        session.peerId = peerId
-      },
-      beginLife: (claimed, onlost) => this.#beginLife(claimed, onlost),
-      postTabGoodbyes: (_room, _claimed, goodbyes) => this.#sendGoodbyes(goodbyes, ['broadcast']),
-      warn: (text) => this.warnings.push(text),
-      leftovers: () => null,
-      listen: (peer) => {
-        this.#listener = peer
-        return () => {
-          this.#listener = null
-        }
-      },
-    }
-  }
-
-  #startWorker(): Promise<StartedWorker> {
-    this.#workers += 1
-    const thread = this.#sim.createThread(`${this.thread.name}/w${this.#workers}`, this.#browser)
-    this.thread.onDeath(() => thread.die())
-    const port = new SimPort(this.#sim, this.#browser, this.thread, thread)
-    this.#lastPort = port
-    const links = Promise.resolve(() => this.#linksOf(thread))
-    return new Promise((resolve) => this.thread.post(0, 'worker runs', () => resolve({ port, links })))
-  }
-
-  async #beginLife({ peerId, incarnation }: Claimed, onlost: () => void): Promise<() => void> {
-    this.#sim.world.note(`${this.thread.name} is ${peerId} ${lifeOf(incarnation)}`)
-    const lock = await this.#browser.locks.of(this.thread).hold(lifeLockName(peerId, incarnation))
-    if (lock) lock.onlost = onlost
-    return () => lock?.release()
-  }
-
-  /** The simulated network links hosts by itself, so the page has no connections to manage. */
-  #linksOf(worker: Thread): PageLinks {
-    const registrar = this.#sim.registrar?.of(worker) ?? null
-    const sim = this.#sim
-    const others = () => (sim.registrar?.isUp ? sim.tabs.filter(({ isWell, page }) => isWell && page !== this) : [])
-    const isApart = ({ browser }: { browser: SimBrowser }) => sim.ether.isEstranged(browser.id, this.#browser.id)
-    return {
-      get peers() {
-        return {
-          shown: others().map(({ page }) => page.peerId),
-          dialing: others()
-            .filter(isApart)
-            .map(({ page }) => page.peerId),
-        }
-      },
-      registrar: registrar && {
-        lookUp: async () => ({ ok: true, value: await registrar.lookUp() }),
-        register: async (roomId, existing) => ({ ok: true, value: await registrar.register(roomId, existing) }),
-      },
-      sendGoodbyes: (goodbyes) => this.#sendGoodbyes(goodbyes, ['webrtc', 'webrtc-relayed']),
-      updateOptions: () => {},
-      beginAgain: () => {},
-      // Simulated pages send no signals, so a peer without a link never answers.
-      refuseFork: async () => {},
-      kick: () => {},
-      setMembers: () => {},
-      close: () => {},
-    }
-  }
-
-  #sendGoodbyes(goodbyes: readonly Goodbye[], links: readonly Goodbye['link'][]): void {
-    const record = this.worker?.record
-    if (!record || !this.#sendsGoodbyes) return
-    for (const goodbye of goodbyes) {
-      if (links.includes(goodbye.link) && !this.#prng.chance(this.#sim.options.goodbyeLost))
-        this.#sim.sendGoodbye(record, goodbye)
-    }
+    this.#platform.listener?.resume()
   }
 }

@@ -3,7 +3,8 @@ import type { PeerPort } from '../client/page/platform.js'
 import type { HostEvent, Reply } from '../host/page/protocol.js'
 import type { Failure } from '../shared/failure.js'
 import type { SimBrowser } from './browser.js'
-import type { Simulation } from './simulation.js'
+import { copyOf } from './copy.js'
+import type { Stage } from './stage.js'
 import { Channel, type Thread } from './thread.js'
 import { SimWorker } from './worker.js'
 
@@ -13,7 +14,7 @@ export class SimPort implements PeerPort {
   /** Calls to the host without an answer. */
   readonly unanswered = new Set<string>()
   onvariables: PeerPort['onvariables'] = null
-  readonly #sim: Simulation
+  readonly #stage: Stage
   readonly #toWorker: Channel
   readonly #toPage: Channel
   /** The port to the host, before and after `Surgery.port` has changed it. */
@@ -28,15 +29,17 @@ export class SimPort implements PeerPort {
   #calls = 0
 
   /** Starts a worker on `thread`. */
-  constructor(sim: Simulation, browser: SimBrowser, page: Thread, thread: Thread) {
-    const prng = sim.world.prng.fork(`bridge ${thread.name}`)
+  constructor(stage: Stage, browser: SimBrowser, page: Thread, thread: Thread) {
+    const prng = stage.world.prng.fork(`bridge ${thread.name}`)
     const delay = () => prng.tail(0.1, 20)
-    this.#sim = sim
-    this.#toWorker = new Channel(sim.world, thread, delay)
-    this.#toPage = new Channel(sim.world, page, delay)
-    this.worker = new SimWorker(sim, browser, thread, (message) => {
-      const copy = structuredClone(message)
-      this.#toPage.post(copy.comity === 'event' ? `event ${copy.event.type}` : copy.comity, () => this.#hear(copy))
+    this.#stage = stage
+    this.#toWorker = new Channel(stage.world, thread, delay)
+    this.#toPage = new Channel(stage.world, page, delay)
+    this.worker = new SimWorker(stage, browser, thread, (message) => {
+      const copy = copyOf(message)
+      const label = copy.comity === 'event' ? `event ${copy.event.type}` : copy.comity
+      stage.bridged?.(label)
+      this.#toPage.post(label, () => this.#hear(copy))
     })
     this.#intact = {
       onevent: null,
@@ -54,7 +57,7 @@ export class SimPort implements PeerPort {
         thread.die()
       },
     }
-    this.#host = sim.options.surgery.port?.(this.#intact, page.clock) ?? this.#intact
+    this.#host = stage.options.surgery.port?.(this.#intact, page.clock) ?? this.#intact
   }
 
   get isClosed(): boolean {
@@ -105,8 +108,10 @@ export class SimPort implements PeerPort {
   }
 
   #post<M>(label: string, message: M, receive: (copy: M) => void): void {
-    const copy = structuredClone(message)
-    if (!this.#isClosed) this.#toWorker.post(label, () => receive(copy))
+    const copy = copyOf(message)
+    if (this.#isClosed) return
+    this.#stage.bridged?.(label)
+    this.#toWorker.post(label, () => receive(copy))
   }
 
   /** Like comlink: sends a message, and returns the value of the promise. */
@@ -115,10 +120,10 @@ export class SimPort implements PeerPort {
       this.#post(label, message, (request) => {
         answer(request).then(
           (reply) => {
-            const copy = structuredClone(reply)
+            const copy = copyOf(reply)
             this.#toPage.post(`answer ${label}`, () => resolve(copy))
           },
-          (error: unknown) => this.#sim.world.convict('uncaught', `${label}: ${String(error)}`),
+          (error: unknown) => this.#stage.world.convict('uncaught', `${label}: ${String(error)}`),
         )
       })
     })

@@ -20,12 +20,15 @@ interface Carrier {
 export class SimRegistrar {
   readonly #world: World
   readonly #prng: Prng
+  readonly #delay: readonly [typical: number, max: number]
   #roomId: string | null = null
   #settledAt = 0
   #isUp = true
   readonly #carriers: Carrier[] = []
 
-  constructor(world: World) {
+  /** `delay` is the typical time from a client to the server, ms. */
+  constructor(world: World, delay = 15) {
+    this.#delay = [delay, 20 * delay]
     this.#world = world
     this.#prng = world.prng.fork('registrar')
   }
@@ -88,10 +91,11 @@ export class SimRegistrar {
       const attempt = () => {
         if (thread.isDead) return
         const result = this.#isUp ? answer() : null
-        if (result) thread.post(this.#prng.tail(15, 300), `registrar answers ${label}`, () => resolve(result.value))
+        if (result)
+          thread.post(this.#prng.tail(...this.#delay), `registrar answers ${label}`, () => resolve(result.value))
         else this.#world.after(300, `${thread.name} asks again`, attempt)
       }
-      this.#world.after(this.#prng.tail(15, 300), `${thread.name} asks registrar`, attempt)
+      this.#world.after(this.#prng.tail(...this.#delay), `${thread.name} asks registrar`, attempt)
     })
   }
 }

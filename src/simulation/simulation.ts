@@ -3,20 +3,13 @@
  * client are the real ones. Time, threads, links, disks, locks and the signaling server are
  * doubles, which one seed controls.
  */
-import type { HostPort } from '../bridge/protocol.js'
-import { defaultSnapshotSizes, type SnapshotSizes } from '../host/log/state-machine.js'
-import type { Goodbye } from '../host/page/protocol.js'
-import type { Abilities } from '../host/wire/abilities.js'
-import type { Self } from '../host/wire/peers.js'
+import { defaultSnapshotSizes } from '../host/log/state-machine.js'
 import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import { defaultSettings } from '../machine/settings.js'
-import type { Network } from '../network/link.js'
 import type { Entry, PeerId } from '../raft/entry.js'
-import type { Clock } from '../shared/instant.js'
-import type { Storage, StoredState, WriteBatch } from '../storage/storage.js'
-import type { LockService } from '../tabs/browser.js'
-import { coverWrite } from './branches.js'
+import type { StoredState, WriteBatch } from '../storage/storage.js'
+import { coverFrame, coverWrite } from './branches.js'
 import { SimBrowser } from './browser.js'
 import { BeliefChecker } from './checkers/belief.js'
 import { FenceRegister } from './checkers/fence.js'
@@ -31,40 +24,22 @@ import { historyKey } from './history-key.js'
 import { Ether, fairWeather, type Weather } from './network.js'
 import type { SimPage } from './page.js'
 import { SimRegistrar } from './registrar.js'
+import type { OpenPage, Stage, StageOptions, Surgery } from './stage.js'
 import { SimTab } from './tab.js'
 import { Thread } from './thread.js'
 import type { Trace } from './trace.js'
 import type { HostRecord } from './worker.js'
 import { World } from './world.js'
 
-/**
- * Changes to the real code or its doubles: bugs, to prove that the checkers find them, and other
- * versions. Empty in normal runs.
- */
-export interface Surgery {
-  readonly storage?: (storage: Storage) => Storage
-  readonly hostClock?: (clock: Clock) => Clock
-  readonly pageClock?: (clock: Clock) => Clock
-  readonly locks?: (locks: LockService) => LockService
-  /** What code of another version can do. */
-  readonly abilities?: (self: Self) => Partial<Abilities>
-  readonly network?: (network: Network, self: Self) => Network
-  readonly port?: (port: HostPort, clock: Clock) => HostPort
-}
+export type { Surgery }
 
-export interface SimulationOptions {
+export interface SimulationOptions extends StageOptions {
   readonly settings: RoomSettings
   readonly weather: Weather
   /** Whether there is a signaling server. Without one, browsers do not meet. */
   readonly registrar: boolean
-  /** How often the last frame of a closing page is lost, from 0 to 1. */
-  readonly goodbyeLost: number
-  readonly snapshotSizes: SnapshotSizes
-  /** A room without a request for this long, ms, is idle (M6). Null for the real time. */
-  readonly idleAfter: number | null
   /** The key of relayed links in a private room (K8). Null in an open room. */
   readonly linkKey: Uint8Array | null
-  readonly surgery: Surgery
 }
 
 export const defaultOptions: SimulationOptions = {
@@ -81,7 +56,7 @@ export const defaultOptions: SimulationOptions = {
 /** The most frames that may be on their way. No room of six tabs needs more. */
 const loadMax = 20_000
 
-export class Simulation {
+export class Simulation implements Stage {
   readonly room = 'room'
   readonly world: World
   readonly options: SimulationOptions
@@ -106,6 +81,7 @@ export class Simulation {
     this.ether = new Ether(this.world, this.options.weather)
     this.registrar = this.options.registrar ? new SimRegistrar(this.world) : null
     this.ether.signaling = () => this.registrar?.isUp ?? false
+    this.ether.onframe = (frame) => coverFrame(this.world.coverage, frame)
     this.logMatching = new LogMatchingChecker(this.world)
     this.checkers = new CheckersByHistory(this.world, this.logMatching, (peerId) => this.#diskOf(peerId))
     this.belief = new BeliefChecker(this.world, this.log, (record) => this.checkers.of(record).log)
@@ -183,21 +159,9 @@ export class Simulation {
     this.checkers.of(record).log.applied(record, entry, machine, this.hosts)
   }
 
-  /**
-   * The goodbye of a page does not use its worker (M1). It goes to the other tab's worker, or to
-   * the other page.
-   */
-  sendGoodbye(record: HostRecord, { peerId, link, frame }: Goodbye): void {
-    const delay = this.world.prng
-      .fork(`goodbye ${this.world.events} ${peerId}`)
-      .tail(link === 'broadcast' ? 1 : 10, 200)
-    if (link === 'broadcast') {
-      this.ether.lastWord(record.network, peerId, frame, delay)
-      return
-    }
-    const to = this.tabs.find((tab) => tab.isOpen && tab.page.peerId === peerId)
-    to?.page.thread.post(delay, 'goodbye', () => to.page.connection.pageFrame(record.self.peerId, frame))
-    this.ether.lastWord(record.network, peerId, null, delay + 1)
+  pagesReachedBy(): readonly OpenPage[] {
+    const open = this.tabs.filter(({ isOpen }) => isOpen)
+    return open.map(({ page, browser, isWell }) => ({ peer: page.peer, thread: page.thread, browser, isWell }))
   }
 
   /** Includes lost disks, since earlier commits relied on them. */

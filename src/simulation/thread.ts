@@ -32,12 +32,13 @@ export class Thread {
   /** Timers fire only at multiples of this, ms, as in hidden pages. 0: no such limit. */
   timerGrain = 0
 
-  constructor(world: World, name: string, device: DeviceClock) {
+  /** `monotonic` is what the thread's `performance.now()` says at this moment, ms. Default: a random time. */
+  constructor(world: World, name: string, device: DeviceClock, monotonic?: number) {
     this.#world = world
     this.name = name
     this.#device = device
     this.#prng = world.prng.fork(`thread ${name}`)
-    this.#origin = this.#prng.between(-1_000_000, 0)
+    this.#origin = monotonic === undefined ? this.#prng.between(-1_000_000, 0) : device.now.monotonic - monotonic
   }
 
   readonly clock: Clock = {

@@ -1,5 +1,4 @@
 import { type DownReason, frameBytesMax, type Lane, type Link, type LinkKind } from '../network/link.js'
-import { coverFrame } from './branches.js'
 import type { SimNetwork, Station } from './network.js'
 import type { World } from './world.js'
 
@@ -13,6 +12,7 @@ export interface Conditions {
   /** How long an end takes to notice that the link is broken, ms. */
   readonly lostAfter: () => number
   readonly isBlocked: (from: Station, to: Station) => boolean
+  readonly sent: (frame: Uint8Array) => void
   /** Called for each frame before it is sent. True breaks the link. */
   readonly breaksUnder: (lane: Lane) => boolean
   /** Called for each frame. True if the frame needs no further delivery. */
@@ -165,7 +165,7 @@ export class LinkEnd implements Link {
       return
     }
     const copy = frame.slice()
-    coverFrame(this.#world.coverage, copy)
+    this.#conditions.sent(copy)
     if (this.#conditions.breaksUnder(lane)) {
       this.break()
       this.#other?.break()

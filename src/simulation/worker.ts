@@ -5,13 +5,14 @@ import type { Self } from '../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import type { Failure } from '../shared/failure.js'
 import { lifeOf } from '../shared/life.js'
+import { MemoryVariables } from '../storage/memory-variables.js'
 import type { LockService, PeerLife } from '../tabs/browser.js'
 import { claimIdentity } from '../tabs/identity.js'
 import type { HostWiring, TabStorage } from '../tabs/platform.js'
 import { TabPeer } from '../tabs/tab-peer.js'
 import type { SimBrowser } from './browser.js'
 import type { SimNetwork } from './network.js'
-import type { Simulation } from './simulation.js'
+import type { Stage } from './stage.js'
 import type { Thread } from './thread.js'
 
 /** A host as the checkers see it. */
@@ -29,32 +30,32 @@ export interface HostRecord {
 export class SimWorker {
   readonly thread: Thread
   readonly peer: TabPeer
-  readonly #sim: Simulation
+  readonly #stage: Stage
   readonly #browser: SimBrowser
   readonly #records: HostRecord[] = []
 
   /** `post` sends a message to the page. */
-  constructor(sim: Simulation, browser: SimBrowser, thread: Thread, post: (message: WorkerMessage) => void) {
-    this.#sim = sim
+  constructor(stage: Stage, browser: SimBrowser, thread: Thread, post: (message: WorkerMessage) => void) {
+    this.#stage = stage
     this.#browser = browser
     this.thread = thread
     const intact = browser.locks.of(thread)
-    const locks = sim.options.surgery.locks?.(intact) ?? intact
+    const locks = stage.options.surgery.locks?.(intact) ?? intact
     this.peer = new TabPeer({
       locks,
       clock: thread.clock,
       claim: (request) => this.#claim(request, locks),
-      openVariables: () => browser.variables,
+      openVariables: (_room, storage) => (storage === 'memory' ? new MemoryVariables() : browser.variables),
       createHost: (wiring, _room, { linkKey }) => this.#createHost(wiring, linkKey),
       peerGone: (life) => this.#peerGone(life),
       machineVersion: (self) => this.#abilities(self).canApply,
-      randomText: () => `room-${sim.world.prng.fork(`room of ${thread.name}`).text()}`,
+      randomText: () => `room-${stage.world.prng.fork(`room of ${thread.name}`).text()}`,
       post: (message) => {
         if (message.comity === 'lost' && !message.failure)
-          sim.world.coverage.hit('host lost its identity to another tab')
+          stage.world.coverage.hit('host lost its identity to another tab')
         post(message)
       },
-      report: (error) => sim.world.convict('uncaught', `${thread.name}: ${String(error)}`),
+      report: (error) => stage.world.convict('uncaught', `${thread.name}: ${String(error)}`),
     })
   }
 
@@ -67,34 +68,40 @@ export class SimWorker {
     return this.#records
   }
 
-  async #claim({ room, preferred }: ClaimRequest, locks: LockService): Promise<TabStorage> {
-    const store = this.#browser.identitiesOf(this.thread, this.#sim.options.surgery.storage)
+  async #claim({ room, preferred, storage }: ClaimRequest, locks: LockService): Promise<TabStorage> {
+    const inMemory = storage === 'memory'
+    const disks = inMemory ? this.#browser.createMemory() : this.#browser
+    const store = disks.identitiesOf(this.thread, this.#stage.options.surgery.storage)
     // The simulated list of identities has no connection that could be lost or closed.
     const identities = {
       ...store,
+      ...(inMemory && { browserId: async () => this.#browser.id }),
       whenLost: () => {},
       close: () => {},
-      touch: async (peerId: string) => this.#browser.touch(peerId, this.thread),
+      touch: async (peerId: string) => disks.touch(peerId, this.thread),
     }
     const browserId = await identities.browserId()
-    const claim = await claimIdentity({ room, locks, identities, clock: this.thread.clock }, preferred)
+    const claim = await claimIdentity(
+      { room, locks, identities, clock: this.thread.clock },
+      inMemory ? null : preferred,
+    )
     return {
       claim,
       identities,
       browserId,
-      storage: 'indexeddb',
-      merges: this.#browser.mergesOf(this.thread),
-      cleanupStore: this.#browser.cleanupStoreOf(this.thread),
+      storage,
+      merges: disks.mergesOf(this.thread),
+      cleanupStore: inMemory ? null : disks.cleanupStoreOf(this.thread),
     }
   }
 
   #abilities(self: Self): Abilities {
-    return { ...productAbilities, ...this.#sim.options.surgery.abilities?.(self) }
+    return { ...productAbilities, ...this.#stage.options.surgery.abilities?.(self) }
   }
 
   #createHost(wiring: HostWiring, linkKey: Uint8Array | null): Host {
     const { self, listener } = wiring
-    const { surgery, snapshotSizes, idleAfter } = this.#sim.options
+    const { surgery, snapshotSizes, idleAfter } = this.#stage.options
     const { peerId, incarnation } = self
     const station = {
       peerId,
@@ -103,8 +110,8 @@ export class SimWorker {
       thread: this.thread,
       isResident: self.resident,
     }
-    const network = this.#sim.ether.join(station)
-    const histories = this.#sim.world.prng.fork(`histories of ${peerId} ${lifeOf(incarnation)}`)
+    const network = this.#stage.ether.join(station)
+    const histories = this.#stage.world.prng.fork(`histories of ${peerId} ${lifeOf(incarnation)}`)
     const host = new Host({
       ...wiring,
       clock: surgery.hostClock?.(this.thread.clock) ?? this.thread.clock,
@@ -115,55 +122,55 @@ export class SimWorker {
         linkKey,
         patience: self.resident ? residentPatienceMs : patienceMs,
       }),
-      seed: this.#sim.world.prng.fork(`host ${peerId} ${lifeOf(incarnation)}`).uint32(),
+      seed: this.#stage.world.prng.fork(`host ${peerId} ${lifeOf(incarnation)}`).uint32(),
       randomText: () => histories.text(),
       snapshotSizes,
       ...(idleAfter !== null && { idleAfter }),
       abilities: this.#abilities(self),
       emit: (event) => {
         if (event.type === 'reset' && event.successor) {
-          this.#sim.world.coverage.hit('host went over to another history')
-          this.#sim.world.note(`${peerId} leaves its history for ${event.successor.roomId}`)
+          this.#stage.world.coverage.hit('host went over to another history')
+          this.#stage.world.note(`${peerId} leaves its history for ${event.successor.roomId}`)
         }
         wiring.emit(event)
       },
       listener: {
         ...listener,
         foundedAnew: (lineage) => {
-          this.#sim.world.note(`${peerId} founds the room anew as ${lineage.roomId}`)
+          this.#stage.world.note(`${peerId} founds the room anew as ${lineage.roomId}`)
           listener?.foundedAnew?.(lineage)
         },
         handedOver: (to) => {
-          this.#sim.world.coverage.hit('host handed leadership to a better peer')
-          this.#sim.world.note(`${peerId} hands over to ${to}`)
+          this.#stage.world.coverage.hit('host handed leadership to a better peer')
+          this.#stage.world.note(`${peerId} hands over to ${to}`)
         },
-        applied: (entry, machine) => this.#sim.applied(record, entry, machine),
+        applied: (entry, machine) => this.#stage.applied(record, entry, machine),
         stopped: (failure) => {
           record.stopped = failure
-          this.#sim.world.coverage.hit(failure ? `host stopped: ${failure.code}` : 'host left')
-          this.#sim.world.note(`host ${peerId} stops${failure ? `: ${failure.message}` : ''}`)
+          this.#stage.world.coverage.hit(failure ? `host stopped: ${failure.code}` : 'host left')
+          this.#stage.world.note(`host ${peerId} stops${failure ? `: ${failure.message}` : ''}`)
           // A failed assertion is a bug, unlike a failed disk.
           if (failure?.message.startsWith('this peer stopped itself'))
-            this.#sim.world.convict('invariant', failure.message)
+            this.#stage.world.convict('invariant', failure.message)
           listener?.stopped?.(failure)
         },
       },
     })
     const record: HostRecord = { self, host, thread: this.thread, browser: this.#browser, network, stopped: undefined }
     this.#records.push(record)
-    this.#sim.hostStarted(record)
-    if (self.resident) this.#sim.world.note(`${this.thread.name} takes in ${peerId}`)
+    this.#stage.hostStarted(record)
+    if (self.resident) this.#stage.world.note(`${this.thread.name} takes in ${peerId}`)
     return host
   }
 
   #secretOf({ peerId, incarnation }: Self): Uint8Array {
-    const prng = this.#sim.world.prng.fork(`secret ${peerId} ${lifeOf(incarnation)}`)
+    const prng = this.#stage.world.prng.fork(`secret ${peerId} ${lifeOf(incarnation)}`)
     return Uint8Array.from({ length: 32 }, () => prng.integer(0, 255))
   }
 
   #peerGone(life: PeerLife): void {
-    this.#sim.world.coverage.hit('host proof of death')
-    this.#sim.world.note(`${this.thread.name} has proof that ${life.peerId} ${lifeOf(life.incarnation)} is dead`)
+    this.#stage.world.coverage.hit('host proof of death')
+    this.#stage.world.note(`${this.thread.name} has proof that ${life.peerId} ${lifeOf(life.incarnation)} is dead`)
     for (const { network } of this.#records) network.peerGone(life.peerId, lifeOf(life.incarnation))
   }
 }

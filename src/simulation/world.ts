@@ -1,4 +1,5 @@
 import { Coverage } from './coverage.js'
+import { settled } from './macrotask.js'
 import { Prng } from './prng.js'
 import { Trace } from './trace.js'
 
@@ -119,31 +120,6 @@ export class World {
     }
     await settled()
     for (const check of this.#checks) check()
-  }
-}
-
-/**
- * Resolves when no microtask is left, since a macrotask begins only then. So all consequences of an
- * event's promises happen before the next event, and the list alone decides the order.
- */
-function settled(): Promise<void> {
-  return new Promise((resolve) => macrotask(resolve))
-}
-
-const macrotask: (run: () => void) => void = createMacrotask()
-
-/**
- * The fastest macrotask without throttling: Node's `setImmediate`, or a message to the own port.
- */
-function createMacrotask(): (run: () => void) => void {
-  const { setImmediate } = globalThis as { setImmediate?: (run: () => void) => unknown }
-  if (setImmediate) return (run) => void setImmediate(run)
-  const { port1, port2 } = new MessageChannel()
-  const waiting: (() => void)[] = []
-  port1.onmessage = () => waiting.shift()?.()
-  return (run) => {
-    waiting.push(run)
-    port2.postMessage(null)
   }
 }
 

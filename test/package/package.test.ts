@@ -169,13 +169,16 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
 })
 
 describe('in Node', () => {
-  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft'])('%s can be imported', async (name) => {
-    const imported = await consumer.node(
-      `const module = await import('${name}'); console.log(Object.keys(module).length)`,
-    )
-    expect(imported.status, imported.text).toBe(0)
-    expect(Number(imported.stdout)).toBeGreaterThan(0)
-  })
+  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing'])(
+    '%s can be imported',
+    async (name) => {
+      const imported = await consumer.node(
+        `const module = await import('${name}'); console.log(Object.keys(module).length)`,
+      )
+      expect(imported.status, imported.text).toBe(0)
+      expect(Number(imported.stdout)).toBeGreaterThan(0)
+    },
+  )
 
   it('has the command of the signaling server', async () => {
     const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', 'signal', '--help')

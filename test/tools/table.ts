@@ -1,6 +1,8 @@
 /** The tools that the package has to work in, each with its version and the few lines of configuration that it needs. */
+
 import type { Project } from './project.js'
 import { ours } from './project.js'
+import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
 export interface Tool {
@@ -120,6 +122,9 @@ export const tools = {
       await share(await project.serve('dist'))
     },
   },
+  jest29: jest('29.7.0'),
+  jest30: jest('30.5.2'),
+  vitest,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),
   'typescript5.7': typescript('5.7.3', 'nodenext', 'bundler'),
   'typescript5.8': typescript('5.8.3', 'nodenext', 'bundler'),

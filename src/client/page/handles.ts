@@ -1,3 +1,5 @@
+import type { Clock, Timer } from '../../shared/instant.js'
+
 /**
  * The open handles of a page on one room. Their peer lingers: it leaves the room some time after
  * the last handle was removed, unless another one is added before.
@@ -5,10 +7,12 @@
 export class Handles {
   readonly #open = new Set<object>()
   readonly #leave: () => Promise<void>
-  #timer: ReturnType<typeof setTimeout> | null = null
+  readonly #clock: Clock
+  #timer: Timer | null = null
 
   /** `leave` is called when the peer has lingered for long enough. */
-  constructor(leave: () => Promise<void>) {
+  constructor(clock: Clock, leave: () => Promise<void>) {
+    this.#clock = clock
     this.#leave = leave
   }
 
@@ -27,11 +31,11 @@ export class Handles {
     if (!this.isEmpty) return
     this.stopLingering()
     if (linger === 0) await this.#leave()
-    else this.#timer = setTimeout(this.#leave, linger)
+    else this.#timer = this.#clock.after(linger, this.#leave)
   }
 
   stopLingering(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timer?.cancel()
     this.#timer = null
   }
 }

@@ -53,7 +53,7 @@ export class PagePeer implements SharedRoom {
   #joining: Joining
   readonly #platform: PagePlatform
   readonly #onClosed: () => void
-  readonly #handles = new Handles(() => this.#leaveOnce())
+  readonly #handles: Handles
   readonly #peerChanged = new Set<() => void>()
   readonly #failures = new Set<(failure: Failure) => void>()
   #claimed: Claimed | null = null
@@ -77,6 +77,7 @@ export class PagePeer implements SharedRoom {
   constructor(joining: Joining, platform: PagePlatform, onClosed: () => void) {
     this.connection = new RoomConnection(platform.clock, platform.timelines)
     this.variables = new PageVariables(() => Math.floor(platform.clock.now().wall), platform.randomAuthor)
+    this.#handles = new Handles(platform.clock, () => this.#leaveOnce())
     this.#platform = platform
     this.#joining = joining
     this.#onClosed = onClosed

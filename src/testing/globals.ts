@@ -1,0 +1,38 @@
+/** The globals that rooms need and that Jest's jsdom lacks. */
+import { UnsupportedError } from '../client/errors.js'
+import { nodeModule } from '../simulation/macrotask.js'
+
+type Encoders = Pick<typeof globalThis, 'TextEncoder' | 'TextDecoder'>
+
+/** Adds Node's encoders and WebCrypto where they are missing. Replaces nothing that is there. */
+export function supplyGlobals(): void {
+  const util = nodeModule<Encoders>('node:util')
+  const webcrypto = nodeModule<{ webcrypto: Crypto }>('node:crypto')?.webcrypto
+  if (!util || !webcrypto) return
+  supply(globalThis, 'TextEncoder', inThisRealm(util.TextEncoder))
+  supply(globalThis, 'TextDecoder', util.TextDecoder)
+  supply(globalThis, 'crypto', webcrypto)
+  supply(crypto, 'subtle', webcrypto.subtle)
+  supply(crypto, 'randomUUID', () => webcrypto.randomUUID())
+}
+
+/** Throws an `UnsupportedError` if something is missing that could not be supplied. */
+export function requireGlobals(): void {
+  supplyGlobals()
+  if (typeof TextEncoder === 'undefined')
+    throw new UnsupportedError('workers', "comity/testing needs Node 20.16, 22.3 or later under Jest's jsdom")
+}
+
+function supply(owner: object, name: string, value: unknown): void {
+  if (Reflect.get(owner, name) === undefined)
+    Object.defineProperty(owner, name, { value, writable: true, configurable: true })
+}
+
+/** Node's own encoder returns arrays that fail `instanceof Uint8Array` in Jest's sandbox. */
+function inThisRealm(Encoder: typeof TextEncoder): typeof TextEncoder {
+  return class extends Encoder {
+    override encode(text?: string): Uint8Array<ArrayBuffer> {
+      return new Uint8Array(super.encode(text))
+    }
+  }
+}

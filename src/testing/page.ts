@@ -1,0 +1,108 @@
+import { ComityError } from '../client/errors.js'
+import { type forget, installed, type join } from '../client/join.js'
+import { disposable, type Subscription } from '../client/observable.js'
+import type { Joining } from '../client/options.js'
+import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
+import type { Thread } from '../simulation/thread.js'
+import type { World } from '../simulation/world.js'
+import { checkDuration } from './duration.js'
+import type { Seat, TestRoom, Visitor } from './room.js'
+
+/** A page in a tab of its own. It can join any number of rooms. */
+export interface TestPage {
+  /** The name of its browser, for `partition` and for further tabs. */
+  readonly browser: string
+  /** As `join` of `comity`, in this page. Rejects with the code `room-left` once the page has ended. */
+  readonly join: typeof join
+  /** As `forget` of `comity`, in this page. */
+  readonly forget: typeof forget
+  /**
+   * Makes `join` and `forget` of `comity` use this page, until the result is disposed or the network
+   * is closed. Of several installed pages the last one counts.
+   */
+  install(): Subscription
+  /** Closes the tab. Its peers say goodbye, so that its locks are free at once. */
+  close(): void
+  /** Ends the page without a goodbye. Its rooms fall silent, and their calls never settle, except `leave`. */
+  crash(): void
+  /** Stops the page's peers for this many virtual ms, without notice. Throws `TypeError` or `RangeError`. */
+  freeze(ms: number): void
+}
+
+/** What a page needs of its network. */
+export interface PageSurroundings extends Pick<RoomsPlatform, 'keysOf'> {
+  readonly world: World
+  roomOf(joining: Joining): TestRoom
+  seats(): readonly Seat[]
+}
+
+export class MemoryPage implements TestPage {
+  readonly browser: string
+  readonly join: typeof join
+  readonly forget: typeof forget
+  readonly #network: PageSurroundings
+  readonly #thread: Thread
+  readonly #rooms: PageRooms
+  readonly #installations = new Set<Subscription>()
+  #isDiscarded = false
+
+  constructor(network: PageSurroundings, browser: string, visitor: Visitor) {
+    this.browser = browser
+    this.#network = network
+    this.#thread = visitor.thread
+    this.#rooms = createRooms({
+      require: () => this.#requireOpen(),
+      keysOf: network.keysOf,
+      createPeer: (joining, onClosed) => network.roomOf(joining).createPeer(visitor, joining, onClosed),
+      forgetRoom: async (joining) => network.roomOf(joining).forget(visitor),
+    })
+    this.join = this.#rooms.join
+    this.forget = this.#rooms.forget
+  }
+
+  install(): Subscription {
+    if (this.#isDiscarded) this.#requireOpen()
+    const entry = { ...this.#rooms }
+    installed.push(entry)
+    const installation = disposable(() => {
+      if (this.#installations.delete(installation)) installed.splice(installed.indexOf(entry), 1)
+    })
+    this.#installations.add(installation)
+    return installation
+  }
+
+  close(): void {
+    for (const { platform } of this.#seats) platform.hide(true)
+    this.#thread.die()
+  }
+
+  crash(): void {
+    this.#thread.die()
+  }
+
+  freeze(ms: number): void {
+    checkDuration(ms, 'ms')
+    const threads = [this.#thread, ...this.#seats.flatMap(({ platform }) => platform.port?.worker.thread ?? [])]
+    for (const thread of threads) thread.freeze()
+    this.#network.world.after(ms, `${this.#thread.name} thaws`, () => {
+      for (const thread of threads) thread.thaw()
+    })
+  }
+
+  /** Ends the page with its network. */
+  discard(): void {
+    this.#isDiscarded = true
+    this.crash()
+    for (const installation of this.#installations) installation.dispose()
+  }
+
+  get #seats(): readonly Seat[] {
+    return this.#network.seats().filter(({ thread }) => thread === this.#thread)
+  }
+
+  #requireOpen(): void {
+    if (this.#isDiscarded) throw new ComityError('room-left', 'the test network of this page is closed')
+    if (this.#thread.isDead)
+      throw new ComityError('room-left', 'this test page has ended: open another tab by network.page(page.browser)')
+  }
+}

@@ -1,0 +1,199 @@
+import { ComityError } from '../client/errors.js'
+import type { Joining } from '../client/options.js'
+import { PagePeer } from '../client/page/peer.js'
+import type { RoomHandle } from '../client/room-handle.js'
+import { defaultSnapshotSizes } from '../host/log/state-machine.js'
+import type { Value } from '../shared/value.js'
+import { SimBrowser } from '../simulation/browser.js'
+import type { DeviceClockOptions } from '../simulation/clock.js'
+import { Ether } from '../simulation/network.js'
+import { SimPlatform } from '../simulation/platform.js'
+import { SimRegistrar } from '../simulation/registrar.js'
+import type { OpenPage, Stage, StageOptions } from '../simulation/stage.js'
+import { Thread } from '../simulation/thread.js'
+import type { HostRecord } from '../simulation/worker.js'
+import type { World } from '../simulation/world.js'
+import { MemoryLeftovers } from './leftovers.js'
+
+/** What the rooms of a network share. */
+export interface Surroundings {
+  readonly world: World
+  readonly clock: DeviceClockOptions
+  /** Between two browsers, in one direction, ms. */
+  readonly latency: number
+  /** The number of the browser's group in the present partition. */
+  groupOf(browserId: string): number
+}
+
+/** A page, as its rooms see it. */
+export interface Visitor {
+  readonly browserId: string
+  readonly thread: Thread
+}
+
+/** The peer of a page in this room. */
+export interface Seat extends OpenPage {
+  readonly platform: SimPlatform
+  /** When the page began to join, virtual ms. */
+  readonly since: number
+}
+
+/** What one browser has stored of the room. */
+interface Site {
+  readonly browser: SimBrowser
+  readonly leftovers: MemoryLeftovers
+}
+
+/** The delay between tabs of one browser, ms. */
+const tabDelay = 0.1
+/** The longest time until a peer notices a broken link, ms. WebRTC takes seconds, which tests need not wait for. */
+const lostWithin = 100
+/** How long a page counts as a newcomer, ms. A join takes a few heartbeats, unless it waits for other peers. */
+const joinedWithin = 500
+/** Messages between page and worker that also flow in a room at rest. */
+const periodic = /^(event|notice) (ask|alive|heard|members)$/
+
+/** One room of a test network: its links, its register at the signaling server, and its disks. */
+export class TestRoom implements Stage {
+  readonly name: string
+  readonly world: World
+  readonly ether: Ether
+  readonly registrar: SimRegistrar
+  readonly options: StageOptions = { goodbyeLost: 0, snapshotSizes: defaultSnapshotSizes, idleAfter: null, surgery: {} }
+  /** When a page and its worker last had news for each other, virtual ms. */
+  lastNewsAt = 0
+  /** When the last host has started, virtual ms. */
+  lastStartAt = 0
+  readonly #surroundings: Surroundings
+  readonly #number: number
+  readonly #sites = new Map<string, Site>()
+  readonly #sessions = new Map<Thread, { peerId: string | null }>()
+  readonly #seats = new Set<Seat>()
+  #hosts: HostRecord[] = []
+  #peers = 0
+
+  /** `number` tells this room from the others of its network, also from private ones of the same name. */
+  constructor(surroundings: Surroundings, name: string, number: number) {
+    const { world, latency } = surroundings
+    this.name = name
+    this.world = world
+    this.ether = new Ether(world, { tabDelay, remoteDelay: latency, connect: latency, lostWithin })
+    this.registrar = new SimRegistrar(world, latency)
+    this.#surroundings = surroundings
+    this.#number = number
+  }
+
+  /** The peers of open pages. */
+  get seats(): readonly Seat[] {
+    return [...this.#seats].filter(({ thread }) => !thread.isDead)
+  }
+
+  /** The hosts that run, including those that carry on the log of a closed tab. */
+  get hosts(): readonly HostRecord[] {
+    this.#hosts = this.#hosts.filter(({ stopped, thread }) => stopped === undefined && !thread.isDead)
+    return this.#hosts
+  }
+
+  /** Whether a page has just begun to join, and is not ready yet. */
+  get hasNewcomer(): boolean {
+    const isNew = ({ since }: Seat) => this.world.now - since < joinedWithin
+    return this.seats.some((seat) => isNew(seat) && seat.peer.connection.status?.phase !== 'ready')
+  }
+
+  groupOf({ id }: SimBrowser): number {
+    return this.#surroundings.groupOf(id)
+  }
+
+  createPeer({ browserId, thread }: Visitor, joining: Joining, onClosed: () => void): PagePeer {
+    const { browser, leftovers } = this.#siteOf(browserId)
+    // A signaling server forgets a room that is gone. This one does so at once.
+    const isStored = [...this.#sites.values()].some((site) => site.browser.roomId !== null)
+    if (!isStored && this.hosts.length === 0 && this.seats.every(({ peer }) => peer.leaving)) this.registrar.forget()
+    const session = this.#sessions.get(thread) ?? { peerId: null }
+    this.#sessions.set(thread, session)
+    this.#peers += 1
+    const platform = new SimPlatform(this, {
+      name: `${thread.name}/room${this.#number}.${this.#peers}`,
+      browser,
+      thread,
+      session,
+      warn: (text) => console.warn(text),
+      leftovers: () => leftovers.of(thread),
+    })
+    const peer = new MortalPeer(thread, joining, platform, () => {
+      this.#seats.delete(seat)
+      onClosed()
+    })
+    const seat: Seat = { peer, platform, browser, thread, isWell: true, since: this.world.now }
+    this.#seats.add(seat)
+    return peer
+  }
+
+  /** Deletes what the page's browser has of the room. Throws `conflict` while one of its tabs has it open. */
+  forget({ browserId, thread }: Visitor): void {
+    const { browser, leftovers } = this.#siteOf(browserId)
+    if (this.seats.some((seat) => seat.browser === browser && seat.thread !== thread)) {
+      const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
+      throw new ComityError('conflict', message)
+    }
+    browser.forgetRoom()
+    leftovers.clear()
+    this.#sessions.delete(thread)
+  }
+
+  /** Cuts and mends links, so that they follow the present partition. */
+  regroup(): void {
+    const browsers = [...this.#sites.values()].map(({ browser }) => browser)
+    for (const [i, a] of browsers.entries()) {
+      for (const b of browsers.slice(i + 1)) {
+        if (this.groupOf(a) === this.groupOf(b)) this.ether.reconcile(a.id, b.id)
+        else this.ether.estrange(a.id, b.id)
+      }
+    }
+  }
+
+  pagesReachedBy(browser: SimBrowser): readonly OpenPage[] {
+    return this.seats.filter((seat) => this.groupOf(seat.browser) === this.groupOf(browser))
+  }
+
+  createThread(name: string, browser: SimBrowser): Thread {
+    return new Thread(this.world, name, browser.clock)
+  }
+
+  hostStarted(record: HostRecord): void {
+    this.#hosts.push(record)
+    this.lastStartAt = this.world.now
+  }
+
+  applied(): void {
+    this.lastNewsAt = this.world.now
+  }
+
+  bridged(label: string): void {
+    if (!periodic.test(label)) this.lastNewsAt = this.world.now
+  }
+
+  #siteOf(browserId: string): Site {
+    const known = this.#sites.get(browserId)
+    if (known) return known
+    const browser = new SimBrowser(this.world, browserId, this.#surroundings.clock)
+    const site = { browser, leftovers: new MemoryLeftovers() }
+    this.#sites.set(browserId, site)
+    this.regroup()
+    return site
+  }
+}
+
+/** The test's code outlives a page, and its clean-up must not wait for a goodbye that a dead page cannot say. */
+class MortalPeer extends PagePeer {
+  readonly #death: Promise<void>
+
+  constructor(thread: Thread, ...parts: ConstructorParameters<typeof PagePeer>) {
+    super(...parts)
+    this.#death = new Promise((resolve) => thread.onDeath(resolve))
+  }
+
+  override release(handle: RoomHandle<Value>): Promise<void> {
+    return Promise.race([super.release(handle), this.#death])
+  }
+}

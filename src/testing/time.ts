@@ -1,0 +1,79 @@
+/** Runs a `World`: in step with real time, and ahead of it on request. */
+import { nodeModule, settled } from '../simulation/macrotask.js'
+import type { World } from '../simulation/world.js'
+
+/** The real time between two steps, ms: the shortest that timers have. */
+const stepEvery = 1
+/** The longest step, ms. So a busy machine or a breakpoint causes no burst of time-outs. */
+const stepMax = 20
+/** The step of hurried time, ms: short, so that the hurry ends soon after its cause. */
+const hurriedStep = 5
+
+// Taken at import, before a test can fake them.
+const { setTimeout, clearTimeout } = nodeModule<typeof globalThis>('node:timers') ?? globalThis
+const realClock = nodeModule<typeof globalThis>('node:perf_hooks')?.performance ?? performance
+const realNow = realClock.now.bind(realClock)
+
+export class VirtualTime {
+  readonly #world: World
+  readonly #isHurried: () => boolean
+  readonly #onError: (error: unknown) => void
+  /** Settles after the last run that was asked for. Runs of the world must not overlap. */
+  #last: Promise<unknown> = Promise.resolve()
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #isStopped = false
+
+  /**
+   * While `isHurried`, time passes as fast as it can. `onError` is called once if the world fails.
+   * Time stands still after that.
+   */
+  constructor(world: World, isHurried: () => boolean, onError: (error: unknown) => void) {
+    this.#world = world
+    this.#isHurried = isHurried
+    this.#onError = onError
+    world.check(runFakedMicrotasks)
+    this.#follow(realNow())
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
+  /** Lets this much virtual time pass, ms, or less if `stop` is called. Rejects if the world has failed. */
+  pass(ms: number): Promise<void> {
+    const run = this.#last.then(async () => {
+      runFakedMicrotasks()
+      // What the test has just called reaches the world in microtasks.
+      await settled()
+      await this.#world.run(ms, () => this.#isStopped)
+    })
+    this.#last = run.catch(() => {})
+    return run
+  }
+
+  /** Resolves when no event runs any more, and no timer is left. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    await this.#last
+  }
+
+  #follow(since: number): void {
+    if (this.#isStopped) return
+    this.#timer = setTimeout(() => {
+      const now = realNow()
+      this.#step(Math.min(stepMax, now - since)).then(() => this.#follow(now), this.#onError)
+    }, stepEvery)
+  }
+
+  async #step(ms: number): Promise<void> {
+    await this.pass(ms)
+    while (!this.#isStopped && this.#isHurried()) await this.pass(hurriedStep)
+  }
+}
+
+/** Jest's fake timers also hold back `queueMicrotask`, by which a page sends its writes and tells its subscribers. */
+function runFakedMicrotasks(): void {
+  const { clock } = queueMicrotask as { clock?: { runMicrotasks?(): void } }
+  clock?.runMicrotasks?.()
+}

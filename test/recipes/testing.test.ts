@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest'
+import { createNetwork } from '../../src/testing/index.js'
+import { blocksOf } from './blocks.js'
+import { evaluate, itRunsEveryBlock } from './harness.js'
+
+const page = 'docs/testing.md'
+
+it.each(blocksOf(page))('the test at $at passes', async (block) => {
+  const tests: (() => Promise<void>)[] = []
+  const test = (_title: string, run: () => Promise<void>) => tests.push(run)
+  await evaluate(block, { createNetwork, expect, test })
+  expect(tests).toHaveLength(1)
+  await tests[0]?.()
+})
+
+itRunsEveryBlock(page)
