@@ -1,6 +1,6 @@
 /** People who are not online together, each with a browser profile on the disk. */
 import type { Waiting } from '../../src/index.js'
-import { expect, type PageJoinOptions, type Tab, until } from './kit.js'
+import { expect, more, type PageJoinOptions, type Tab, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
 
@@ -189,6 +189,26 @@ test('[N6] an invited page hears that no member is there, and then that it canno
   const host = await visit(profile(), { signaling: server.url })
   await hears(guest, { reason: 'unreachable', missing: [host.peerId] })
 })
+
+test(
+  "[N6] a page with 'continue' whose worker starts late looks for the others before it goes on",
+  more,
+  async ({ profile, server }) => {
+    const options = { signaling: server.url, partition: 'continue' } as const
+    await (await visit(profile(), options)).acquire('p1')
+    const late = await profile().open()
+    // A slow line: the worker comes after the 3 s of 'continue', and signaling answers after the page's next look.
+    await late.page.routeWebSocket(/^ws:/, (socket) => {
+      socket.connectToServer().onMessage((message) => setTimeout(() => socket.send(message), 500))
+    })
+    await loadBuild(late, 'present')
+    await late.page.evaluate(() => {
+      window.kit.prelude = 'await new Promise((resolve) => setTimeout(resolve, 3_000))'
+    })
+    await late.join(name, options)
+    expect(await late.acquire('p1', { ifAvailable: true })).toEqual({ ok: true, value: null })
+  },
+)
 
 test('[N4] a reload during a carry loses no key and writes none twice', async ({ profile, server }) => {
   const [a, c] = [await visit(profile(), {}), await profile().open()]
