@@ -78,6 +78,15 @@ export class Paragraph {
     })
     context.room.locks.observe(part.lock).subscribe((lock) => this.#observed(lock))
     context.room.store.observe(part.key).subscribe((record) => this.#show(record))
+    // `observe` waits for the room if the key is absent, as that of an unedited paragraph is.
+    context.room.store.entries('', { consistency: 'local' }).then(
+      (copy) => {
+        // A newcomer's copy is empty, and says nothing about the paragraph.
+        if (copy.length > 0 && !this.#isRead) this.#show(copy.find(({ key }) => key === part.key))
+      },
+      // The status line tells why the room has failed.
+      () => {},
+    )
     this.render()
   }
 
