@@ -13,15 +13,19 @@ interface Heard {
   readonly peerIds: string[]
 }
 
-/** What the page's room tells from now on of its history and of its identity. */
-async function listen(tab: Tab): Promise<() => Promise<Heard>> {
-  const heard = await tab.page.evaluateHandle(() => {
+/**
+ * What the page's room tells from now on of its history and of its identity. With `joining` the page joins first, and
+ * listens in the same task, so that no merge can come in between.
+ */
+async function listen(tab: Tab, joining?: Pick<Meadow, 'room' | 'options'>): Promise<() => Promise<Heard>> {
+  const heard = await tab.page.evaluateHandle(async (joining) => {
+    if (joining) await window.kit.join(joining.room, { ...joining.options, until: 'local' })
     const { room } = window.kit
     const heard: Heard = { resets: [], peerIds: [] }
     room.addEventListener('reset', ({ detail }) => heard.resets.push(detail))
     room.addEventListener('identitychange', ({ detail }) => heard.peerIds.push(detail.peerId))
     return heard
-  })
+  }, joining)
   return () => heard.jsonValue()
 }
 
@@ -93,7 +97,7 @@ for (const whose of ['that led', 'that followed'] as const) {
         expect(await recover(left, options)).toMatchObject({ ok: false, name: 'TypeError' })
       expect(await left.status()).toBe('no-quorum')
       expect(await recover(left, { acceptDataLoss: true })).toMatchObject({ ok: true })
-      await until('ready', async () => (await left.status()) === 'ready', 5_000)
+      await until('ready', async () => (await left.status()) === 'ready')
       expect(await heard()).toEqual({
         resets: [{ cause: 'forked', lost: { locks: [], store: [], deleted: [], counters: [], complete: true } }],
         peerIds: [],
@@ -121,8 +125,8 @@ test('[N3] crashed peers come back, and have agreed on nothing since: they come 
   const heardLeft = await listen(left)
   // Each page tells from the moment it is there: it may have gone over before the other one has loaded.
   const returned = gone.map(async (tab) => {
-    const again = await reopen(meadow, tab)
-    return { again, heard: await listen(again) }
+    const again = await openTab(tab.page.context())
+    return { again, heard: await listen(again, { room: meadow.room, options: meadow.options }) }
   })
   const heard = (await Promise.all(returned)).map((one) => one.heard)
   const back = (await Promise.all(returned)).map((one) => one.again)
@@ -177,6 +181,8 @@ test('[N3] crashed peers come back and agree on something before they meet the f
   expect((await first.set('main', 'kept')).ok).toBe(true)
   const heard = await listen(left)
   isShut = false
+  // Else the page dials after a pause of up to 10 s, which grows with the time that the steps above took.
+  await left.page.evaluate(() => dispatchEvent(new Event('online')))
   await allReadyTogether([left, ...back])
   const { resets, peerIds } = await heard()
   expect(resets).toMatchObject([
@@ -219,7 +225,7 @@ test('[N1] [N2] a browser that finds no member of the room may found it anew; th
     expect(await recover(other, { acceptDataLoss: true })).toMatchObject({ ok: false, code: 'conflict' })
     await until('no-quorum', async () => (await other.status()) === 'no-quorum')
     expect(await recover(other, { acceptDataLoss: true })).toMatchObject({ ok: true })
-    await until('ready', async () => (await other.status()) === 'ready', 5_000)
+    await until('ready', async () => (await other.status()) === 'ready')
     expect((await other.set('anew', 'written')).ok).toBe(true)
     const token = await take(other, 'paragraph')
     const heard = await listen(other)
