@@ -76,6 +76,16 @@ describe('a connection that does not come up', () => {
     for (const { failures } of [a, b]) expect(failures).toMatchObject([{ details: { reason: 'blocked' } }])
   })
 
+  it('names the missing ICE servers of a released page, which tells no fault', () => {
+    const [a, b] = pair()
+    b.is.deaf = true
+    a.gather(open)
+    b.gather(bare)
+    vi.advanceTimersByTime(10_000)
+    const message = expect.stringContaining('0.2.0')
+    expect(a.failures).toMatchObject([{ details: { reason: 'no-ice-servers' }, message }])
+  })
+
   it('is no error if a busy page connects late', () => {
     const [a, b] = pair()
     a.gather(bare)
