@@ -14,11 +14,25 @@ test('with the server gone, a pair whose connection broke is connected again by 
   const meadow = await meet('three browsers')
   const [a, b, c] = await meadow.openAll(3)
   if (!a || !b || !c) throw new Error('three tabs')
-  await until('all linked', async () => (await linkOf(a, b)) === 'webrtc' && (await linkOf(b, a)) === 'webrtc')
+  for (const [one, other] of [
+    [a, b],
+    [b, c],
+    [c, a],
+  ] as const)
+    await until(
+      'linked',
+      async () => (await linkOf(one, other)) === 'webrtc' && (await linkOf(other, one)) === 'webrtc',
+    )
   await meadow.signaling?.close()
   const before = [await connections(a), await connections(b)]
-  // The first that the first tab made is with the second.
-  await a.page.evaluate(() => window.kit.connections[0]?.close())
+  // A slow page needs several attempts, so the order of connections does not tell their peers.
+  const fingerprints = await b.page.evaluate(() =>
+    window.kit.connections.flatMap(({ localDescription }) => localDescription?.sdp.match(/a=fingerprint:.+/) ?? []),
+  )
+  await a.page.evaluate((ofB) => {
+    for (const connection of window.kit.connections)
+      if (ofB.some((line) => connection.remoteDescription?.sdp.includes(line))) connection.close()
+  }, fingerprints)
   await until('b has noticed', async () => (await connections(b)) > (before[1] ?? 0))
   await until('linked again', async () => (await linkOf(a, b)) === 'webrtc' && (await linkOf(b, a)) === 'webrtc')
   const made = [await connections(a), await connections(b)]
@@ -32,7 +46,8 @@ test('with the server gone, a pair whose connection broke is connected again by 
 test('[F4] a pair that cannot connect is relayed by the third browser, and links itself when it can', async ({
   meet,
 }) => {
-  const meadow = await meet('three browsers')
+  // The server would relay first if the third browser took over 3 s to connect.
+  const meadow = await meet('three browsers', { serverRelay: false })
   const a = await meadow.open()
   const c = await meadow.open()
   await until('two linked', async () => (await linkOf(a, c)) === 'webrtc')

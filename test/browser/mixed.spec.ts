@@ -81,7 +81,8 @@ test('two Chromiums and a Firefox: a lock goes around, text is read by all, and 
       connection.close()
     }
   })
-  expect((await fox.links()).filter((link) => link !== null)).toEqual([kind, kind])
+  // A relay may be up before the direct link.
+  await expect.poll(async () => (await fox.links()).filter((link) => link !== null)).toEqual([kind, kind])
   await handAround(tabs)
   for (const [i, tab] of tabs.entries()) expect((await tab.set(`text ${i}`, `written by ${i}`)).ok).toBe(true)
   for (const tab of tabs) for (const i of tabs.keys()) expect(await tab.get(`text ${i}`)).toBe(`written by ${i}`)

@@ -11,14 +11,15 @@ for (const meeting of meetings) {
         const tabs = await meadow.openAll(3)
         await meadow.split(tabs)
         for (const tab of tabs) {
-          const members = await tab.page.evaluate(() => window.kit.room.members.current)
-          const links = members.filter(({ self }) => !self).map(({ link }) => link)
+          const links = () =>
+            tab.page.evaluate(() => window.kit.room.members.current.filter(({ self }) => !self).map(({ link }) => link))
           const kind = {
             'one browser': 'broadcast',
             'three browsers': 'webrtc',
             'three browsers, relayed': 'webrtc-relayed',
           }
-          expect(links).toEqual([kind[meeting], kind[meeting]])
+          // A relay may be up before the direct link.
+          await expect.poll(links).toEqual([kind[meeting], kind[meeting]])
         }
       },
     )
