@@ -63,6 +63,11 @@ test('[F4] a pair that cannot connect is relayed by the third browser, and links
   expect((await b.set('text', 'x'.repeat(60_000))).ok).toBe(true)
   expect(await a.get('text')).toHaveLength(60_000)
   await a.page.evaluate(() => window.kit.wallIn(false))
+  // This saves the 30 s until the stalled attempt times out.
+  for (const { page } of [a, b])
+    await page.evaluate(() => {
+      for (const one of window.kit.connections) if (one.connectionState !== 'connected') one.close()
+    })
   await until('linked', async () => (await linkOf(a, b)) === 'webrtc' && (await linkOf(b, a)) === 'webrtc', 90_000)
 })
 
