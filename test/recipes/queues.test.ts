@@ -77,6 +77,15 @@ it('a page that fails every task dead-letters none while a slow page works', asy
   await expectAllDone(story, c)
 })
 
+it('a page that fails every task dead-letters none between two tasks of a quick page', async () => {
+  const { story, a, b, c } = await threeTabs('quick page')
+  story.watch(jobs(b).work(() => b.page.thread.sleep(20)))
+  story.watch(jobs(a).work(failing(), { concurrency: 4, tries: 2, delay: 100, onError: () => {} }))
+  await story.pass(500)
+  await story.settle(Promise.all(urls.map((url) => jobs(c).push(url))))
+  expect(await story.settle(jobs(c).drained())).toEqual({ resting: [] })
+})
+
 it('a task is dead-lettered after exactly `tries` runs, and drained() names it', async () => {
   const { story, a, b } = await threeTabs('dead letter')
   const onError = vi.fn()

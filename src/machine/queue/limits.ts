@@ -18,3 +18,8 @@ export const backoffMax = 300_000
  * page that keeps its task for hours delays the retry by no more.
  */
 export const reservedFor = 10_000
+/**
+ * How long a page counts as busy between the end of a task and its next `take`, ms. That gap is one
+ * round trip, which is shorter even on a slow line.
+ */
+export const betweenTasks = 1_000

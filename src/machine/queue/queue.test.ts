@@ -217,6 +217,39 @@ describe('a task that changes while a worker has it', () => {
   })
 })
 
+describe('a retry is kept from the page that has failed it', () => {
+  it('while another page is between two tasks', () => {
+    const w = new Works('ann', 'bob')
+    w.push('bob', '1', '2')
+    const [ann, bob] = [w.take('ann'), w.take('bob')]
+    w.done('bob', bob)
+    w.fail('ann', ann, 0)
+    const again = w.take('ann')
+    w.pass(10)
+    expect([w.task('ann', again), w.task('bob', w.take('bob'))]).toEqual([null, '1 2'])
+  })
+
+  it('but not for a page that has stopped taking tasks', () => {
+    const w = new Works('ann', 'bob')
+    w.push('bob', '1', '2')
+    const [ann, bob] = [w.take('ann'), w.take('bob')]
+    w.done('bob', bob)
+    w.fail('ann', ann, 2_000)
+    const again = w.take('ann')
+    w.pass(2_000)
+    expect(w.task('ann', again)).toBe('1 2')
+  })
+
+  it('while another page gets a retry in the same entry', () => {
+    const w = new Works('ann', 'bob')
+    w.push('bob', '1', '2')
+    for (const request of [w.take('ann'), w.take('ann')]) w.fail('ann', request)
+    const [ann, bob] = [w.take('ann'), w.take('bob')]
+    w.pass(1_000)
+    expect([w.task('ann', ann), w.task('bob', bob)]).toEqual([null, '1 2'])
+  })
+})
+
 it('a result that is written under the fence of a task is refused once another worker has the task', () => {
   const w = new Works('ann', 'bob')
   w.push('bob', '1')

@@ -17,8 +17,8 @@ import { limitExceeded, type MachineState } from '../state.js'
 import { storeKeyMax } from '../store/command.js'
 import type { Item } from '../store/state.js'
 import { commands, type QueueCommands } from './commands.js'
-import { queueWaitsMax, taskLeaseMax, triesMax } from './limits.js'
-import { afterPause, backoffOf, failureRank, isPausedFor, isResting } from './retries.js'
+import { betweenTasks, queueWaitsMax, taskLeaseMax, triesMax } from './limits.js'
+import { afterPause, backoffOf, busyOf, failureRank, isPausedFor, isResting } from './retries.js'
 import type { Queues, TaskRecord, Wait } from './state.js'
 import { viewQueue } from './view.js'
 
@@ -29,12 +29,13 @@ type QueueTurn = Turn<Queues, QueueCommands>
  * waits while there is a free task for it.
  */
 export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive('queue', commands, {
-  create: () => ({ waits: [], tasks: new Map() }),
+  create: () => ({ waits: [], tasks: new Map(), finished: [] }),
   apply: {
     'queue.take': (turn, { prefix, lease }, caller) => {
       const refused = malformed(prefix, lease)
       if (refused) return refused
-      const { waits } = turn.state
+      const { waits, finished } = turn.state
+      turn.state.finished = finished.filter(({ session, key }) => session !== caller.session || !key.startsWith(prefix))
       const wait: Wait = { ...caller, prefix, lease }
       const oldest = oldestFree(turn, wait)
       if (oldest !== null) give(turn, oldest, wait)
@@ -97,22 +98,28 @@ export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive
       freed.map(({ key }) => key),
     )
   },
-  nextDeadline: ({ tasks }) => {
-    let first: Deadline | null = null
+  nextDeadline: ({ tasks, finished }) => {
+    let first: Deadline | null = finished[0] ?? null
     for (const { pause } of tasks.values()) if (pause && (!first || compareDeadlines(pause, first) < 0)) first = pause
     return first
   },
   fire: (turn) => {
     const { tasks } = turn.state
     const now = turn.machine.clusterTime
-    const taken = [...tasks.values()].filter(({ holder }) => holder)
+    turn.state.finished = turn.state.finished.filter(({ at }) => at > now)
     const due = [...tasks.values()].filter(({ pause }) => pause && pause.at <= now)
-    for (const task of due.sort((a, b) => compareStrings(a.key, b.key))) {
-      tasks.set(task.key, afterPause(task, taken, now))
-      turn.changed(task.key)
-    }
+    due.sort((a, b) => compareStrings(a.key, b.key))
     // A ballot may have written a key in this entry. `stored` then hands it out as a new task.
     const keys = due.flatMap(({ key, revision }) => (itemOf(turn, key)?.revision === revision ? [key] : []))
+    // Pages that have not failed a task are served first: the others' retries then wait for them.
+    for (const task of due) tasks.set(task.key, { ...task, pause: { at: now, index: turn.index, token: 1 } })
+    handOut(turn, keys)
+    const busy = busyOf(turn.state)
+    for (const task of due) {
+      if (tasks.get(task.key)?.holder) continue
+      tasks.set(task.key, afterPause(task, busy, now))
+      turn.changed(task.key)
+    }
     handOut(turn, keys)
   },
   stored: (turn, keys) => {
@@ -123,6 +130,7 @@ export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive
       // The worker has the old value. If it kept the task, its `done` would delete the new one.
       tasks.delete(key)
       if (task.holder) turn.lose(task.holder, 'revoked')
+      noteFinished(turn, task)
     }
     handOut(turn, keys)
   },
@@ -132,13 +140,14 @@ export const queue: Definition<'queue', Queues, QueueCommands> = definePrimitive
   },
   hasPrefixes: true,
   view: viewQueue,
-  save: ({ waits, tasks }) =>
-    waits.length === 0 && tasks.size === 0
-      ? undefined
-      : { waits, tasks: [...tasks.values()].sort((a, b) => compareStrings(a.key, b.key)) },
+  save: ({ waits, tasks, finished }) => {
+    if (waits.length + tasks.size + finished.length === 0) return undefined
+    const sorted = [...tasks.values()].sort((a, b) => compareStrings(a.key, b.key))
+    return { waits, tasks: sorted, ...(finished.length > 0 && { finished }) }
+  },
   load: (saved, machine) => {
-    const { waits, tasks } = v.parse(savedQueues, saved)
-    return checked({ waits, tasks: new Map(tasks.map((task) => [task.key, task])) }, machine)
+    const { waits, tasks, finished = [] } = v.parse(savedQueues, saved)
+    return checked({ waits, tasks: new Map(tasks.map((task) => [task.key, task])), finished }, machine)
   },
 })
 
@@ -152,6 +161,17 @@ function itemOf({ machine }: QueueTurn, key: string): Item | undefined {
 
 function taskOf({ state }: QueueTurn, hold: CommandTarget): TaskRecord | undefined {
   return [...state.tasks.values()].find(({ holder }) => holder && isSame(holder, hold))
+}
+
+/** Lets the holder count as busy until its next `take`, unless the queue is empty. */
+function noteFinished({ state, machine, index }: QueueTurn, { key, holder, terms }: TaskRecord): void {
+  if (!holder?.isStarted || !terms) return
+  const { session, token } = holder
+  for (const other of machine.store.items.keys()) {
+    if (!other.startsWith(terms.prefix)) continue
+    state.finished = [...state.finished, { key, session, token, at: machine.clusterTime + betweenTasks, index }]
+    return
+  }
 }
 
 function isFree(turn: QueueTurn, key: string): boolean {
@@ -259,6 +279,9 @@ const savedQueues = v.strictObject({
       failedIn: v.exactOptional(v.array(positive)),
       pause: v.exactOptional(v.strictObject({ at: natural, index: positive, token: natural })),
     }),
+  ),
+  finished: v.exactOptional(
+    v.array(v.strictObject({ key: v.string(), session: positive, token: positive, at: natural, index: positive })),
   ),
 })
 

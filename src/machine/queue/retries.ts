@@ -1,7 +1,7 @@
 /** When a task that has failed is handed out again, and to which pages. */
 import type { SessionId } from '../command.js'
 import { backoffMax, reservedFor, retryDelay, triesMax } from './limits.js'
-import type { TaskRecord } from './state.js'
+import type { FinishedTask, Queues, TaskRecord } from './state.js'
 
 /** Whether the task is dead-lettered. */
 export function isResting({ tries, holder, terms }: TaskRecord): boolean {
@@ -24,15 +24,22 @@ export function isPausedFor(task: TaskRecord | undefined, session: SessionId): b
   return task?.pause !== undefined && (task.pause.token === 0 || failureRank(task, session) > 0)
 }
 
+/** A task that a session has, or has just finished. */
+type Busy = Pick<FinishedTask, 'key' | 'session' | 'token'>
+
+export function busyOf({ tasks, finished }: Queues): Busy[] {
+  return [...finished, ...[...tasks.values()].flatMap(({ key, holder }) => (holder ? [{ key, ...holder }] : []))]
+}
+
 /**
  * The task when its pause is over. It is reserved for the other pages of its queue as long as they
  * go on taking tasks. A page that fails at once is always the first to ask, and would otherwise use
- * up all tries while the others are busy. `taken`: the tasks that have a holder.
+ * up all tries while the others are busy.
  */
-export function afterPause({ pause, ...task }: TaskRecord, taken: readonly TaskRecord[], now: number): TaskRecord {
+export function afterPause({ pause, ...task }: TaskRecord, busy: readonly Busy[], now: number): TaskRecord {
   let token = 0
-  for (const { key, holder } of taken)
-    if (holder && task.terms && key.startsWith(task.terms.prefix) && failureRank(task, holder.session) === 0)
-      token = Math.max(token, holder.token)
+  for (const other of busy)
+    if (task.terms && other.key.startsWith(task.terms.prefix) && failureRank(task, other.session) === 0)
+      token = Math.max(token, other.token)
   return pause && token > pause.token ? { ...task, pause: { at: now + reservedFor, index: pause.index, token } } : task
 }

@@ -11,6 +11,15 @@ export interface Queues {
   readonly waits: Wait[]
   /** By key. Ends when the key is written or deleted. */
   readonly tasks: Map<string, TaskRecord>
+  /** The tasks whose workers have not asked for the next one yet. Came with machine version 4. */
+  finished: readonly FinishedTask[]
+}
+
+/** A task that has just ended. Until the deadline its worker still counts as busy with the queue. */
+export interface FinishedTask extends Deadline {
+  readonly key: string
+  readonly session: SessionId
+  readonly token: number
 }
 
 export interface Wait extends CommandTarget {

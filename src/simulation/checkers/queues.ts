@@ -7,6 +7,8 @@ import type { Caller, Step } from './steps.js'
 
 /** How long a retry is reserved for busy pages, ms. Not imported, so that a wrong value shows. */
 const reservedFor = 10_000
+/** How long a page counts as busy after the end of its task, ms. Not imported either. */
+const betweenTasks = 1_000
 
 interface Task extends Kept {
   readonly key: string
@@ -38,6 +40,8 @@ export class QueueChecker {
   #waiters: Waiter[] = []
   /** The holds that ended by a change of their key, by token. True if the holder deleted the key. */
   readonly #changed = new Map<number, boolean>()
+  /** The holders whose task has ended, and that have not asked for the next one. */
+  #finished: { key: string; holder: NonNullable<Task['holder']>; until: number }[] = []
   #token = 0
 
   constructor(world: World) {
@@ -65,8 +69,14 @@ export class QueueChecker {
     const answers = new Map<string, Taken>()
     for (const [id, outcome] of step.answers) if (outcome.type === 'queue.taken') answers.set(id, outcome)
     // Deadlines come before the instruction of the entry (C1).
-    if (this.#endPauses(step.time)) this.#handOut(answers, step)
+    this.#endPauses(answers, step)
+    const changed = step.changes.flatMap(({ key }) => this.#tasks.get(key) ?? [])
     for (const change of step.changes) this.#stored(change, step)
+    for (const { key, holder, terms } of changed) {
+      if (!holder?.isStarted || !step.isOpen(holder.session)) continue
+      if ([...this.#tasks.keys()].some((other) => other.startsWith(terms.prefix)))
+        this.#finished.push({ key, holder, until: step.time + betweenTasks })
+    }
     for (const task of this.#tasks.values()) {
       if (!task.holder || !step.ends(task.holder)) continue
       this.#free(task, version < 4 || (task.holder.isStarted && !step.isVoluntary))
@@ -77,17 +87,24 @@ export class QueueChecker {
     for (const [id, { key }] of answers) this.#convict(`${id} got ${key} in entry ${step.index}, out of turn`)
   }
 
-  #endPauses(time: number): boolean {
+  #endPauses(answers: Map<string, Taken>, step: Step): void {
+    const { time } = step
+    this.#finished = this.#finished.filter(({ until }) => until > time)
     const tasks = [...this.#tasks.values()]
-    const due = tasks.filter(({ pause }) => pause && pause.until <= time)
-    for (const task of due) {
-      const tokens = tasks.map(({ key, holder }) =>
+    const due = tasks.flatMap((task) => (task.pause && task.pause.until <= time ? [{ task, ...task.pause }] : []))
+    if (due.length === 0) return
+    // First to the waiters that have not failed them.
+    for (const { task } of due) task.pause = { until: time, token: 1 }
+    this.#handOut(answers, step)
+    for (const { task, token: before } of due) {
+      if (task.holder) continue
+      const tokens = [...tasks, ...this.#finished].map(({ key, holder }) =>
         holder && key.startsWith(task.terms.prefix) && !task.failedIn.includes(holder.session) ? holder.token : 0,
       )
       const token = Math.max(...tokens)
-      task.pause = token > (task.pause?.token ?? 0) ? { until: time + reservedFor, token } : null
+      task.pause = token > before ? { until: time + reservedFor, token } : null
     }
-    return due.length > 0
+    this.#handOut(answers, step)
   }
 
   #free(task: Task, hasFailed: boolean): void {
@@ -108,7 +125,13 @@ export class QueueChecker {
   }
 
   #called({ caller, command }: NonNullable<Step['call']>, time: number): void {
-    if (command.type === 'queue.take') this.#waiters.push({ ...caller, prefix: command.prefix })
+    if (command.type === 'queue.take') {
+      const { prefix } = command
+      this.#waiters.push({ ...caller, prefix })
+      this.#finished = this.#finished.filter(
+        ({ key, holder }) => holder.session !== caller.session || !key.startsWith(prefix),
+      )
+    }
     for (const task of this.#tasks.values()) {
       if (command.type === 'queue.retry') {
         const isMeant = task.key.startsWith(command.prefix) && (command.key ?? task.key) === task.key

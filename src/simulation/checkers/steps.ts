@@ -31,6 +31,8 @@ export interface Step {
   readonly isVoluntary: boolean
   /** Whether the entry released this request, took it away, or ended its session. */
   ends(request: Caller): boolean
+  /** Whether the session is open after the entry. */
+  isOpen(session: SessionId): boolean
 }
 
 /** Turns the entries of one history into steps, for the checkers that have a model of a primitive. */
@@ -55,9 +57,11 @@ export class StepReader {
       if (!answers.has(caller.id)) answers.set(caller.id, outcome)
       if (command.type.endsWith('.release') && 'request' in command) ended.add(idOf(caller.session, command.request))
     }
-    const ends = ({ id, session }: Caller) => ended.has(id) || !this.#sessions.has(session)
+    const isOpen = (session: SessionId) => this.#sessions.has(session)
+    const ends = ({ id, session }: Caller) => ended.has(id) || !isOpen(session)
     const isVoluntary = instruction?.type === 'numbered' || (instruction?.type === 'close' && !instruction.proof)
-    return { index: entry.index, time: Math.floor(entry.time), call, answers, recalled, changes, isVoluntary, ends }
+    const time = Math.floor(entry.time)
+    return { index: entry.index, time, call, answers, recalled, changes, isVoluntary, ends, isOpen }
   }
 
   #callOf(instruction: Instruction | null, outcome: Outcome): Step['call'] {
