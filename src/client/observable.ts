@@ -26,7 +26,7 @@ export interface Observable<T> {
   /**
    * Calls the listener with the present value, in a microtask, and then with each new one. Each
    * call carries `current`: if a listener changes the value, later listeners skip the old one. Ends
-   * with a call of the result, or with `signal`.
+   * with a call of the result, or with `signal`. It is bound to its object, so it can be passed on.
    */
   subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe
   /**
@@ -70,6 +70,8 @@ export class ObservableValue<T> implements Observable<T> {
 
   constructor(initial: T) {
     this.#current = initial
+    // React's `useSyncExternalStore` calls it without its object.
+    this.subscribe = this.subscribe.bind(this)
   }
 
   /** Vue puts no proxy around an object with a tag. A proxy cannot reach private fields. */

@@ -93,3 +93,15 @@ it('Vue puts no proxy around a handle', async () => {
   const wrapped = handles.filter((handle) => isProxy(ref<unknown>(handle).value))
   expect(wrapped.map((handle) => handle.constructor.name)).toEqual([])
 })
+
+it("`subscribe` works without its object, as React's useSyncExternalStore calls it", async () => {
+  const story = new Story('detached')
+  const [{ page }] = (await story.open(1)) as [SimTab]
+  const { members, presence, intents, unmerged, store, locks } = page.room
+  const variables = [page.room.variable('v'), page.room.variables('v/')]
+  const sources = [members, presence, intents, unmerged, store.observe('k'), locks.observe('l'), ...variables]
+  const told = new Set<number>()
+  for (const [i, { subscribe }] of sources.entries()) subscribe(() => told.add(i))
+  await story.pass(500)
+  expect(told.size).toBe(sources.length)
+})

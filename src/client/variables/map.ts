@@ -68,6 +68,7 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     this.#options = { conflict } as Pick<VariableOptions<T>, 'conflict'>
     this.#value = new WatchedValue(scope, page, `*${this.prefix}`, () => this.#read())
     this.#value.keep()
+    this.subscribe = this.subscribe.bind(this)
   }
 
   get [Symbol.toStringTag](): string {

@@ -185,6 +185,7 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     const isKnown = page.isLoaded(`=${this.name}`)
     this.#value = new WatchedValue(scope, page, `=${this.name}`, () => this.read().value)
     if (!isKnown) this.#value.keep()
+    this.subscribe = this.subscribe.bind(this)
     const { resolve } = this.#strategy
     if (resolve) scope.once(`question ${this.name}`, () => this.#beginToAsk(resolve)).resolve = resolve
   }

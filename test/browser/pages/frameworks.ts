@@ -11,10 +11,7 @@ export function mountReact(room: Room, target: Element): () => void {
     const [found, setFound] = useState<Revised<string>>()
     useEffect(() => source.subscribe(setFound), [source])
     const all = room.store.observeAll<string>('ti')
-    const entries = useSyncExternalStore(
-      (changed) => all.subscribe(changed),
-      () => all.current,
-    )
+    const entries = useSyncExternalStore(all.subscribe, () => all.current)
     return `${found?.value} ${entries.get('title')?.value}`
   }
   const root = createRoot(target)
