@@ -1,5 +1,6 @@
 /** People who are not online together, each with a browser profile on the disk. */
 import type { Waiting } from '../../src/index.js'
+import { blockOf } from '../recipes/blocks.js'
 import { expect, more, type PageJoinOptions, type Tab, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
@@ -278,8 +279,9 @@ test('forget is refused under an open tab, then deletes this room alone, and an 
   await other.reload(`${name}:2`)
   await save(other, 'p1', 'of another room')
   await tab.join(name)
-  await leave()
-  expect([await forget(), await forget()]).toMatchObject([{ ok: true }, { ok: true }])
+  const recipe = blockOf('docs/alone.md', 'await forget(').text.replace(/^import .*/, '')
+  await tab.page.evaluate(`(async ({ room, comity: { forget } }) => {${recipe}})(kit)`)
+  expect(await forget()).toMatchObject({ ok: true })
   const remains = await tab.page.evaluate(async () => [
     ...(await indexedDB.databases()).map((database) => String(database.name)),
     ...Object.keys({ ...localStorage, ...sessionStorage }),

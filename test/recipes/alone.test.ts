@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
-import type { JoinOptions } from '../../src/index.js'
+import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory } from './harness.js'
+import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, uncaughtErrors } from './harness.js'
 
 const page = 'docs/alone.md'
 
@@ -28,6 +28,20 @@ it('a lone page shows its last title and why it waits, until the other returns',
   visit(story, {}, a)
   await story.until(() => shown.hideWaiting.mock.calls.length > 0)
   expect(shown.showTitle).toHaveBeenLastCalledWith('of a')
+})
+
+it('a lone page whose view has failed shows the next title, and none after leave()', async () => {
+  const { story, a, b } = await yesterday('failing view')
+  const errors = uncaughtErrors()
+  const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn(failing(1)) }
+  const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
+  const room = await evaluate<Room>(blockOf(page, 'showWaiting'), { ...shown, join }, 'room')
+  await story.pass(3_000)
+  const other = visit(story, {}, a)
+  await story.until(() => shown.hideWaiting.mock.calls.length > 0)
+  await story.settle(room.leave())
+  await set(story, other, 'title', 'later')
+  expect([errors, shown.showTitle.mock.lastCall]).toEqual([[failure], ['of a']])
 })
 
 it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {
@@ -60,4 +74,4 @@ it('a backup fills another room', async () => {
   expect([result, await storeOf(story, other)]).toEqual([[2, []], { title: 'of a', note: 'of a' }])
 })
 
-itRunsEveryBlock(page, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts makes these calls' })
+itRunsEveryBlock(page, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it' })

@@ -1,7 +1,7 @@
 /** Runs blocks of the documentation in simulated tabs. See README.md in this folder. */
 import { compileFunction } from 'node:vm'
 import { transformSync } from 'esbuild'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkJoin } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
 import type { Timer } from '../../src/shared/instant.js'
@@ -126,6 +126,14 @@ export function failing<A extends unknown[], R>(
     if (calls++ < times) throw failure
     return work?.(...parts)
   }
+}
+
+/** Collects the errors that pages report as uncaught, until the end of the test. */
+export function uncaughtErrors(): unknown[] {
+  const errors: unknown[] = []
+  vi.stubGlobal('reportError', (error: unknown) => errors.push(error))
+  onTestFinished(() => void vi.unstubAllGlobals())
+  return errors
 }
 
 /**

@@ -1,17 +1,19 @@
 import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
-import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
+import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/presence.md', quote)
 
-it.each(['reload', 'leave'] as const)('a cursor moves, and goes with a %s', async (ending) => {
+it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, and goes with a %s', async (ending) => {
   const { story, a, b } = await threeTabs('cursors')
+  const errors = uncaughtErrors()
   const open = async (tab: SimTab) => {
     const drawn: unknown[][] = []
     const document = { onpointermove(_event: { pageX: number; pageY: number }) {} }
     const drawCursor = (...parts: unknown[]) => drawn.push(parts)
-    await story.run(tab, block('drawCursor'), { document, drawCursor, clearCursors: () => drawn.splice(0) })
+    const clearCursors = failing(1, () => drawn.splice(0))
+    await story.run(tab, block('drawCursor'), { document, drawCursor, clearCursors })
     return { drawn, move: () => document.onpointermove({ pageX: 3, pageY: 4 }) }
   }
   const [ann, bob] = [await open(a), await open(b)]
@@ -21,7 +23,7 @@ it.each(['reload', 'leave'] as const)('a cursor moves, and goes with a %s', asyn
   await story[ending](a)
   if (ending === 'leave') ann.move()
   await story.pass(500)
-  expect(bob.drawn).toEqual([])
+  expect([bob.drawn, errors]).toEqual([[], [failure, failure]])
 })
 
 it.each(endings)('the other page is warned of an intent until %s', async (ending) => {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
-import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
+import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/store.md', quote)
 
@@ -86,12 +86,12 @@ it('the watch mirrors old and new keys through a reload and a failed save, and e
   expect(saved.documents).toEqual({ 'doc/2': 2, 'doc/3': 3 })
 })
 
-it('shows stored keys first after a reload, and nothing after leave()', async () => {
+it('shows stored keys first after a reload, goes on after a failing view, and shows nothing after leave()', async () => {
   const { story, a, b } = await threeTabs('showing')
   const { store } = a.page.room
   await story.settle(Promise.all([store.set('title', 'Minutes'), store.set('doc/2', '')]))
   b.reload()
-  const [showTitle, showList] = [vi.fn(), vi.fn()]
+  const [showTitle, showList, errors] = [vi.fn(), vi.fn(failing(1)), uncaughtErrors()]
   await story.run(b, block('observeAll'), { showTitle, showList })
   await story.settle(b.page.room.ready)
   await story.settle(store.set('doc/1', ''))
@@ -100,6 +100,7 @@ it('shows stored keys first after a reload, and nothing after leave()', async ()
   await story.settle(store.set('title', 'Later'))
   expect(showTitle.mock.calls).toEqual([['Minutes']])
   expect(showList.mock.calls).toEqual([[['doc/2']], [['doc/1', 'doc/2']]])
+  expect(errors).toEqual([failure])
 })
 
 itRunsEveryBlock('docs/store.md')
