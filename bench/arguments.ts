@@ -15,6 +15,7 @@ export const sectionNames = [
   'hand-over',
   'rejoin',
   'joining',
+  'secret',
   'transfer',
   'idle',
 ] as const

@@ -24,6 +24,7 @@ import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
 import { BenchRoom } from './room.js'
 import { median, summarize } from './samples.js'
+import { benchSecret } from './secret.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
 import { benchTesting } from './testing.js'
@@ -116,6 +117,7 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
     wants('rejoin') && ((place) => benchRejoin(place, rounds)),
     wants('joining') && ((place) => benchJoining(place, rounds)),
+    wants('secret') && ((place) => benchSecret(place, rounds)),
     wants('transfer') && id === 'three-browsers' && ((place) => benchTransfer(place, rounds)),
   ])
   if (wants('transfer') && id === 'one-browser') add({ notes: ['transfer is measured in three-browsers only'] })

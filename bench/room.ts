@@ -17,6 +17,8 @@ export class BenchRoom {
   readonly #place: Place
   readonly name: string
   readonly tabs: Tab[] = []
+  /** Set it before the first tab joins, for a private room. */
+  secret: string | null = null
 
   constructor(place: Place) {
     this.#place = place
@@ -55,7 +57,8 @@ export class BenchRoom {
   }
 
   async #join(tab: Tab): Promise<Joined> {
-    const { peerId, joinMs, lockMs } = await tab.call('join', this.name, this.#place.joinOptions)
+    const options = { ...this.#place.joinOptions, ...(this.secret && { secret: this.secret }) }
+    const { peerId, joinMs, lockMs } = await tab.call('join', this.name, options)
     tab.peerId = peerId
     return { tab, joinMs, lockMs }
   }

@@ -4,7 +4,7 @@
  */
 import type { JoinOptions } from '../../src/index.js'
 
-export type PageJoinOptions = Pick<JoinOptions, 'signaling' | 'links' | 'linger'>
+export type PageJoinOptions = Pick<JoinOptions, 'signaling' | 'links' | 'linger' | 'secret'>
 
 /** Times are the page's `performance.timeOrigin + performance.now()`, durations are ms. */
 export interface BenchApi {

@@ -23,6 +23,7 @@ export type PageJoinOptions = Pick<
   | 'create'
   | 'serverRelay'
   | 'iceServers'
+  | 'secret'
 >
 export type PageLockOptions = Omit<LockOptions, 'signal' | 'attributes'> & { attributes?: string }
 

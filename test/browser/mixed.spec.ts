@@ -152,3 +152,12 @@ test('three tabs of one Firefox need no server: a lock goes around, and either m
   expect((await granted)?.ok).toBe(true)
   await meadow.split(others)
 })
+
+test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, openFirefox }) => {
+  const meadow = await meet('three browsers')
+  const options = { ...meadow.options, secret: '000102030405060708090a0b0c0d0e0fa1facc81' }
+  const tabs = [await openFirefox(meadow), await meadow.open()]
+  for (const tab of tabs) await tab.join('minutes', options)
+  await readyAll(tabs, 2)
+  await handAround(tabs)
+})

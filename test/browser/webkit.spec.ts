@@ -58,6 +58,15 @@ test('two tabs: a lock is handed over by release and by closing, a reload keeps 
   expect(await again.get('text')).toBe('written by one')
 })
 
+test('[K1] a secret gives the same address as in other engines, and opens its room', async ({ open }) => {
+  const [tab, secret] = [await open(), '000102030405060708090a0b0c0d0e0fa1facc81']
+  const address = await tab.evaluate((secret) => window.kit.comity.roomAddress('minutes', secret), secret)
+  expect(address).toBe('2af7fab957384d1cfddf3ac52e48bb3e')
+  await tab.join('minutes', { secret })
+  expect((await tab.set('text', 'for members')).ok).toBe(true)
+  await tab.close()
+})
+
 test('`await using` gives a lock back, though the browser has no symbol for it', async ({ open }) => {
   const tab = await open()
   await tab.join('using')
