@@ -697,6 +697,89 @@ const sessions: readonly RoomMutant[] = [
   },
 ]
 
+const secrets: readonly RoomMutant[] = [
+  {
+    name: 'a secret is taken without its check',
+    file: 'shared/secret.ts',
+    find: 'return check === given ? keys : null',
+    replace: 'return check && given ? keys : null',
+    cites: ['K2', 'K3'],
+    tests: { files: ['src/client/secret.test.ts'], title: '[K2]' },
+  },
+  {
+    name: 'a page that holds a private room may join the open one of its name',
+    file: 'client/join.ts',
+    find: 'if (secret === null) refuseDowngrade(room)',
+    replace: 'if (secret === null) void refuseDowngrade',
+    cites: ['K4'],
+    tests: { files: ['src/client/join.test.ts'], title: '[K4]' },
+  },
+  {
+    name: 'a private room is stored under its own name',
+    file: 'client/options.ts',
+    find: 'return keys?.localName ?? room',
+    replace: 'return room ?? keys?.localName',
+    cites: ['K5'],
+    tests: { files: ['test/browser/private.spec.ts'], title: '[K10]' },
+  },
+  {
+    name: 'the server is told the name of a private room',
+    file: 'client/page/network.ts',
+    find: 'room: keys?.address ?? room,',
+    replace: 'room: room ?? keys?.address,',
+    cites: ['K5'],
+    tests: { files: ['test/browser/private.spec.ts'], title: '[K2]' },
+  },
+  {
+    name: 'a signal that does not open is read as a plain one',
+    file: 'client/page/network.ts',
+    find: 'this.#seal.open(from, this.#claimed.peerId, text) : text',
+    replace: '(this.#seal.open(from, this.#claimed.peerId, text) ?? text) : text',
+    cites: ['K6'],
+    tests: { files: ['test/browser/private.spec.ts'], title: 'by way of a server' },
+  },
+  {
+    name: 'a sealed signal names neither sender nor receiver',
+    file: 'network/signal-seal.ts',
+    find: "['signal', from, to]",
+    replace: "['signal', from.length, to.length]",
+    cites: ['K6'],
+    tests: { files: ['src/network/signal-seal.test.ts'], title: '[K6]' },
+  },
+  {
+    name: 'the link key is left out of the keys of a carried link',
+    file: 'network/peer-relay-seal.ts',
+    find: 'shared, linkKey ?? undefined, info',
+    replace: 'shared, linkKey?.slice(0, 0), info',
+    cites: ['K8'],
+    tests: { files: ['src/network/peer-relay.test.ts'], title: '[K8]' },
+  },
+  {
+    name: 'the worker is not given the link key',
+    file: 'client/page/peer.ts',
+    find: 'linkKey: keys?.linkKey ?? null',
+    replace: 'linkKey: keys && null',
+    cites: ['K8'],
+    tests: { files: ['test/browser/private.spec.ts'], title: 'strangers' },
+  },
+  {
+    name: 'the opener of a carried link believes an unproven answer',
+    file: 'network/peer-relay.ts',
+    find: 'if (this.#options.linkKey) remote.unproven = link\n    else this.#replaceLink(remote, link)',
+    replace: 'this.#replaceLink(remote, link)',
+    cites: ['K8'],
+    tests: { files: ['src/network/peer-relay.test.ts'], title: '[K8]' },
+  },
+  {
+    name: 'a goodbye through the server needs no seal',
+    file: 'network/peer-relay-link.ts',
+    find: "seal.open('goodbye', number, sealed)",
+    replace: "seal.open('goodbye', number, sealed) ?? sealed",
+    cites: ['K9'],
+    tests: { files: ['src/network/peer-relay.test.ts'], title: '[K9]' },
+  },
+]
+
 const reads: readonly RoomMutant[] = [
   {
     file: 'host/page/reads.ts',
@@ -1641,6 +1724,7 @@ export const roomMutants: readonly RoomMutant[] = [
   ...pace,
   ...founding,
   ...reads,
+  ...secrets,
   ...semaphores,
   ...modelled,
 ]
