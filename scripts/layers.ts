@@ -165,6 +165,13 @@ export const layers: readonly Layer[] = [
     packages: [],
   },
   {
+    name: 'yjs',
+    files: ['yjs/**'],
+    may: ['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],
+    mayTypes: ['client/**'],
+    packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
+  },
+  {
     name: 'command',
     files: ['command/**'],
     may: ['simulation/**', 'signaling/**', 'host/wire/**', 'raft/**', 'machine/**', 'shared/**'],

@@ -1,21 +1,4 @@
-/**
- * What the benchmark uses of `yjs` and `y-webrtc`: an import by `NodeNext` does not find the types
- * of the second.
- */
-declare module 'yjs' {
-  export interface MapEvent {
-    readonly keysChanged: ReadonlySet<string>
-  }
-  export interface SharedMap {
-    get(key: string): unknown
-    set(key: string, value: string): void
-    observe(listener: (event: MapEvent) => void): void
-  }
-  export class Doc {
-    getMap(name: string): SharedMap
-  }
-}
-
+/** What the benchmark uses of `y-webrtc`: an import by `NodeNext` does not find its types. */
 declare module 'y-webrtc' {
   import type { Doc } from 'yjs'
 

@@ -41,7 +41,7 @@ export function join<P = Value, S = Value>(
 }
 
 /**
- * Deletes all that this browser has of the room: logs, identities, variables and unmerged writes.
+ * Deletes all that this browser has of the room: logs, identities, variables, Yjs documents and unmerged writes.
  * Other browsers keep their copies. Does nothing for a room that this browser never joined.
  *
  * Rejects with the code `conflict`, and deletes nothing, while this page or another tab has the

@@ -78,3 +78,8 @@ export function forgettingLockName(room: string): string {
 export function variablesName(room: string): string {
   return `comity:${room}:variables`
 }
+
+/** What the names of the databases with the room's Yjs documents begin with. The quotes end the room's name. */
+export function yjsPrefix(room: string): string {
+  return `comity-yjs:${JSON.stringify(room)}:`
+}

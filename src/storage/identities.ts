@@ -5,7 +5,7 @@
  */
 import type { DBSchema, IDBPDatabase } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
-import { variablesName } from '../shared/life.js'
+import { variablesName, yjsPrefix } from '../shared/life.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { deleteDatabase, openDatabase, watchConnection } from './open.js'
@@ -132,6 +132,8 @@ export class Identities {
   async forgetRoom(): Promise<void> {
     for (const { peerId } of await this.#all()) await this.remove(peerId)
     await deleteDatabase(variablesName(this.#room))
+    for (const { name } of await indexedDB.databases())
+      if (name?.startsWith(yjsPrefix(this.#room))) await deleteDatabase(name)
     await this.#database.delete('rooms', this.#mergesKey)
     await this.#database.delete('rooms', this.#room)
   }

@@ -1,5 +1,5 @@
 /** The package as users get it: packed, installed, and bundled by tools that know nothing of it, in a real browser. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium } from '@playwright/test'
@@ -75,7 +75,9 @@ describe('the tarball', () => {
   })
 
   it('depends on exactly the packages that its entry points load, each by a range', async () => {
-    const { exports, bin, dependencies } = JSON.parse(consumer.read('node_modules/comity/package.json'))
+    const { exports, bin, dependencies, peerDependencies } = JSON.parse(
+      consumer.read('node_modules/comity/package.json'),
+    )
     const { metafile } = await build({
       absWorkingDir: join(consumer.folder, 'node_modules/comity'),
       entryPoints: [bin.comity, ...Object.values<{ default?: string }>(exports).flatMap((one) => one.default ?? [])],
@@ -88,8 +90,13 @@ describe('the tarball', () => {
     })
     const imports = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path))
     const loaded = imports.filter((path) => !path.startsWith('node:')).map((path) => /^(@.+?\/)?[^/]+/.exec(path)?.[0])
-    expect(new Set(Object.keys(dependencies))).toEqual(new Set(loaded))
+    expect(new Set(Object.keys({ ...dependencies, ...peerDependencies }))).toEqual(new Set(loaded))
     for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
+  })
+
+  it('installs no package of Yjs', () => {
+    for (const name of ['yjs', 'y-protocols', 'y-indexeddb'])
+      expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
   it('is made from a lock file that names no registry', () => {

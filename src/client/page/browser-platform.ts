@@ -15,6 +15,7 @@ import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
 
 export const browserPlatform: PagePlatform = {
+  hasDatabases: true,
   clock: systemClock,
   timelines: pageTimelines,
   siteStorage,

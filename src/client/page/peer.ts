@@ -145,6 +145,11 @@ export class PagePeer implements SharedRoom {
     return this.#claimed?.storage ?? 'indexeddb'
   }
 
+  /** True if the page may keep databases of its own beside the room's. */
+  get hasDatabases(): boolean {
+    return this.storage === 'indexeddb' && this.#platform.hasDatabases === true
+  }
+
   get isPersisted(): boolean {
     return this.storage === 'indexeddb' && this.#platform.siteStorage.isPersisted
   }

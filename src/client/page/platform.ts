@@ -31,6 +31,8 @@ export interface StartedWorker {
 
 export interface PagePlatform {
   readonly clock: Clock
+  /** Set if the worker's disk is the browser's IndexedDB, and no simulated one. */
+  readonly hasDatabases?: true
   readonly timelines: Timelines | null
   /** Whether the browser has promised to keep the storage. `check` finds out, `persist` asks. */
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }

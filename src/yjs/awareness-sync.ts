@@ -1,0 +1,122 @@
+/**
+ * Shares awareness over a channel of its own, so that cursors do not wait behind a document. A page
+ * sends only its own state. An empty message asks the receiver for its state.
+ */
+import {
+  type Awareness,
+  applyAwarenessUpdate,
+  encodeAwarenessUpdate,
+  modifyAwarenessUpdate,
+  removeAwarenessStates,
+} from 'y-protocols/awareness'
+import type { Channel } from '../client/channels/channel.js'
+import { ChannelError } from '../client/errors.js'
+import type { Timer } from '../shared/instant.js'
+import { type Context, followStreams } from './context.js'
+
+/** The shortest time between two states, ms: as for presence. */
+const sendEvery = 50
+
+type Changes = Readonly<Record<'added' | 'updated' | 'removed', readonly number[]>>
+
+export class AwarenessSync {
+  readonly #context: Context
+  readonly #channel: Channel<Uint8Array>
+  readonly #awareness: Awareness
+  readonly #tellPage: (update: Uint8Array) => void
+  /** For each client id of another provider, the peer id of its page. */
+  readonly #pages = new Map<number, string>()
+  /** The page whose update is being applied. */
+  #from: string | null = null
+  #pause: Timer | null = null
+  #isDue = false
+
+  /** `tellPage` passes an update to the other providers of this page. */
+  constructor(
+    context: Context,
+    channel: Channel<Uint8Array>,
+    awareness: Awareness,
+    tellPage: (update: Uint8Array) => void,
+  ) {
+    this.#context = context
+    this.#channel = channel
+    this.#awareness = awareness
+    this.#tellPage = tellPage
+    const { signal } = context
+    const updated = (changes: Changes) => this.#updated(changes)
+    signal.addEventListener('abort', () => {
+      awareness.off('update', updated)
+      this.#pause?.cancel()
+      this.#send(encodeAwarenessUpdate(awareness, [awareness.clientID], new Map()))
+      this.#remove([...this.#pages.keys()])
+    })
+    channel.listen((update, from) => this.receive(update, from), { signal })
+    awareness.on('update', updated)
+    followStreams(
+      channel,
+      signal,
+      () => this.#repeat(),
+      ({ peerId }) => this.#remove([...this.#pages].flatMap(([client, page]) => (page === peerId ? client : []))),
+    )
+  }
+
+  /** Exchanges states with the pages and providers that are there already. */
+  greet(): void {
+    this.#send(new Uint8Array())
+    this.#repeat()
+  }
+
+  receive(update: Uint8Array, from: string): void {
+    const { name, origin, fail } = this.#context
+    try {
+      if (update.length === 0 && ArrayBuffer.isView(update)) this.#repeat()
+      // Reads all of it, so that nothing of a damaged update is applied.
+      else modifyAwarenessUpdate(update, (state) => state)
+    } catch (cause) {
+      const text = `${from} sent a damaged awareness update for the Yjs document ${JSON.stringify(name)}`
+      fail(new ChannelError(text, 'damaged', from, { cause }))
+      return
+    }
+    if (update.length === 0) return
+    this.#from = from
+    try {
+      applyAwarenessUpdate(this.#awareness, update, origin)
+    } finally {
+      this.#from = null
+    }
+  }
+
+  /** Raises the state's clock, since a page that has had this state ignores it with the same clock. */
+  #repeat(): void {
+    const state = this.#awareness.getLocalState()
+    if (state !== null) this.#awareness.setLocalState(state)
+  }
+
+  #updated({ added, updated, removed }: Changes): void {
+    for (const client of [...added, ...updated, ...removed]) {
+      if (client === this.#awareness.clientID) this.#sendOwn()
+      else if (removed.includes(client)) this.#pages.delete(client)
+      else if (this.#from !== null) this.#pages.set(client, this.#from)
+    }
+  }
+
+  #sendOwn(): void {
+    this.#isDue = this.#pause !== null
+    if (this.#isDue) return
+    this.#pause = this.#context.clock.after(sendEvery, () => {
+      this.#pause = null
+      if (this.#isDue) this.#sendOwn()
+    })
+    this.#send(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID]))
+  }
+
+  #send(update: Uint8Array): void {
+    // Fails if the room has ended, or the page has too much under way. Awareness repeats its state every 15 s.
+    this.#channel.send(update).catch(() => {})
+    this.#tellPage(update)
+  }
+
+  #remove(clients: number[]): void {
+    removeAwarenessStates(this.#awareness, clients, this.#context.origin)
+  }
+}

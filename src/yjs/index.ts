@@ -1,0 +1,1 @@
+export { ComityProvider, type ProviderEvents, type ProviderOptions } from './provider.js'

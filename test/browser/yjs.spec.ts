@@ -1,0 +1,174 @@
+import type { Locator } from '@playwright/test'
+import { expect, more, type Tab, test, unless, until } from './kit.js'
+
+async function openNotes({ page }: Tab, user: string, options: { persist?: boolean } = {}): Promise<void> {
+  await page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
+  await page.evaluate(({ user, options }) => window.openNotes(user, options), { user, options })
+}
+
+const editorOf = ({ page }: Tab): Locator => page.locator('.cm-content').last()
+const cursorsOf = ({ page }: Tab): Locator => page.locator('.cm-ySelectionInfo')
+const textOf = ({ page }: Tab) => page.evaluate(() => window.notes.doc.getText('text').toString())
+const storedOf = ({ page }: Tab) => page.evaluate(() => window.notes.stored)
+const errorsOf = ({ page }: Tab) => page.evaluate(() => window.notes.errors)
+const databasesOf = ({ page }: Tab) =>
+  page.evaluate(async () => (await indexedDB.databases()).flatMap(({ name }) => (name?.includes('yjs') ? name : [])))
+
+async function type(tab: Tab, text: string): Promise<void> {
+  await editorOf(tab).press('Control+End')
+  await editorOf(tab).pressSequentially(text)
+}
+
+/** Resolves when the writes that the page has begun are done. */
+async function saved(tab: Tab): Promise<void> {
+  const [name = ''] = await databasesOf(tab)
+  await tab.page.evaluate(async (name) => {
+    const opening = indexedDB.open(name)
+    await new Promise((resolve) => opening.addEventListener('success', resolve))
+    const counting = opening.result.transaction('updates').objectStore('updates').count()
+    await new Promise((resolve) => counting.addEventListener('success', resolve))
+    opening.result.close()
+  }, name)
+}
+
+for (const way of ['direct', 'through the pages', 'direct, with a cut', 'carried, with a cut'] as const) {
+  const title = `two browsers type in CodeMirror, and 10 MB cost no election and no lock: ${way}`
+  test(title, unless(way === 'direct'), async ({ meet }) => {
+    const meadow = await meet(way === 'through the pages' ? 'three browsers, relayed' : 'three browsers')
+    const ann = await meadow.open()
+    // With a cut the room needs a third browser for its quorum. It has no document.
+    if (way.endsWith('cut')) await meadow.open()
+    if (way.startsWith('carried')) await ann.page.evaluate(() => window.kit.wallIn(true))
+    const bob = await meadow.open()
+    const tabs = await meadow.openAll(meadow.tabs.length)
+    await meadow.split(tabs)
+    await openNotes(ann, 'Ann')
+    await type(ann, 'Hello')
+    const size = 10_000_000
+    await ann.page.evaluate((size) => {
+      const film = Uint8Array.from({ length: size }, (_, i) => i % 251)
+      window.notes.doc.getMap('files').set('film', film)
+    }, size)
+    for (const tab of [ann, bob]) expect(await tab.acquire(`of ${tab.peerId}`)).toMatchObject({ ok: true })
+    const terms = () => Promise.all(tabs.map(async (tab) => (await tab.metrics()).term))
+    const before = await terms()
+
+    const isCut = way.endsWith('cut') && bob.page.evaluate(cutAfter, size / 3)
+    await openNotes(bob, 'Bob')
+    if (isCut) expect(await isCut, 'bytes before the cut').toBeLessThan(size)
+    await until('Bob has the document', async () => (await textOf(bob)) === 'Hello', 90_000)
+    const isWhole = await bob.page.evaluate((size) => {
+      const film = window.notes.doc.getMap<Uint8Array>('files').get('film')
+      return film?.length === size && film.every((byte, i) => byte === i % 251)
+    }, size)
+    expect(isWhole).toBe(true)
+    // A cut may part Bob from the leader, which is a reason for an election that the document is not.
+    if (!isCut) expect(await terms()).toEqual(before)
+    for (const tab of [ann, bob]) await expect.poll(() => tab.lockState(`of ${tab.peerId}`)).toBe('held')
+
+    await type(bob, ', Ann')
+    await expect(editorOf(ann)).toContainText('Hello, Ann')
+    await expect(cursorsOf(ann)).toHaveText(['Bob'])
+    await expect(cursorsOf(bob)).toHaveText(['Ann'])
+    expect([await errorsOf(ann), await errorsOf(bob)]).toEqual([[], []])
+    await bob.close()
+    await expect(cursorsOf(ann)).toHaveText([])
+  })
+}
+
+/** In a page: closes its connections once it has received that many bytes. Resolves with the bytes by then. */
+async function cutAfter(bytes: number): Promise<number> {
+  for (;;) {
+    await new Promise(requestAnimationFrame)
+    const { bytesReceived } = await window.kit.room.metrics()
+    if (bytesReceived < bytes) continue
+    for (const connection of window.kit.connections) connection.close()
+    return bytesReceived
+  }
+}
+
+test('a document outlives a reload, goes on without its database, and forget() deletes it', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const tab = await meadow.open()
+  const { page } = tab
+  const uncaught: string[] = []
+  page.on('pageerror', ({ message }) => uncaught.push(message))
+  await openNotes(tab, 'Ann')
+  await type(tab, 'kept')
+  await saved(tab)
+  await tab.reload(meadow.room)
+  await openNotes(tab, 'Ann')
+  expect(await storedOf(tab)).toBe('kept')
+
+  const [database = ''] = await databasesOf(tab)
+  await page.evaluate((name) => void indexedDB.deleteDatabase(name), database)
+  await expect.poll(() => errorsOf(tab)).toEqual(['StorageError cleared'])
+  await type(tab, ' in memory')
+  expect(await textOf(tab)).toBe('kept in memory')
+
+  // A private room of the same name has a copy of its own.
+  await openNotes(tab, 'Ann')
+  const secret = await page.evaluate(async (room) => {
+    await window.kit.room.leave()
+    const secret = await window.kit.comity.createSecret(room)
+    await window.kit.join(room, { secret })
+    return secret
+  }, meadow.room)
+  await openNotes(tab, 'Ann')
+  expect(await databasesOf(tab)).toHaveLength(2)
+  await page.evaluate(async (secret) => {
+    const { room, comity } = window.kit
+    await room.leave()
+    await comity.forget(room.name, { acceptDataLoss: true, secret })
+  }, secret)
+  expect(await databasesOf(tab)).toEqual([database])
+  await page.evaluate((room) => window.kit.comity.forget(room, { acceptDataLoss: true }), meadow.room)
+  expect([await databasesOf(tab), uncaught]).toEqual([[], []])
+})
+
+test('a damaged copy is a StorageError, and clearData() deletes it', more, async ({ meet }) => {
+  const tab = await (await meet('one browser')).open()
+  await openNotes(tab, 'Ann')
+  const [database = ''] = await databasesOf(tab)
+  await tab.page.evaluate(async (name) => {
+    window.notes.provider.destroy()
+    const opening = indexedDB.open(name)
+    await new Promise((resolve) => opening.addEventListener('success', resolve))
+    opening.result.transaction('updates', 'readwrite').objectStore('updates').add(Uint8Array.of(9, 9))
+    opening.result.close()
+  }, database)
+  await openNotes(tab, 'Ann')
+  expect(await errorsOf(tab)).toEqual(['StorageError failed'])
+  await type(tab, 'goes on')
+  await tab.page.evaluate(() => window.notes.provider.clearData())
+  expect([await textOf(tab), await databasesOf(tab)]).toEqual(['goes on', []])
+})
+
+test('a full disk is a StorageError', more, async ({ meet }) => {
+  const tab = await (await meet('one browser')).open()
+  const session = await tab.page.context().newCDPSession(tab.page)
+  await openNotes(tab, 'Ann')
+  await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(tab.page.url()).origin, quotaSize: 1_000_000 })
+  await until(
+    'a write fails',
+    async () => {
+      await tab.page.evaluate(() => {
+        const noise = Uint8Array.from({ length: 2_000_000 }, () => Math.random() * 256)
+        window.notes.doc.getMap('files').set('noise', noise)
+      })
+      await saved(tab)
+      return (await errorsOf(tab)).length > 0
+    },
+    60_000,
+  )
+  expect(await errorsOf(tab)).toEqual(['StorageError quota'])
+})
+
+test('nothing is stored with persist: false, or for a room in memory', more, async ({ meet }) => {
+  for (const storage of ['indexeddb', 'memory'] as const) {
+    const tab = await (await meet('one browser', { storage })).open()
+    await openNotes(tab, 'Ann', { persist: storage === 'memory' })
+    await type(tab, 'brief')
+    expect(await databasesOf(tab)).toEqual([])
+  }
+})

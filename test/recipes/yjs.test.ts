@@ -1,0 +1,39 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { Doc, type Text } from 'yjs'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { ComityProvider } from '../../src/yjs/index.js'
+import { blockOf, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
+
+const block = (quote: string) => blockOf('docs/yjs.md', quote)
+
+/** CodeMirror needs a browser: `test/browser/yjs.spec.ts` has the real one. */
+async function openEditor(story: RecipeStory, tab: SimTab): Promise<{ text: Text; provider: ComityProvider }> {
+  const given = { ComityProvider, Doc, EditorView: class {}, yCollab: () => [], document: {} }
+  const editor = await story.run<{ text: Text; provider: ComityProvider }>(
+    tab,
+    block('yCollab'),
+    given,
+    '{ text, provider }',
+  )
+  onTestFinished(() => editor.provider.doc.destroy())
+  return editor
+}
+
+it('two pages begin one document, which a reloaded page gets back', async () => {
+  const { story, a, b } = await threeTabs('minutes')
+  const [ann, bob] = [await openEditor(story, a), await openEditor(story, b)]
+  story.start(a, block('minutes/begun'), { text: ann.text })
+  story.start(b, block('minutes/begun'), { text: bob.text })
+  await story.pass(1_000)
+  expect([ann.text.toString(), bob.text.toString()]).toEqual(['# Minutes\n', '# Minutes\n'])
+  await story.reload(b)
+  const again = await openEditor(story, b)
+  await story.run(b, block('minutes/begun'), { text: again.text })
+  await story.pass(1_000)
+  expect([again.text.toString(), again.provider.awareness.getStates().size]).toEqual(['# Minutes\n', 2])
+  await story.leave(a)
+  await story.pass(500)
+  expect(again.provider.awareness.getStates().size).toBe(1)
+})
+
+itRunsEveryBlock('docs/yjs.md')
