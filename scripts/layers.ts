@@ -34,10 +34,12 @@ const contracts = [
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
 const signalingServer = [
   'address',
+  'backend',
   'connection',
   'ice',
   'index',
   'limits',
+  'memory-backend',
   'origins',
   'pending-sockets',
   'public',

@@ -4,6 +4,7 @@
  * or affect another client. `service.ts` handles the messages.
  */
 import type { RawData, WebSocket } from 'ws'
+import type { BackendMember } from './backend.js'
 import { TokenBucket } from './bucket.js'
 import type { SignalingLimits } from './limits.js'
 import { type Packet, readPacket, writePacket } from './packet.js'
@@ -17,23 +18,16 @@ import {
   type ServerMessage,
 } from './protocol.js'
 import type { Excess } from './relay-quotas.js'
-import type { Room, RoomMember } from './rooms.js'
 
 /** The least time between two `slowed` messages, ms. Each becomes an `error` event of a page. */
 const tellSlowedEveryMs = 60_000
 
-export interface Member extends RoomMember {
+export interface Member extends BackendMember {
   readonly connection: Connection
   /** Whether its client understands `forgotten`. */
   readonly knowsForgotten: boolean
-  /** Whether packets are passed on to and from it. */
-  readonly relays: boolean
-}
-
-/** The place of a connection that has entered a room. */
-export interface Seat {
-  readonly room: Room<Member>
-  readonly member: Member
+  /** Whether its client understands `ice`. */
+  readonly knowsIce: boolean
 }
 
 /** The data that a browser sent with its handshake. */
@@ -52,15 +46,15 @@ export interface ConnectionListener {
    * later.
    */
   enter(connection: Connection, message: Enter): void
-  message(connection: Connection, seat: Seat, message: SeatedMessage): void
+  message(connection: Connection, member: Member, message: SeatedMessage): void
   /** `bytes`: the size of its frame. Packets count towards quotas of bytes, not towards the rate of frames. */
-  packet(seat: Seat, packet: Packet, bytes: number): void
+  packet(member: Member, packet: Packet, bytes: number): void
   refused(reason: Refusal): void
   /**
    * The connection gave up its seat: it is closing, or gone. `isGoodbye`: the client ended it.
    * Called at most once.
    */
-  left(seat: Seat, isGoodbye: boolean): void
+  left(member: Member, isGoodbye: boolean): void
   /** The socket has ended. Called exactly once, and last. */
   closed(connection: Connection): void
 }
@@ -69,7 +63,7 @@ type State =
   | { name: 'new' }
   /** `enter` has arrived and has not been answered yet. */
   | { name: 'entering' }
-  | { name: 'seated'; seat: Seat }
+  | { name: 'seated'; member: Member }
   /** The close frame has been sent. Frames that still arrive are ignored. */
   | { name: 'closing' }
 
@@ -121,10 +115,10 @@ export class Connection {
     return this.#state.name !== 'closing'
   }
 
-  seat(seat: Seat): void {
+  seat(member: Member): void {
     if (this.#state.name !== 'entering') return
     clearTimeout(this.#enterTimer)
-    this.#state = { name: 'seated', seat }
+    this.#state = { name: 'seated', member }
   }
 
   send(message: ServerMessage): void {
@@ -135,11 +129,17 @@ export class Connection {
     this.#write(writePacket(packet))
   }
 
-  /** Reads nothing for a while, so that further packets wait at the sender, and tells it why. */
-  slowDown({ waitMs, message, max }: Excess): void {
+  /** Reads nothing for so many ms, so that further packets wait at the sender. */
+  pause(ms: number): void {
+    if (!this.open) return
     this.#socket.pause()
     clearTimeout(this.#resumeTimer)
-    this.#resumeTimer = setTimeout(() => this.#socket.resume(), waitMs).unref()
+    this.#resumeTimer = setTimeout(() => this.#socket.resume(), ms).unref()
+  }
+
+  /** Pauses for a quota, and tells the client why. */
+  slowDown({ waitMs, message, max }: Excess): void {
+    this.pause(waitMs)
     if (performance.now() - this.#toldSlowedAt < tellSlowedEveryMs) return
     this.#toldSlowedAt = performance.now()
     this.send({ type: 'slowed', message, max })
@@ -191,7 +191,7 @@ export class Connection {
   #onFrame(data: RawData, isBinary: boolean): void {
     if (!this.open) return
     this.#listener.frameReceived()
-    const relaying = isBinary && this.#state.name === 'seated' && this.#state.seat.member.relays && this.#state.seat
+    const relaying = isBinary && this.#state.name === 'seated' && this.#state.member.relays && this.#state.member
     if (!relaying && !this.#withinRate()) return
     const bytes = Array.isArray(data) ? Buffer.concat(data) : data
     if (isBinary && !relaying) {
@@ -222,7 +222,7 @@ export class Connection {
         this.send({ type: 'pong' })
         break
       default:
-        if (this.#state.name === 'seated') this.#listener.message(this, this.#state.seat, message)
+        if (this.#state.name === 'seated') this.#listener.message(this, this.#state.member, message)
         else this.refuse('not-entered', `expected enter before ${message.type}`)
     }
   }
@@ -257,11 +257,11 @@ export class Connection {
   /** Idempotent. The room is told when the close begins, not when the socket has ended. */
   #giveUp(isGoodbye = false): void {
     if (this.#state.name === 'closing') return
-    const seat = this.#state.name === 'seated' ? this.#state.seat : null
+    const member = this.#state.name === 'seated' ? this.#state.member : null
     this.#state = { name: 'closing' }
     clearTimeout(this.#enterTimer)
     clearTimeout(this.#resumeTimer)
     this.#socket.resume()
-    if (seat) this.#listener.left(seat, isGoodbye)
+    if (member) this.#listener.left(member, isGoodbye)
   }
 }

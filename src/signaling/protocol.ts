@@ -57,8 +57,11 @@ export const refusals = {
 export type Refusal = keyof typeof refusals
 export const refusalNames = Object.keys(refusals) as readonly Refusal[]
 
-/** Close codes without an `error` frame before them. `lost`: the client dials again, so this is no goodbye. */
-export const closeCodes = { normal: 1000, shutdown: 1001, lost: 4000 } as const
+/**
+ * Close codes without an `error` frame before them. `lost`: the client dials again, so this is no goodbye.
+ * `unavailable`: the server cannot reach its Redis.
+ */
+export const closeCodes = { normal: 1000, shutdown: 1001, unavailable: 1013, lost: 4000 } as const
 
 export const roomSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(roomLengthMax))
 export const idSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(idLengthMax))

@@ -34,24 +34,24 @@ export type EnterResult<M extends RoomMember> =
 
 export type RegisterResult = { type: 'registered'; roomId: string } | { type: 'wait'; ms: number }
 
-type RoomLimits = Pick<SignalingLimits, 'rooms' | 'peersPerRoom' | 'roomIdleMs' | 'roomLeftMs'>
+export type RoomLimits = Pick<SignalingLimits, 'rooms' | 'peersPerRoom' | 'roomIdleMs' | 'roomLeftMs'>
 
 /**
  * How long a member that comes back late has to register its room's id, ms. It takes one round
  * trip.
  */
-const bringMs = 2_000
+export const bringMs = 2_000
 /**
  * Once a member of an earlier run has come back, others may follow, so the server settles for this
  * many times as long. Some members come back later still, since Firefox delays dials by up to a
  * minute, but a new room should not wait for that.
  */
-const restartFactor = 4
+export const restartFactor = 4
 /**
  * How long a connection keeps out an earlier life of its peer, from the first refusal, ms. A refused
  * page dials once a second, and its `join` fails at the fourth refusal.
  */
-const earlierLifeWaitsMs = 2_000
+export const earlierLifeWaitsMs = 2_000
 
 export class Rooms<M extends RoomMember> {
   readonly #limits: RoomLimits

@@ -9,8 +9,10 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
 import { addressKey } from './address.js'
+import type { Member } from './connection.js'
 import { IceOffer } from './ice.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
+import { MemoryBackend } from './memory-backend.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
 import { settleMsDefault, waitMsMax } from './protocol.js'
@@ -175,9 +177,15 @@ class WebSocketSignalingServer implements SignalingServer {
       closeTimeout: closeTimeoutMs,
     }
     this.#sockets = new WebSocketServer(settings)
-    this.#service = new SignalingService({
+    const memory = new MemoryBackend<Member>({
       limits: this.#limits,
       settleMs: ids ? 0 : settleMs,
+      ids: ids ?? [],
+      onRoomIds: () => this.#state?.changed(),
+    })
+    this.#service = new SignalingService({
+      limits: this.#limits,
+      backend: memory,
       authorize: options.authorize,
       relays: relay,
       ice: () => {
@@ -185,11 +193,9 @@ class WebSocketSignalingServer implements SignalingServer {
         if (this.#stun) return { stunPort: this.#stun.port, servers }
         return servers.length > 0 ? { servers } : null
       },
-      ids: ids ?? [],
-      onRoomIds: () => this.#state?.changed(),
     })
     const { stateFile } = options
-    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => this.#service.roomIds())
+    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => memory.roomIds())
   }
 
   get url(): string {

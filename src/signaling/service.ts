@@ -1,17 +1,10 @@
 /**
- * What the signaling server does with messages: rooms, registration, and passing signals on. It
- * knows connections, but neither HTTP nor the disk.
+ * What the signaling server does with its connections' messages. A backend holds the rooms
+ * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
-import { randomUUID } from 'node:crypto'
 import type { WebSocket } from 'ws'
-import {
-  Connection,
-  type ConnectionListener,
-  type Handshake,
-  type Member,
-  type Seat,
-  type SeatedMessage,
-} from './connection.js'
+import type { BackendListener, Entered, RoomBackend } from './backend.js'
+import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
 import type { SignalingLimits } from './limits.js'
 import type { Packet } from './packet.js'
 import {
@@ -22,15 +15,14 @@ import {
   refusalNames,
   refusals,
   type ServerMessage,
-  type SignalingPeer,
 } from './protocol.js'
 import type { Authorize, RefusalReason, SignalingMetrics } from './public.js'
 import { RelayQuotas } from './relay-quotas.js'
-import { Rooms } from './rooms.js'
-import type { RoomIds } from './state-file.js'
 
 /** How long a client has to answer a close frame before its socket is cut, ms. */
 export const closeTimeoutMs = 1_000
+/** How long a sender of packets waits for a congested backend, ms: several round trips to Redis. */
+const congestionPauseMs = 10
 
 /** Why a connection is closed at once, before it has sent anything. */
 export interface TurningAway {
@@ -40,32 +32,22 @@ export interface TurningAway {
 
 export interface ServiceOptions {
   readonly limits: SignalingLimits
-  readonly settleMs: number
+  /** The service closes it. */
+  readonly backend: RoomBackend<Member>
   readonly authorize: Authorize | undefined
   readonly relays: boolean
   /** The STUN and TURN servers for one client, or null if there are none. */
   readonly ice: () => Ice | null
-  /** The ids of the rooms that the server knew before it restarted. */
-  readonly ids: RoomIds
-  /** Called when `roomIds` may have changed. */
-  readonly onRoomIds: () => void
 }
 
 export class SignalingService implements ConnectionListener {
-  readonly #serverId = randomUUID()
   readonly #limits: SignalingLimits
   readonly #authorize: Authorize | undefined
-  readonly #onRoomIds: () => void
-  readonly #rooms: Rooms<Member>
+  readonly #backend: RoomBackend<Member>
   readonly #connections = new Set<Connection>()
   readonly #perAddress = new Map<string, number>()
   readonly #refused = new Map<RefusalReason, number>()
   readonly #pingTimer: NodeJS.Timeout
-  /**
-   * For rooms whose peers wait for others that had the room: fires when the room's id is to be
-   * forgotten.
-   */
-  readonly #forgetTimers = new Map<Seat['room'], NodeJS.Timeout>()
   /** Null if the server relays nothing. */
   readonly #quotas: RelayQuotas | null
   readonly #ice: () => Ice | null
@@ -82,13 +64,13 @@ export class SignalingService implements ConnectionListener {
   #onDrained = () => {}
 
   constructor(options: ServiceOptions) {
-    const { limits, settleMs, ids } = options
+    const { limits, backend } = options
     this.#limits = limits
     this.#authorize = options.authorize
-    this.#onRoomIds = options.onRoomIds
     this.#quotas = options.relays ? new RelayQuotas(limits) : null
     this.#ice = options.ice
-    this.#rooms = new Rooms({ limits, settleMs, ids, now: performance.now() })
+    this.#backend = backend
+    backend.listen(this.#createBackendListener())
     this.#pingTimer = setInterval(() => this.#onPingTimer(), limits.pingMs)
     this.#pingTimer.unref()
   }
@@ -133,18 +115,11 @@ export class SignalingService implements ConnectionListener {
     this.#connections.add(connection)
   }
 
-  /** The ids of all rooms that have one. */
-  roomIds(): RoomIds {
-    return this.#rooms.ids(performance.now())
-  }
-
   metrics(): Omit<SignalingMetrics, `stun${string}`> {
-    this.#rooms.sweep(performance.now())
     const refused = refusalNames.map((reason) => [reason, this.#refused.get(reason) ?? 0] as const)
     return {
       connections: this.#connections.size,
-      rooms: this.#rooms.size,
-      peers: this.#rooms.peers,
+      ...this.#backend.count(),
       messages: this.#messages,
       signals: this.#signals,
       undeliverable: this.#undeliverable,
@@ -163,9 +138,11 @@ export class SignalingService implements ConnectionListener {
   async close(): Promise<void> {
     this.#closing = true
     clearInterval(this.#pingTimer)
-    for (const timer of this.#forgetTimers.values()) clearTimeout(timer)
-    this.#forgetTimers.clear()
     for (const connection of this.#connections) connection.close(closeCodes.shutdown, 'the server is closing')
+    await Promise.all([this.#backend.close(), this.#drain()])
+  }
+
+  async #drain(): Promise<void> {
     if (this.#connections.size === 0) return
     const timer = setTimeout(() => this.#terminate(), closeTimeoutMs)
     await new Promise<void>((resolve) => {
@@ -189,34 +166,33 @@ export class SignalingService implements ConnectionListener {
     else this.#seat(connection, message)
   }
 
-  message(connection: Connection, seat: Seat, message: SeatedMessage): void {
-    if (message.type === 'register') this.#register(connection, seat, message)
-    else this.#signal(seat, message)
+  message(_connection: Connection, member: Member, message: SeatedMessage): void {
+    if (message.type === 'register') this.#backend.register(member, message)
+    else if (this.#backend.signal(member, message.to, message.data)) this.#signals += 1
+    // A peer may leave while a signal to it is on its way. That is not the sender's fault, and the
+    // sender hears `peer-left` anyway.
+    else this.#undeliverable += 1
   }
 
   /** A packet is dropped only together with one of the two connections, so both ends learn of it. */
-  packet({ room, member }: Seat, packet: Packet, bytes: number): void {
-    const { connection, peerId } = member
+  packet(member: Member, packet: Packet, bytes: number): void {
+    const { connection } = member
+    const room = this.#backend.roomOf(member) ?? member
     const excess = this.#quotas?.take(room, connection.handshake.address, bytes, performance.now())
-    const target = room.members.get(packet.peerId)
     if (excess && !excess.isRefused) {
       this.#relaySlowed += 1
       connection.slowDown(excess)
-    }
+    } else if (this.#backend.isCongested) connection.pause(congestionPauseMs)
     if (excess?.isRefused) connection.refuse('relay-quota', excess.message, excess.max)
-    else if (!target?.relays) this.#undeliverable += 1
+    else if (!this.#backend.relay(member, packet)) this.#undeliverable += 1
     else {
       this.#relayPackets += 1
       this.#relayBytes += bytes
-      target.connection.sendPacket({ ...packet, peerId })
     }
   }
 
-  left({ room, member }: Seat, isGoodbye: boolean): void {
-    // The room has already replaced this member, and has heard of its newer connection.
-    if (!this.#rooms.leave(room, member, { now: performance.now(), isGoodbye })) return
-    this.#tellOthers(room, member, { type: 'peer-left', peerId: member.peerId })
-    this.#forgetInTime(room)
+  left(member: Member, isGoodbye: boolean): void {
+    this.#backend.leave(member, isGoodbye)
   }
 
   closed(connection: Connection): void {
@@ -230,32 +206,21 @@ export class SignalingService implements ConnectionListener {
     if (this.#connections.size === 0) this.#onDrained()
   }
 
-  #register(
-    connection: Connection,
-    { room, member }: Seat,
-    message: Extract<SeatedMessage, { type: 'register' }>,
-  ): void {
-    const now = performance.now()
-    const isNew = this.#rooms.isForgotten(room, now)
-    const result = this.#rooms.register(room, member, message, now)
-    connection.send(result)
-    if (!isNew || result.type === 'wait') return
-    this.#registrations += 1
-    this.#onRoomIds()
-    // Founders that were told to wait can go on now.
-    this.#tellOthers(room, member, result)
-  }
-
-  #signal({ room, member }: Seat, { to, data }: Extract<SeatedMessage, { type: 'signal' }>): void {
-    const target = room.members.get(to)
-    // A peer may leave while a signal to it is on its way. That is not the sender's fault, and the
-    // sender hears `peer-left` anyway.
-    if (!target) {
-      this.#undeliverable += 1
-      return
+  #createBackendListener(): BackendListener<Member> {
+    return {
+      entered: (member, answer) => this.#onEntered(member, answer),
+      refused: ({ connection }, reason, message) => connection.refuse(reason, message),
+      tell: ({ connection, knowsForgotten }, message) => {
+        if (message.type !== 'forgotten' || knowsForgotten) connection.send(message)
+      },
+      deliver: ({ connection }, packet) => connection.sendPacket(packet),
+      founded: () => {
+        this.#registrations += 1
+      },
+      lost: () => {
+        for (const connection of this.#connections) closeAsUnavailable(connection)
+      },
     }
-    this.#signals += 1
-    target.connection.send({ type: 'signal', from: member.peerId, data })
   }
 
   async #authorizeThenSeat(connection: Connection, message: Enter, authorize: Authorize): Promise<void> {
@@ -275,39 +240,29 @@ export class SignalingService implements ConnectionListener {
   #seat(connection: Connection, message: Enter): void {
     // The client may have left while the hook was running.
     if (!connection.open) return
-    const { peerId, browserId, incarnation, lastServerId } = message
+    if (!this.#backend.isAvailable) {
+      closeAsUnavailable(connection)
+      return
+    }
+    const { room, peerId, browserId, incarnation, lastServerId } = message
     const member: Member = {
+      room,
       peerId,
       browserId,
       incarnation,
       connection,
       knowsForgotten: message.knowsForgotten === true,
+      knowsIce: message.knowsIce === true,
       relays: this.#quotas !== null && message.relays === true,
     }
-    const fromOtherLife = lastServerId !== undefined && lastServerId !== this.#serverId
-    const result = this.#rooms.enter(message.room, member, { now: performance.now(), fromOtherLife })
-    if (result.type === 'refused') {
-      connection.refuse(result.reason, result.message)
-      return
-    }
-    const { room, replaced } = result
-    connection.seat({ room, member })
-    replaced?.connection.refuse('replaced', 'the same peer has connected again')
-    const others = [...room.members.values()].filter((other) => other !== member)
-    const peers = others.map(peerOf)
-    const { roomId } = room
-    const ice = message.knowsIce ? this.#ice() : null
+    connection.seat(member)
+    this.#backend.enter(member, lastServerId)
+  }
+
+  #onEntered({ connection, knowsIce }: Member, answer: Entered): void {
+    const ice = knowsIce ? this.#ice() : null
     if (ice?.servers.some(({ credential }) => credential)) this.#renewIce(connection)
-    connection.send({
-      type: 'entered',
-      serverId: this.#serverId,
-      peers,
-      roomId,
-      tellsForgotten: true,
-      ...(ice && { ice }),
-    })
-    this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
-    this.#forgetInTime(room)
+    connection.send({ type: 'entered', ...answer, tellsForgotten: true, ...(ice && { ice }) })
   }
 
   #renewIce(connection: Connection): void {
@@ -318,51 +273,17 @@ export class SignalingService implements ConnectionListener {
     this.#iceTimers.set(connection, setInterval(renew, this.#limits.turnCredentialMs / 2).unref())
   }
 
-  #tellOthers(room: Seat['room'], member: Member, message: ServerMessage): void {
-    // Iterates over a copy, since a send may find that a client reads too slowly, and remove it
-    // from the room.
-    for (const other of [...room.members.values()]) {
-      if (other !== member) other.connection.send(message)
-    }
-  }
-
-  /**
-   * Peers may be waiting for a peer that had the room. When the room's id is forgotten they are
-   * told, so that one of them founds the room anew.
-   */
-  #forgetInTime(room: Seat['room']): void {
-    clearTimeout(this.#forgetTimers.get(room))
-    this.#forgetTimers.delete(room)
-    if (room.forgetAt === null || room.members.size === 0) return
-    const look = () => {
-      this.#forgetTimers.delete(room)
-      if (!this.#rooms.isForgotten(room, performance.now())) {
-        // A member is back, or the timer fired early: Node measures from the last time that its
-        // event loop read the clock.
-        this.#forgetInTime(room)
-        return
-      }
-      for (const { knowsForgotten, connection } of [...room.members.values()])
-        if (knowsForgotten) connection.send({ type: 'forgotten' })
-    }
-    // One ms more, since timers round down.
-    const timer = setTimeout(look, room.forgetAt - performance.now() + 1)
-    timer.unref()
-    this.#forgetTimers.set(room, timer)
-  }
-
   #terminate(): void {
     for (const connection of this.#connections) connection.terminate()
   }
 
   #onPingTimer(): void {
     this.#quotas?.sweep(performance.now())
-    this.#rooms.sweep(performance.now())
-    this.#onRoomIds()
+    this.#backend.sweep()
     for (const connection of this.#connections) connection.ping()
   }
 }
 
-function peerOf({ peerId, browserId, relays }: Member): SignalingPeer {
-  return { peerId, browserId, ...(relays && { relays }) }
+function closeAsUnavailable(connection: Connection): void {
+  connection.close(closeCodes.unavailable, 'the server cannot reach its Redis')
 }
