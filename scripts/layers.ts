@@ -98,6 +98,13 @@ export const layers: readonly Layer[] = [
     mayTypes: ['bridge/protocol.ts', 'raft/**', 'machine/**', 'host/**', ...contracts],
     packages: [],
   },
+  {
+    name: 'storage, in a directory',
+    files: ['storage/lmdb/**'],
+    may: ['storage/journal.ts', 'storage/new-identity.ts', 'shared/**'],
+    mayTypes: ['raft/**', ...contracts],
+    packages: ['lmdb', 'node:'],
+  },
   { name: 'storage', files: ['storage/**'], may: ['shared/**'], mayTypes: ['raft/**'], packages: ['idb'] },
   {
     name: 'network',
@@ -174,9 +181,21 @@ export const layers: readonly Layer[] = [
     packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
   },
   {
+    name: 'node',
+    files: ['node/**'],
+    // Page and worker in one thread, without what needs IndexedDB or a bundler.
+    may: [
+      ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
+      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts'],
+      ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
+    ],
+    mayTypes: ['**'],
+    packages: ['node:', 'ws', 'node-datachannel'],
+  },
+  {
     name: 'command',
     files: ['command/**'],
-    may: ['simulation/**', 'signaling/**', 'host/wire/**', 'raft/**', 'machine/**', 'shared/**'],
+    may: ['node/**', 'simulation/**', 'signaling/**', 'host/wire/**', 'raft/**', 'machine/**', 'shared/**'],
     mayTypes: ['client/**'],
     packages: ['node:'],
   },

@@ -6,10 +6,13 @@ import type { ServerRelayMessage, WorkerMessage } from './protocol.js'
 
 export class WorkerServerRelay {
   readonly #post: (message: WorkerMessage) => void
+  readonly #isOnlyWay: boolean
   #routes: ServerRoutes | null = null
   #network: ServerRelayNetwork | null = null
 
-  constructor(post: (message: WorkerMessage) => void) {
+  /** `isOnlyWay`: the peer has no WebRTC. */
+  constructor(post: (message: WorkerMessage) => void, isOnlyWay = false) {
+    this.#isOnlyWay = isOnlyWay
     this.#post = post
   }
 
@@ -19,6 +22,7 @@ export class WorkerServerRelay {
       peerId,
       incarnation,
       linkKey,
+      isOnlyWay: this.#isOnlyWay,
       secret: crypto.getRandomValues(new Uint8Array(32)),
       now: () => performance.now(),
       send: (packet) => this.#post({ comity: 'packet', packet }),

@@ -7,7 +7,7 @@ import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { Signal } from './mesh-signal.js'
 import type { Timers } from './timers.js'
-import { loadSimplePeer, WebRtcPeer } from './webrtc.js'
+import { loadSimplePeer, type RtcClasses, WebRtcPeer } from './webrtc.js'
 
 /**
  * An attempt without any progress for this long is given up, ms. The other page may be busy: with
@@ -56,6 +56,7 @@ export interface ConnectionEvents {
 export type IceServerSource = () => RTCIceServer[] | Promise<RTCIceServer[]>
 
 export interface ConnectionOptions {
+  readonly rtc?: RtcClasses | undefined
   readonly connectionId: string
   readonly isInitiator: boolean
   readonly iceServers: IceServerSource
@@ -167,6 +168,7 @@ export class MeshConnection {
     findings.noteServers(iceServers)
     try {
       this.#peer = new WebRtcPeer(SimplePeer, {
+        rtc: this.#options.rtc,
         isInitiator,
         iceServers,
         onChannels: (control, bulk) => events.onChannels(control, bulk),

@@ -9,6 +9,7 @@ import type { DownReason } from './link.js'
 import { type IceServerSource, MeshConnection } from './mesh-connection.js'
 import { type MeshMessage, newConnectionId, type Signal, signalText, wantText } from './mesh-signal.js'
 import type { Timers } from './timers.js'
+import type { RtcClasses } from './webrtc.js'
 
 export const redialMsMin = 200
 /**
@@ -38,6 +39,7 @@ export interface RemoteEvents {
 }
 
 export interface RemoteOptions {
+  readonly rtc?: RtcClasses | undefined
   readonly isDialer: boolean
   readonly iceServers: IceServerSource
   readonly timers: Timers
@@ -237,6 +239,7 @@ export class MeshRemote {
   #connect(connectionId: string): MeshConnection {
     const { isDialer, iceServers, timers, events } = this.#options
     const connection = new MeshConnection({
+      rtc: this.#options.rtc,
       connectionId,
       isInitiator: isDialer,
       iceServers,

@@ -12,6 +12,7 @@ import type { IceServerSource } from './mesh-connection.js'
 import { MeshRemote, type RemoteState } from './mesh-remote.js'
 import { foreignVersion, parseMeshMessage } from './mesh-signal.js'
 import { patientTimers, type Timers } from './timers.js'
+import type { RtcClasses } from './webrtc.js'
 
 /**
  * The most peers with a connection. A full mesh of more data channels does not work well in
@@ -60,6 +61,8 @@ export interface MeshConnectionEvent {
 }
 
 export interface MeshOptions {
+  /** Default: the browser's. Null: this peer does without WebRTC, and connects to no peer. */
+  readonly rtc?: RtcClasses | null | undefined
   readonly peerId: string
   /** Called for each attempt. It must not reject. Default: no servers. */
   readonly iceServers?: IceServerSource
@@ -103,6 +106,7 @@ export class MeshManager {
     const { sendSignal, iceServers = () => [], timers = patientTimers, random = Math.random } = this.#options
     const { events } = this.#options
     const remote = new MeshRemote({
+      rtc: this.#options.rtc ?? undefined,
       isDialer: this.#options.peerId < peerId,
       iceServers,
       timers,
@@ -223,7 +227,8 @@ export class MeshManager {
   }
 
   #isSupported(): boolean {
-    if (typeof RTCPeerConnection === 'function') return true
+    if (this.#options.rtc === null) return false
+    if (this.#options.rtc || typeof RTCPeerConnection === 'function') return true
     this.#reportObstacle('this browser, or its settings, has no RTCPeerConnection')
     return false
   }

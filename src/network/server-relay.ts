@@ -33,11 +33,14 @@ export interface ServerRelayOptions extends Pick<PeerRelayOptions, 'peerId' | 'i
   /** A monotonic clock, ms. */
   readonly now: () => number
   readonly send: (packet: ServerPacket) => void
+  /** True for a peer without WebRTC, which has no direct link to wait for. */
+  readonly isOnlyWay?: boolean
 }
 
 export class ServerRelayNetwork implements FallbackNetwork {
   readonly #links: PeerRelayNetwork
   readonly #now: () => number
+  readonly #isOnlyWay: boolean
   #known: ServerRoutes = { wanted: [], routes: new Map() }
   #reachOf: (peerId: string) => Reach = () => 'none'
   /** Since when each wanted peer has had no link of another network, ms. */
@@ -45,7 +48,8 @@ export class ServerRelayNetwork implements FallbackNetwork {
   /** The peers whose patience is over. */
   readonly #due = new Set<string>()
 
-  constructor({ now, send, ...identity }: ServerRelayOptions) {
+  constructor({ now, send, isOnlyWay = false, ...identity }: ServerRelayOptions) {
+    this.#isOnlyWay = isOnlyWay
     this.#now = now
     this.#links = new PeerRelayNetwork({ ...identity, medium: throughServer, patience: 0 })
     this.#links.carry({
@@ -90,7 +94,7 @@ export class ServerRelayNetwork implements FallbackNetwork {
       if (reach === 'direct' || reach === 'relayed') continue
       const since = before.get(peerId) ?? now
       this.#missingSince.set(peerId, since)
-      if (now - since >= patienceOf[reach]) this.#due.add(peerId)
+      if (this.#isOnlyWay || now - since >= patienceOf[reach]) this.#due.add(peerId)
     }
     this.#links.tick()
   }

@@ -28,12 +28,15 @@ export type SimplePeerClass = new (options: {
   initiator: boolean
   trickle: boolean
   config: RTCConfiguration
-  wrtc: {
-    RTCPeerConnection: typeof RTCPeerConnection
-    RTCSessionDescription: typeof RTCSessionDescription
-    RTCIceCandidate: typeof RTCIceCandidate
-  }
+  wrtc: RtcClasses
 }) => SimplePeerInstance
+
+/** An implementation of WebRTC: the browser's globals, or a library in Node. */
+export interface RtcClasses {
+  readonly RTCPeerConnection: typeof RTCPeerConnection
+  readonly RTCSessionDescription: typeof RTCSessionDescription
+  readonly RTCIceCandidate: typeof RTCIceCandidate
+}
 
 let loading: Promise<SimplePeerClass> | undefined
 
@@ -72,6 +75,8 @@ function isSimplePeer(value: unknown): value is SimplePeerClass {
 }
 
 export interface WebRtcPeerOptions {
+  /** Default: the browser's. */
+  readonly rtc?: RtcClasses | undefined
   readonly isInitiator: boolean
   readonly iceServers: RTCIceServer[]
   /** Called in the task that creates the channels, since browsers cannot transfer them later. */
@@ -103,13 +108,14 @@ export class WebRtcPeer {
 
   constructor(SimplePeer: SimplePeerClass, options: WebRtcPeerOptions) {
     this.#options = options
+    const rtc = options.rtc ?? globalThis
     this.#peer = new SimplePeer({
       initiator: options.isInitiator,
       trickle: true,
       // Always set, since simple-peer would otherwise use public STUN servers.
       config: { iceServers: options.iceServers },
       wrtc: {
-        RTCPeerConnection: tapped(RTCPeerConnection, {
+        RTCPeerConnection: tapped(rtc, {
           onChannels: options.onChannels,
           onCreated: (connection) => {
             this.#connection = connection
@@ -120,8 +126,8 @@ export class WebRtcPeer {
             if (!this.#isClosed) options.onState(state)
           },
         }),
-        RTCSessionDescription,
-        RTCIceCandidate,
+        RTCSessionDescription: rtc.RTCSessionDescription,
+        RTCIceCandidate: rtc.RTCIceCandidate,
       },
     })
     this.#peer.on('signal', (value) => this.#onSignal(value))
@@ -206,8 +212,8 @@ interface Tap {
  * turn, which takes seconds in a busy page. So this class begins at once the steps that simple-peer
  * requests one by one. The browser executes them in that order.
  */
-function tapped(Base: typeof RTCPeerConnection, tap: Tap): typeof RTCPeerConnection {
-  return class extends Base {
+function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
+  return class extends rtc.RTCPeerConnection {
     /**
      * The other side's description, set even before the browser has applied it, so that simple-peer
      * accepts candidates at once.
@@ -238,7 +244,7 @@ function tapped(Base: typeof RTCPeerConnection, tap: Tap): typeof RTCPeerConnect
     }
 
     override setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
-      this.#remote = new RTCSessionDescription(description)
+      this.#remote = new rtc.RTCSessionDescription(description)
       const isSet = super.setRemoteDescription(description)
       if (description.type === 'offer') {
         this.#answer = this.#describe()

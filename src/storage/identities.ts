@@ -8,9 +8,12 @@ import type { Incarnation } from '../raft/entry.js'
 import { variablesName, yjsPrefix } from '../shared/life.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
+import { newIdentity, randomText } from './new-identity.js'
 import { deleteDatabase, openDatabase, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
 import type { SharedRecord, Storage } from './storage.js'
+
+export { randomText }
 
 interface Schema extends DBSchema {
   browser: { key: 'id'; value: string }
@@ -42,8 +45,6 @@ export interface StoredIdentity {
 
 const registryName = 'comity'
 const schemaVersion = 1
-/** 128 bits of the key's hash: as unlikely to collide as a UUID, and short in messages. */
-const peerIdBytes = 16
 /** Saved archives that are kept, to prove the deaths of a browser's last voters (L2). Each has a whole log. */
 const archivesMax = 8
 
@@ -200,36 +201,4 @@ export class Identities {
   close(): void {
     this.#database.close()
   }
-}
-
-export async function newIdentity(): Promise<StoredIdentity> {
-  const keys = await generateKeys()
-  return { peerId: await peerIdOf(keys.publicKey), keys, lastUsed: Date.now() }
-}
-
-/** Ed25519, or ECDSA P-256 in a browser without it. */
-async function generateKeys(): Promise<CryptoKeyPair> {
-  try {
-    return (await crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign', 'verify'])) as CryptoKeyPair
-  } catch {
-    return crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign', 'verify'])
-  }
-}
-
-/** The hash of the public key, as base64 for URLs. */
-async function peerIdOf(publicKey: CryptoKey): Promise<string> {
-  const hash = await crypto.subtle.digest('SHA-256', await crypto.subtle.exportKey('raw', publicKey))
-  return base64Url(new Uint8Array(hash, 0, peerIdBytes))
-}
-
-/** 128 random bits as base64 for URLs. */
-export function randomText(): string {
-  return base64Url(crypto.getRandomValues(new Uint8Array(16)))
-}
-
-function base64Url(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '')
 }

@@ -3,8 +3,8 @@
  * life can vote under them.
  */
 import type { Incarnation } from '../raft/entry.js'
-import { newIdentity, randomText } from './identities.js'
 import { MemoryDisk, MemoryStorage } from './memory.js'
+import { newIdentity, randomText } from './new-identity.js'
 import type { Storage } from './storage.js'
 
 /** What the browser knows although this tab stores nothing. */

@@ -2,7 +2,6 @@
  * The network code of a page, loaded only if the room uses it: signaling, connections to other
  * browsers, and relays for channels that cannot be transferred to the worker.
  */
-import type { WorkerPort } from '../../bridge/client.js'
 import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord, Reply } from '../../host/page/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
@@ -13,9 +12,9 @@ import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../si
 import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
-import { dialEarly, takeSocket } from './early-sockets.js'
+import { dialEarly } from './early-sockets.js'
 import { IceServers } from './ice-servers.js'
-import { withLocalNetworkHint } from './local-network.js'
+import { browserNetwork, type LinksPort, type NetworkPlatform } from './network-platform.js'
 import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
@@ -46,7 +45,8 @@ export function prepareNetwork(urls: readonly string[]): void {
 export class PageNetwork {
   #joining: Joining
   readonly #claimed: Claimed
-  readonly #port: WorkerPort
+  readonly #port: LinksPort
+  readonly #platform: NetworkPlatform
   readonly #connection: RoomConnection
   readonly #events: PageNetworkEvents
   /** Null in an open room. */
@@ -58,7 +58,7 @@ export class PageNetwork {
   readonly #topology = new Topology()
   readonly #unreached: Unreached
   readonly #silence: SilenceWatch
-  readonly #onOnline = (): void => this.#silence.online()
+  readonly #unlistenOnline: () => void
   /** The peers that the worker hears over any link, also through a relay. */
   #linked: readonly string[] = []
   /** The peers that signaling shows, with their browsers. */
@@ -77,11 +77,13 @@ export class PageNetwork {
   constructor(
     joining: Joining,
     claimed: Claimed,
-    port: WorkerPort,
+    port: LinksPort,
     connection: RoomConnection,
     events: PageNetworkEvents,
     seal: SignalSeal | null,
+    platform: NetworkPlatform = browserNetwork,
   ) {
+    this.#platform = platform
     this.#seal = seal
     this.#joining = joining
     this.#claimed = claimed
@@ -97,7 +99,7 @@ export class PageNetwork {
     this.#mesh = this.#createMesh()
     this.#unreached = this.#createUnreached()
     this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
-    addEventListener('online', this.#onOnline)
+    this.#unlistenOnline = platform.whenOnline(() => this.#silence.online())
     this.#signaling = joining.urls.length > 0 ? this.#createSignaling() : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
     this.#unlisten = connection.listen({
@@ -190,7 +192,7 @@ export class PageNetwork {
   /** Synchronous, so that it works in `pagehide`. */
   close(): void {
     this.#unlisten()
-    removeEventListener('online', this.#onOnline)
+    this.#unlistenOnline()
     this.#unreached.close()
     if (this.#topologyTimer !== null) clearTimeout(this.#topologyTimer)
     this.#topologyTimer = null
@@ -235,6 +237,7 @@ export class PageNetwork {
     const given = () => (this.#joining.hasIceServers ? this.#joining.iceServers : (this.#signaling?.iceServers ?? []))
     const iceServers = new IceServers(given, (failure) => this.#events.failed(failure))
     return new MeshManager({
+      rtc: this.#platform.rtc,
       peerId,
       iceServers: () => iceServers.get(),
       sendSignal: (to, data) => this.#sendSignal(to, data),
@@ -266,7 +269,7 @@ export class PageNetwork {
       incarnation: incarnation.counter,
       ...(token && { token: () => (this.#joining.token ?? token)() }),
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
-      createSocket: takeSocket,
+      createSocket: this.#platform.createSocket,
       onEvent: (event) => this.#onSignaling(event),
     })
   }
@@ -301,7 +304,7 @@ export class PageNetwork {
         this.#events.forgotten()
         break
       case 'failed':
-        this.#events.failed(withLocalNetworkHint(event.failure, location.hostname, this.#joining.urls))
+        this.#events.failed(this.#platform.explain(event.failure, this.#joining.urls))
         break
     }
   }

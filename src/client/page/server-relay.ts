@@ -1,16 +1,16 @@
 /** The page's part of links through signaling servers (F4): it passes packets between sockets and worker. */
-import type { WorkerPort } from '../../bridge/client.js'
 import type { RelayListener, SignalingClient } from '../../signaling/client.js'
 import type { RoutedPacket } from '../../signaling/packet.js'
+import type { LinksPort } from './network-platform.js'
 
 export class PageServerRelay implements RelayListener {
-  readonly #port: WorkerPort
+  readonly #port: LinksPort
   readonly #signaling: () => SignalingClient | null
   #wanted: readonly string[] = []
   /** What the worker was told last, as JSON. */
   #told = ''
 
-  constructor(port: WorkerPort, signaling: () => SignalingClient | null) {
+  constructor(port: LinksPort, signaling: () => SignalingClient | null) {
     this.#port = port
     this.#signaling = signaling
     port.onpacket = (packet) => signaling()?.relay(packet)

@@ -1,0 +1,29 @@
+/** What a `PageNetwork` is given: by the browser, or by `comity/node`. */
+import type { WorkerPort } from '../../bridge/client.js'
+import type { RtcClasses } from '../../network/webrtc.js'
+import type { Failure } from '../../shared/failure.js'
+import type { WebSocketLike } from '../../signaling/platform.js'
+import { takeSocket } from './early-sockets.js'
+import { withLocalNetworkHint } from './local-network.js'
+
+/** The part of the port to a worker that passes channels and packets. */
+export type LinksPort = Pick<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'onpacket' | 'relay'>
+
+export interface NetworkPlatform {
+  /** Default: the browser's. Null: only signaling servers carry this peer's frames. */
+  readonly rtc?: RtcClasses | null
+  readonly createSocket: (url: string) => WebSocketLike
+  /** Calls the listener when the machine gets a network. Returns a function that ends this. */
+  whenOnline(listener: () => void): () => void
+  /** Adds the platform's advice to a failure of signaling. */
+  explain(failure: Failure, urls: readonly string[]): Failure
+}
+
+export const browserNetwork: NetworkPlatform = {
+  createSocket: takeSocket,
+  whenOnline(listener) {
+    addEventListener('online', listener)
+    return () => removeEventListener('online', listener)
+  },
+  explain: (failure, urls) => withLocalNetworkHint(failure, location.hostname, urls),
+}

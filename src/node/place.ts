@@ -1,0 +1,74 @@
+/** Where one life of a Node peer stores its room: in a directory, or in memory. */
+import type { VariablesPort } from '../client/variables/page-variables.js'
+import type { Merges } from '../host/carry/records.js'
+import { Directory } from '../storage/lmdb/directory.js'
+import { inUse } from '../storage/lmdb/faults.js'
+import { LmdbIdentities } from '../storage/lmdb/identities.js'
+import { LmdbVariables } from '../storage/lmdb/variables.js'
+import { MemoryIdentities } from '../storage/memory-identities.js'
+import { MemoryVariables } from '../storage/memory-variables.js'
+import { MemoryRecord } from '../storage/shared-record.js'
+import type { VariableStorage } from '../storage/variables.js'
+import type { TabStorage } from '../tabs/platform.js'
+import { leftoversIn } from './leftovers.js'
+
+export interface Place extends Omit<TabStorage, 'claim' | 'browserId'> {
+  readonly variables: VariableStorage
+  readonly leftovers: VariablesPort['leftovers']
+  /** Frees the room at once. Resolves when the writes under way have ended. */
+  close(): Promise<void>
+}
+
+export interface StoredPlace extends Place {
+  /** Deletes all that the directory has of the room. */
+  forget(): Promise<void>
+}
+
+/** The rooms that this process has open, each as the JSON of its directory and its local name. */
+const taken = new Set<string>()
+
+export function placeInMemory(browserId: string): Place {
+  return {
+    storage: 'memory',
+    identities: new MemoryIdentities({ browserId, roomId: null }),
+    cleanupStore: null,
+    merges: new MemoryRecord<Merges>(),
+    variables: new MemoryVariables(),
+    leftovers: null,
+    close: async () => {},
+  }
+}
+
+/** `room` is the local name. Rejects with a `StorageFault`, also if another peer has this room open there. */
+export async function placeInDirectory(path: string, room: string): Promise<StoredPlace> {
+  const directory = await Directory.open(path)
+  try {
+    return placeOf(directory, room, await leftoversIn(directory, room))
+  } catch (error) {
+    await directory.close()
+    throw error
+  }
+}
+
+function placeOf(directory: Directory, room: string, leftovers: Place['leftovers']): StoredPlace {
+  const id = JSON.stringify([directory.path, room])
+  if (taken.has(id)) throw inUse(directory.path)
+  taken.add(id)
+  const identities = new LmdbIdentities(directory, room)
+  return {
+    // The name of the released API for a peer with a disk.
+    storage: 'indexeddb',
+    identities,
+    cleanupStore: identities,
+    merges: identities.merges(),
+    variables: new LmdbVariables(directory, room),
+    leftovers,
+    forget: () => identities.forgetRoom(),
+    close: async () => {
+      taken.delete(id)
+      // The page stores its leftovers right after it has closed its worker.
+      await Promise.resolve()
+      await directory.close()
+    },
+  }
+}

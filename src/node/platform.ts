@@ -1,0 +1,136 @@
+/** What Node gives one `PagePeer`: a worker in the same thread, a directory or memory, sockets and WebRTC. */
+import WebSocket from 'ws'
+import { errorOf } from '../client/error-of.js'
+import { UnsupportedError } from '../client/errors.js'
+import { type Joining, localNameOf } from '../client/options.js'
+import { PageNetwork } from '../client/page/network.js'
+import type { NetworkPlatform } from '../client/page/network-platform.js'
+import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
+import { randomAuthor } from '../client/variables/author.js'
+import type { VariablesPort } from '../client/variables/page-variables.js'
+import { SignalSeal } from '../network/signal-seal.js'
+import type { RtcClasses } from '../network/webrtc.js'
+import type { Clock } from '../shared/instant.js'
+import { storageFailure } from '../shared/storage-fault.js'
+import { systemClock } from '../shared/system-clock.js'
+import { randomText } from '../storage/new-identity.js'
+import { type Place, placeInDirectory, placeInMemory } from './place.js'
+import { installWebRtc, loadWebRtc } from './webrtc.js'
+import { NodeWorker } from './worker.js'
+
+/** How long a server may take to confirm a close, ms. Until then the socket keeps the process alive. */
+const closeTimeout = 500
+
+/** The timers of the page's side do not keep the process alive. `listen` does, while the peer runs. */
+const looseClock: Clock = {
+  now: systemClock.now,
+  after(ms, run) {
+    const timer = setTimeout(run, ms).unref()
+    return { cancel: () => clearTimeout(timer) }
+  },
+}
+
+/** The longest period of a timer in Node, ms. */
+const timerMax = 2 ** 31 - 1
+
+export interface NodeSettings {
+  /** An absolute path, or null for memory. */
+  readonly directory: string | null
+  /** Undefined: if `node-datachannel` is installed. */
+  readonly webrtc: boolean | undefined
+}
+
+export class NodePlatform implements PagePlatform {
+  readonly clock: Clock = looseClock
+  readonly timelines = null
+  /** Nothing deletes a directory when space is short. */
+  readonly siteStorage: PagePlatform['siteStorage'] = {
+    isPersisted: true,
+    check: async () => {},
+    persist: async () => true,
+  }
+  readonly randomAuthor: () => string = randomAuthor
+  readonly #settings: NodeSettings
+  /** Stays the same over the lives of a peer in memory. */
+  readonly #browserId = randomText()
+  /** Those of the present life. */
+  #place: Place | null = null
+  #worker: NodeWorker | null = null
+
+  constructor(settings: NodeSettings) {
+    this.#settings = settings
+  }
+
+  /** Resolves when a worker that has ended has made its last writes. */
+  async flushed(): Promise<void> {
+    await this.#worker?.closed
+  }
+
+  async startWorker(joining: Joining): Promise<StartedWorker> {
+    const rtc = joining.urls.length > 0 ? await this.#loadWebRtc(joining) : null
+    this.#place = await this.#openPlace(localNameOf(joining))
+    const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`))
+    this.#worker = port
+    if (joining.urls.length === 0) return { port, links: null }
+    const seal = joining.keys && new SignalSeal(joining.keys.signalKey)
+    const open: OpenLinks = (present, claimed, connection, events) =>
+      new PageNetwork(present, claimed, port, connection, events, seal, networkWith(rtc))
+    return { port, links: Promise.resolve(open) }
+  }
+
+  /** A room of a directory has one peer at a time, which takes the identity that was used last. */
+  recallIdentity(): null {
+    return null
+  }
+
+  rememberIdentity(): void {}
+
+  /** Page and worker end together, and no other tab watches them. */
+  async beginLife(): Promise<() => void> {
+    return () => {}
+  }
+
+  postTabGoodbyes(): void {}
+
+  warn(text: string): void {
+    console.warn(text)
+  }
+
+  /** The peer asks for this before its place is open, and uses it only afterwards. */
+  leftovers(): VariablesPort['leftovers'] {
+    return {
+      leave: (...leftover) => this.#place?.leftovers?.leave(...leftover) ?? false,
+      watch: (listener) => this.#place?.leftovers?.watch(listener) ?? (() => {}),
+      forget: (keys) => this.#place?.leftovers?.forget(keys),
+    }
+  }
+
+  listen(): () => void {
+    const alive = setInterval(() => {}, timerMax)
+    return () => clearInterval(alive)
+  }
+
+  async #loadWebRtc({ serverRelay }: Joining): Promise<RtcClasses | null> {
+    const { webrtc } = this.#settings
+    const rtc = webrtc === false ? null : await loadWebRtc()
+    if (rtc || (!webrtc && serverRelay)) return rtc
+    throw new UnsupportedError('webrtc', `WebRTC in Node needs the package node-datachannel: ${installWebRtc}`)
+  }
+
+  async #openPlace(room: string): Promise<Place> {
+    const { directory } = this.#settings
+    if (directory === null) return placeInMemory(this.#browserId)
+    return placeInDirectory(directory, room).catch((error: unknown) => {
+      throw errorOf(storageFailure(error, 'this peer could not begin'))
+    })
+  }
+}
+
+function networkWith(rtc: RtcClasses | null): NetworkPlatform {
+  return {
+    rtc,
+    createSocket: (url) => new WebSocket(url, { closeTimeout } as WebSocket.ClientOptions),
+    whenOnline: () => () => {},
+    explain: (failure) => failure,
+  }
+}

@@ -1,0 +1,102 @@
+/** `join` and `forget` in Node. A process is like one page for each directory, and one more for memory. */
+import { resolve } from 'node:path'
+import { checkMembers } from '../client/arguments.js'
+import { errorOf } from '../client/error-of.js'
+import { type Joining, type JoinOptions, localNameOf } from '../client/options.js'
+import { createRooms, type ForgetOptions, type PageRooms } from '../client/page-rooms.js'
+import type { Room } from '../client/room.js'
+import { keysOf } from '../client/secret.js'
+import { storageFailure } from '../shared/storage-fault.js'
+import type { Storable, Value } from '../shared/value.js'
+import { NodePeer } from './peer.js'
+import { placeInDirectory } from './place.js'
+import { NodePlatform, type NodeSettings } from './platform.js'
+
+/** The options that only a browser has. */
+const browserOnly = ['worker', 'links', 'channels', 'storage'] as const
+
+/** The options of a page, without those that only a browser has. `linger` is 0 by default. */
+export interface NodeJoinOptions<P = Value> extends Omit<JoinOptions<P>, (typeof browserOnly)[number]> {
+  /**
+   * Where the peer stores its identity, its log and the variables: a path on a local disk, created
+   * if it is missing. It takes any number of rooms, and one process at a time. Needs the package
+   * `lmdb`. Default: in memory, as with `storage: 'memory'` in a page.
+   */
+  directory?: string
+  /**
+   * True: direct links are required, which need the package `node-datachannel`. False: the signaling
+   * server carries all frames, encrypted. Default: direct links if that package is installed.
+   */
+  webrtc?: boolean
+}
+
+/** The options of `forget` in Node. */
+export interface NodeForgetOptions extends Omit<ForgetOptions, 'worker'> {
+  /** The directory that has the room. */
+  directory: string
+}
+
+export interface NodeRooms {
+  join<P = Value, S = Value>(
+    room: string,
+    options?: NodeJoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined },
+  ): Promise<Room<P, S>>
+  forget(room: string, options: NodeForgetOptions): Promise<void>
+}
+
+/** Makes `join` and `forget` with peers of their own. `more` overrides the checked options of each peer. */
+export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
+  /** By the JSON of their settings. */
+  const pages = new Map<string, PageRooms>()
+
+  function pageOf(settings: NodeSettings): PageRooms {
+    const key = JSON.stringify(settings)
+    const page =
+      pages.get(key) ??
+      createRooms({
+        require: () => {},
+        keysOf,
+        createPeer: (joining, onClosed) => new NodePeer({ ...joining, ...more }, new NodePlatform(settings), onClosed),
+        forgetRoom: (joining) => forgetIn(settings, localNameOf(joining)),
+      })
+    pages.set(key, page)
+    return page
+  }
+
+  return {
+    async join(room, options = {}) {
+      const { directory, webrtc, ...rest } = checkMembers(options, 'options')
+      for (const key of browserOnly)
+        if (rest[key] !== undefined) throw new TypeError(`options.${key}: only a browser has this option`)
+      if (webrtc !== undefined && typeof webrtc !== 'boolean')
+        throw new TypeError(`options.webrtc: expected a boolean, got ${typeof webrtc}`)
+      if (webrtc === false && rest['serverRelay'] === false)
+        throw new TypeError('options: expected webrtc or serverRelay, since no link is left without both')
+      const path = directory === undefined ? null : pathOf(directory)
+      const { linger = 0 } = options
+      return pageOf({ directory: path, webrtc }).join(room, { ...rest, linger, storage: path ? 'indexeddb' : 'memory' })
+    },
+
+    async forget(room, options) {
+      const directory = pathOf(checkMembers(options, 'options')['directory'])
+      await pageOf({ directory, webrtc: undefined }).forget(room, options)
+    },
+  }
+}
+
+function pathOf(directory: unknown): string {
+  if (typeof directory === 'string' && directory !== '') return resolve(directory)
+  throw new TypeError(
+    `options.directory: expected a path, got ${directory === '' ? 'an empty string' : typeof directory}`,
+  )
+}
+
+async function forgetIn({ directory }: NodeSettings, room: string): Promise<void> {
+  if (directory === null) return
+  try {
+    const place = await placeInDirectory(directory, room)
+    await place.forget().finally(place.close)
+  } catch (error) {
+    throw errorOf(storageFailure(error, 'the room could not be deleted'))
+  }
+}

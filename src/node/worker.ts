@@ -1,0 +1,183 @@
+/** A `TabPeer` in the thread of its page, behind the same port as in a browser. */
+import type {
+  BeginRequest,
+  Claimed,
+  ClaimRequest,
+  Handover,
+  HostPort,
+  RegistrarApi,
+  ServerRelayMessage,
+  WorkerMessage,
+} from '../bridge/protocol.js'
+import { relaysOf, WorkerLinks } from '../bridge/worker-links.js'
+import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
+import type { LinksPort } from '../client/page/network-platform.js'
+import type { PeerPort } from '../client/page/platform.js'
+import { Host } from '../host/host.js'
+import type { HostEvent, Notice, Reply } from '../host/page/protocol.js'
+import type { VariablesNotice } from '../host/variables/messages.js'
+import { productAbilities } from '../host/wire/abilities.js'
+import { DataChannelNetwork } from '../network/data-channel.js'
+import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
+import type { Failure } from '../shared/failure.js'
+import { randomText } from '../storage/new-identity.js'
+import { claimIdentity } from '../tabs/identity.js'
+import type { HostWiring, TabStorage } from '../tabs/platform.js'
+import { TabPeer } from '../tabs/tab-peer.js'
+import { LocalLocks } from './locks.js'
+import type { Place } from './place.js'
+import { Tasks } from './tasks.js'
+
+/** Each message passes in a task of its own, so that neither side is called within its own call. */
+export class NodeWorker implements PeerPort, LinksPort {
+  onended: LinksPort['onended'] = null
+  onpacket: LinksPort['onpacket'] = null
+  onvariables: PeerPort['onvariables'] = null
+  /** After `close`: resolves when the last writes have ended. */
+  closed: Promise<void> = Promise.resolve()
+  readonly #place: Place
+  readonly #report: (error: unknown) => void
+  readonly #tasks = new Tasks()
+  readonly #locks = new LocalLocks()
+  readonly #links = new WorkerLinks()
+  readonly #hosts = new Set<Host>()
+  readonly #channels: DataChannelNetwork
+  readonly #serverRelay: WorkerServerRelay
+  readonly #peer: TabPeer
+  #onevent: PeerPort['onevent'] = null
+  /** Events that came before there was a listener. */
+  readonly #early: HostEvent[] = []
+  #loss: { readonly failure: Failure | null } | null = null
+  #onlost: (failure: Failure | null) => void = () => {}
+
+  /** Closes `place` when it ends. `report` gets the errors of background work. */
+  constructor(place: Place, hasWebRtc: boolean, report: (error: unknown) => void) {
+    const post = (message: WorkerMessage): void => this.#tasks.soon(() => this.#receive(message))
+    this.#place = place
+    this.#report = (error) => this.#tasks.isOver || report(error)
+    this.#serverRelay = new WorkerServerRelay(post, !hasWebRtc)
+    this.#channels = new DataChannelNetwork({
+      timers: this.#tasks,
+      onEnded: (connectionId) => post({ comity: 'ended', connectionId }),
+    })
+    this.#peer = new TabPeer({
+      locks: this.#locks,
+      clock: this.#tasks,
+      claim: (request) => this.#claim(request),
+      openVariables: () => place.variables,
+      createHost: (wiring, room, { linkKey }) => this.#createHost(wiring, room, linkKey),
+      peerGone: () => {},
+      machineVersion: () => productAbilities.canApply,
+      randomText,
+      post: (message) => post(message.comity === 'packet' ? message : structuredClone(message)),
+      report: this.#report,
+    })
+  }
+
+  get onevent(): PeerPort['onevent'] {
+    return this.#onevent
+  }
+
+  set onevent(listener: PeerPort['onevent']) {
+    this.#onevent = listener
+    for (const event of this.#early.splice(0)) this.#receive({ comity: 'event', event })
+  }
+
+  whenLost(tell: (failure: Failure | null) => void): void {
+    this.#onlost = tell
+    if (this.#loss) tell(this.#loss.failure)
+  }
+
+  claim(request: ClaimRequest): Promise<Reply<Claimed>> {
+    return this.#ask(() => this.#peer.claim(request))
+  }
+
+  begin(request: BeginRequest, registrar: RegistrarApi | null): Promise<Reply<null>> {
+    return this.#ask(() => this.#peer.begin(request, registrar))
+  }
+
+  call: HostPort['call'] = (call) => {
+    const copy = structuredClone(call)
+    return this.#ask(() => this.#peer.call(copy))
+  }
+
+  notice(notice: Notice): void {
+    const copy = structuredClone(notice)
+    this.#tasks.soon(() => this.#peer.notice(copy))
+  }
+
+  noticeVariables(notice: VariablesNotice): void {
+    const copy = structuredClone(notice)
+    this.#tasks.soon(() => this.#peer.noticeVariables(copy))
+  }
+
+  connect({ peerId, connectionId, control, bulk, kind }: Handover): void {
+    this.#channels.add(peerId, connectionId, control, bulk, kind)
+  }
+
+  disconnect(connectionId: string, reason: 'local' | 'remote' | 'lost'): void {
+    this.#tasks.soon(() => this.#channels.closeConnection(connectionId, reason))
+  }
+
+  relay(message: ServerRelayMessage): void {
+    this.#tasks.soon(() => this.#serverRelay.receive(message))
+  }
+
+  /** Ends everything at once, as the end of a thread would. */
+  close(): void {
+    if (this.#tasks.isOver) return
+    this.#tasks.end()
+    for (const host of this.#hosts) host.kill()
+    this.#channels.close()
+    this.closed = this.#place.close()
+  }
+
+  /** A call stays unanswered once the port is closed. */
+  #ask<T>(run: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const answer = (reply: T): void => {
+        const copy = structuredClone(reply)
+        this.#tasks.soon(() => resolve(copy))
+      }
+      this.#tasks.soon(() => void run().then(answer).catch(reject))
+    })
+  }
+
+  #receive(message: WorkerMessage): void {
+    if (message.comity === 'event') {
+      if (this.#onevent) this.#onevent(message.event)
+      else this.#early.push(message.event)
+    } else if (message.comity === 'variables') this.onvariables?.(message.event)
+    else if (message.comity === 'ended') this.onended?.(message.connectionId)
+    else if (message.comity === 'packet') this.onpacket?.(message.packet)
+    else if (message.comity === 'lost') {
+      this.#loss = message
+      this.#onlost(message.failure)
+    }
+  }
+
+  async #claim({ room }: ClaimRequest): Promise<TabStorage> {
+    const { identities, storage, cleanupStore, merges } = this.#place
+    const browserId = await identities.browserId()
+    const claim = await claimIdentity({ room, locks: this.#locks, identities, clock: this.#tasks }, null)
+    return { claim, identities, browserId, storage, cleanupStore, merges }
+  }
+
+  #createHost(wiring: HostWiring, room: string, linkKey: Uint8Array | null): Host {
+    if (this.#tasks.isOver) throw new Error('this worker has ended')
+    const { peerId, incarnation, resident } = wiring.self
+    const host = new Host({
+      ...wiring,
+      clock: this.#tasks,
+      soon: (run) => this.#tasks.soon(run),
+      // With `webrtc` there is no BroadcastChannel, which only other tabs would need.
+      networks: this.#links.networksOf(room, peerId, incarnation, 'webrtc', resident ? [] : [this.#channels]),
+      relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
+      ...(!resident && { fallback: this.#serverRelay.open(peerId, incarnation, linkKey) }),
+      seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
+      randomText,
+    })
+    this.#hosts.add(host)
+    return host
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Opens the files of a directory. LMDB maps its file into memory and trusts it, so a short file or
+ * a full disk would end the process with a signal. Those are found here first.
+ */
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { RootDatabase } from 'lmdb'
+import { StorageFault } from '../../shared/storage-fault.js'
+import { damaged, full, inUse } from './faults.js'
+import type { Key } from './records.js'
+
+type Lmdb = Pick<typeof import('lmdb'), 'open'>
+type Database = RootDatabase<Buffer, Key>
+
+export interface Files {
+  readonly database: Database
+  /** Waits for the writes under way, then frees the directory. */
+  close(): Promise<void>
+}
+
+/** How long a directory in use is tried again, ms: a process that was told to stop may still be saying goodbye. */
+const freeWithin = 2_000
+/** The longest pause between two tries, ms. It is random, so that two starting processes part. */
+const pauseMax = 100
+/** The free space that must be left, bytes: for the lock files, and for the pages that commits under way copy. */
+const spaceMin = 1024 * 1024
+/** The size of LMDB's pages, bytes. It is fixed, so that a directory can move between machines. */
+const pageBytes = 4_096
+/** Where the first two pages have LMDB's mark and the number of the last page, in bytes, on 64-bit machines. */
+const header = { markAt: 24, mark: 0xbeefc0de, lastPageAt: 144 }
+
+/** Creates what is missing, for this user alone. Rejects with a `StorageFault`, or an error for `faultOf`. */
+export async function openFiles(path: string): Promise<Files> {
+  const lmdb = await loadLmdb()
+  mkdirSync(path, { recursive: true, mode: 0o700 })
+  requireSpace(path, 0)
+  const free = await occupy(lmdb, path)
+  try {
+    const database = openDatabase(lmdb, path, 'rooms.mdb')
+    return { database, close: () => database.close().finally(free) }
+  } catch (error) {
+    await free()
+    throw error
+  }
+}
+
+async function loadLmdb(): Promise<Lmdb> {
+  try {
+    return await import('lmdb')
+  } catch (cause) {
+    throw new StorageFault('unavailable', 'a directory needs the package lmdb: run `npm install lmdb`', { cause })
+  }
+}
+
+/** Throws unless the disk has room for so many bytes. LMDB would print its own error, with a stack. */
+export function requireSpace(path: string, bytes: number): void {
+  const { blocks, bavail, bsize } = statfsSync(path)
+  // Some file systems report no sizes.
+  if (blocks > 0 && bavail * bsize < bytes + spaceMin) throw full(path)
+}
+
+/**
+ * Makes this thread the only user of the directory, and returns a function that ends this. Each
+ * user is a reader of an empty database. LMDB knows its readers by file locks, which the system
+ * frees when a process dies.
+ */
+async function occupy(lmdb: Lmdb, path: string): Promise<() => Promise<void>> {
+  const until = performance.now() + freeWithin
+  do {
+    const owners = openDatabase(lmdb, path, 'owner.mdb')
+    const reading = owners.useReadTransaction()
+    const free = (): Promise<void> => {
+      reading.done()
+      return owners.close()
+    }
+    owners.readerCheck()
+    if (owners.readerList().match(/^\s*\d+ /gm)?.length === 1) return free
+    await free()
+    await sleep(Math.random() * pauseMax)
+  } while (performance.now() < until)
+  throw inUse(path)
+}
+
+function openDatabase(lmdb: Lmdb, path: string, name: string): Database {
+  checkFile(path, name)
+  const options = { path: join(path, name), encoding: 'binary', pageSize: pageBytes, permissionsMode: 0o600 } as const
+  // Without `overlappingSync` a commit resolves only when it is flushed.
+  return lmdb.open<Buffer, Key>({ ...options, useVersions: true, overlappingSync: false, eventTurnBatching: false })
+}
+
+function checkFile(path: string, name: string): void {
+  const file = openSync(join(path, name), 'a+', 0o600)
+  try {
+    const { size } = fstatSync(file)
+    if (size === 0 || !process.arch.endsWith('64')) return
+    const pages = Buffer.alloc(2 * pageBytes)
+    readSync(file, pages, 0, pages.length, 0)
+    for (const at of [0, pageBytes]) {
+      if (pages.readUInt32LE(at + header.markAt) !== header.mark) throw damaged(path, `${name} has no valid header`)
+      const lastPage = Number(pages.readBigUInt64LE(at + header.lastPageAt))
+      if (size < (lastPage + 1) * pageBytes) throw damaged(path, `${name} is cut short`)
+    }
+  } finally {
+    closeSync(file)
+  }
+}

@@ -1,0 +1,36 @@
+/** Makes identities and random ids. Runs in workers and in Node. */
+
+/** 128 bits of the key's hash: as unlikely to collide as a UUID, and short in messages. */
+const peerIdBytes = 16
+
+export async function newIdentity(): Promise<{ peerId: string; keys: CryptoKeyPair; lastUsed: number }> {
+  const keys = await generateKeys()
+  return { peerId: await peerIdOf(keys.publicKey), keys, lastUsed: Date.now() }
+}
+
+/** Ed25519, or ECDSA P-256 in a browser without it. */
+async function generateKeys(): Promise<CryptoKeyPair> {
+  try {
+    return (await crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign', 'verify'])) as CryptoKeyPair
+  } catch {
+    return crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign', 'verify'])
+  }
+}
+
+/** The hash of the public key, as base64 for URLs. */
+async function peerIdOf(publicKey: CryptoKey): Promise<string> {
+  const hash = await crypto.subtle.digest('SHA-256', await crypto.subtle.exportKey('raw', publicKey))
+  return base64Url(new Uint8Array(hash, 0, peerIdBytes))
+}
+
+/** 128 random bits as base64 for URLs. */
+export function randomText(): string {
+  return base64Url(crypto.getRandomValues(new Uint8Array(16)))
+}
+
+function base64Url(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '')
+}
