@@ -1,7 +1,7 @@
 /**
- * `npm run browsers`: installs the browsers that are missing, and prints which ones the tests will drive. Tests only
- * look for browsers, so two of them never compete for the package manager. Fails without Chromium; tests that need
- * Firefox or WebKit are skipped without them. With `--chromium` it leaves out the other engines.
+ * `npm run browsers`: installs the browsers and the Redis that are missing, and prints which ones the tests will drive. Tests only
+ * look for them, so two of them never compete for the package manager. Fails without Chromium; tests that need
+ * Firefox, WebKit or Redis are skipped without them. With `--chromium` it leaves these out.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -10,6 +10,7 @@ import { findChromium, noChromium } from './chromium.js'
 import { canInstallPackages, installPackages } from './debian.js'
 import { findFirefox } from './firefox.js'
 import { findHeadlessShell } from './headless-shell.js'
+import { findRedis, noRedis, redisPackages } from './redis.js'
 import { root } from './tree.js'
 import { findWebKit, webkitPackages } from './webkit.js'
 
@@ -31,6 +32,10 @@ if (!process.argv.includes('--chromium')) {
   const webkit = await provide(findWebKit, webkitPackages)
   if (webkit) console.log(`${webkit.version} at ${webkit.driver}`)
   else console.warn(`NO WEBKIT: its tests are skipped. On Debian: apt-get install ${webkitPackages.join(' ')}`)
+
+  const redis = process.env['REDIS_SERVER_PATH'] ? findRedis() : await provide(findRedis, redisPackages)
+  if (redis) console.log(`${redis.version} at ${redis.path}`)
+  else console.warn(noRedis)
 }
 
 /** What `find` returns, after installing the packages if it found nothing. */

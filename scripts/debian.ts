@@ -1,4 +1,4 @@
-/** Installs the browsers of the tests from Debian's packages. */
+/** Installs the browsers and the Redis of the tests from Debian's packages. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import process from 'node:process'

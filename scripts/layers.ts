@@ -43,6 +43,7 @@ const signalingServer = [
   'origins',
   'pending-sockets',
   'public',
+  'redis-*',
   'relay-quotas',
   'rooms',
   'server',
@@ -118,7 +119,7 @@ export const layers: readonly Layer[] = [
     files: signalingServer,
     may: ['signaling/**', 'shared/**'],
     mayTypes: [],
-    packages: ['ws', 'valibot', 'node:'],
+    packages: ['ws', 'valibot', '@redis/client', 'node:'],
   },
   {
     name: 'signaling, page side',

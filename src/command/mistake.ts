@@ -25,7 +25,10 @@ export function readArguments<T extends NonNullable<ParseArgsConfig['options']>>
     return parseArgs({ args: [...args], options, strict: true, allowPositionals })
   } catch (error) {
     // Node adds advice after the first sentence that does not fit here.
-    const [sentence = ''] = String((error as Error).message).split(/\.\s/)
+    // An argument without its flag is repeated, and may be a URL with a password.
+    const [sentence = ''] = String((error as Error).message)
+      .replace(/:\/\/.*@/s, '://***@')
+      .split(/\.\s/)
     throw new UsageError(`${sentence}. See comity ${command} --help`)
   }
 }

@@ -5,7 +5,7 @@
 import { tmpdir } from 'node:os'
 import process from 'node:process'
 import { defaultSignalingLimits, type SignalingLimits } from '../signaling/limits.js'
-import type { IceServer, StunOptions } from '../signaling/public.js'
+import type { IceServer, RedisOptions, StunOptions } from '../signaling/public.js'
 import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server.js'
 import { requireToken } from '../signaling/token.js'
 import { prepareDefaultState } from './default-state.js'
@@ -24,6 +24,8 @@ const flags = {
   origin: { type: 'string', multiple: true },
   'token-key-file': { type: 'string' },
   state: { type: 'string' },
+  redis: { type: 'string' },
+  'redis-prefix': { type: 'string' },
   'trust-proxy': { type: 'string' },
   stun: { type: 'string' },
   'ice-server': { type: 'string', multiple: true },
@@ -49,6 +51,10 @@ Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
                        key: see comity token --help               COMITY_TOKEN_KEY (the key itself)
   --state FILE         keeps the ids of rooms there, so that they outlive
                        a restart of this server                   STATE_FILE, default in ${tmpdir()}
+  --redis URL          keeps the rooms in Redis or Valkey, so that several
+                       processes are one server; instead of --state
+                                                                  REDIS_URL, default none
+  --redis-prefix NAME  begins all keys and channels there         default comity
   --trust-proxy NUMBER behind this many proxies of your own: clients are told
                        apart by what they add to X-Forwarded-For  TRUST_PROXY, default 0
   --stun [ADDRESS:]PORT
@@ -77,7 +83,7 @@ export async function signal(args: readonly string[]): Promise<void> {
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
   const { stateFile: namedFile, ...options } = readOptions(given, process.env)
-  const stateFile = namedFile ?? (await prepareDefaultState(options.port, warn))
+  const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(options.port, warn)))
   const server = await createSignalingServer({
     ...options,
     ...(stateFile ? { stateFile } : {}),
@@ -109,8 +115,10 @@ function readOptions(
   const stun = given.stun ?? (STUN || undefined)
   const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
   const tokenKey = readTokenKey(given['token-key-file'], environment)
+  const redis = readRedis(given, environment)
   return {
     port,
+    ...(redis && { redis }),
     ...(tokenKey === undefined ? {} : { authorize: requireToken(tokenKey) }),
     ...(stun === undefined ? {} : { stun: readStun(given.stun === undefined ? 'STUN' : '--stun', stun) }),
     iceServers: (given['ice-server'] ?? (ICE_SERVERS ? ICE_SERVERS.split(',') : [])).map(readIceServer),
@@ -136,6 +144,25 @@ function readOptions(
         : readProxies('--trust-proxy', given['trust-proxy']),
     limits: Object.fromEntries((given.limit ?? []).map(readLimit)) as Partial<SignalingLimits>,
   }
+}
+
+/** An empty `--redis` turns `REDIS_URL` off. The server checks the URL. */
+function readRedis(
+  given: ReturnType<typeof readFlags<typeof flags>>,
+  { REDIS_URL, STATE_FILE }: NodeJS.ProcessEnv,
+): RedisOptions | undefined {
+  const url = given.redis ?? REDIS_URL
+  const prefix = given['redis-prefix']
+  if (!url) {
+    if (prefix !== undefined) throw new UsageError('--redis-prefix needs a Redis: give --redis URL or REDIS_URL')
+    return undefined
+  }
+  if (given.state ?? STATE_FILE) {
+    const names = `${given.redis ? '--redis' : 'REDIS_URL'} and ${given.state ? '--state' : 'STATE_FILE'}`
+    throw new UsageError(`${names} exclude each other: remove one, or turn it off by --redis '' or --state ''`)
+  }
+  const onStatus = (problem: string | null): void => warn(problem ?? 'Redis is back')
+  return { url, onStatus, ...(prefix === undefined ? {} : { prefix }) }
 }
 
 function readPort(name: string, text: string | undefined): number {

@@ -44,7 +44,7 @@ export interface BackendListener<M> {
 export interface RoomBackend<M extends BackendMember> {
   /** While false, `enter` must not be called. */
   readonly isAvailable: boolean
-  /** Whether packets come faster than the backend passes them on, so that their senders should wait. */
+  /** Whether signals and packets come faster than the backend passes them on, so that their senders should wait. */
   readonly isCongested: boolean
   /** Called once, before any other method. */
   listen(listener: BackendListener<M>): void

@@ -129,12 +129,13 @@ export class Connection {
     this.#write(writePacket(packet))
   }
 
-  /** Reads nothing for so many ms, so that further packets wait at the sender. */
-  pause(ms: number): void {
+  /** Reads nothing for so many ms, and again while `isStillNeeded`, so that further frames wait at the sender. */
+  pause(ms: number, isStillNeeded = (): boolean => false): void {
     if (!this.open) return
     this.#socket.pause()
     clearTimeout(this.#resumeTimer)
-    this.#resumeTimer = setTimeout(() => this.#socket.resume(), ms).unref()
+    const resume = (): void => (isStillNeeded() ? this.pause(ms, isStillNeeded) : this.#socket.resume())
+    this.#resumeTimer = setTimeout(resume, ms).unref()
   }
 
   /** Pauses for a quota, and tells the client why. */

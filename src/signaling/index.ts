@@ -4,6 +4,7 @@ export type {
   Authorize,
   AuthorizeRequest,
   IceServer,
+  RedisOptions,
   RefusalReason,
   SignalingMetrics,
   StunOptions,

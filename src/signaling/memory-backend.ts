@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
 import type { Packet } from './packet.js'
-import { type Room, type RoomLimits, Rooms } from './rooms.js'
+import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
 import type { RoomIds } from './state-file.js'
 
 export interface MemoryBackendOptions {
@@ -49,7 +49,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     this.#roomOf.set(member, room)
     if (replaced) {
       this.#roomOf.delete(replaced)
-      this.#listener.refused(replaced, 'replaced', 'the same peer has connected again')
+      this.#listener.refused(replaced, 'replaced', replacedMessage)
     }
     const peers = [...room.members.values()].filter((other) => other !== member).map(peerOf)
     this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId })

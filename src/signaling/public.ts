@@ -66,3 +66,12 @@ export interface StunOptions {
   /** Default: all addresses of this machine, whatever the server's `host` is, since no proxy passes STUN on. */
   readonly host?: string
 }
+
+export interface RedisOptions {
+  /** `redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE]`, or `rediss://` for TLS: one primary of Redis 7 or later, or of Valkey. */
+  readonly url: string
+  /** The start of all keys and channels. Processes with the same prefix are one server. Default: `comity`. */
+  readonly prefix?: string
+  /** Called with the reason when the server loses Redis or the reason changes, and with null when Redis is back. */
+  readonly onStatus?: (problem: string | null) => void
+}

@@ -100,14 +100,13 @@ export class Rooms<M extends RoomMember> {
   enter(name: string, member: M, options: { now: number; fromOtherLife: boolean }): EnterResult<M> {
     let room = this.#live(name, options.now)
     const replaced = room?.members.get(member.peerId) ?? null
-    if (replaced && this.#keepsOut(replaced, member, options.now))
-      return refusal('replaced', 'a later life of this peer is connected')
+    if (replaced && this.#keepsOut(replaced, member, options.now)) return refusal('replaced', this.#limits)
     if (room && !replaced && room.members.size >= this.#limits.peersPerRoom) {
-      return refusal('room-full', `expected at most ${this.#limits.peersPerRoom} peers in a room`)
+      return refusal('room-full', this.#limits)
     }
     if (!room) {
       if (!this.#makeSpace(options.now)) {
-        return refusal('server-full', `expected at most ${this.#limits.rooms} rooms`)
+        return refusal('server-full', this.#limits)
       }
       room = emptyRoom<M>(name)
       this.#rooms.set(name, room)
@@ -240,9 +239,19 @@ function emptyRoom<M extends RoomMember>(name: string): Room<M> {
 }
 
 type Refused = Extract<EnterResult<RoomMember>, { type: 'refused' }>
-function refusal(reason: Refused['reason'], message: string): Refused {
-  return { type: 'refused', reason, message }
+function refusal(reason: Refused['reason'], limits: RoomLimits): Refused {
+  return { type: 'refused', reason, message: refusalMessage(reason, limits) }
 }
+
+/** What a client is told when it is not let in. */
+export function refusalMessage(reason: Refused['reason'], limits: RoomLimits): string {
+  if (reason === 'replaced') return 'a later life of this peer is connected'
+  if (reason === 'room-full') return `expected at most ${limits.peersPerRoom} peers in a room`
+  return `expected at most ${limits.rooms} rooms`
+}
+
+/** What the older connection of a peer is told. */
+export const replacedMessage = 'the same peer has connected again'
 
 function isOlder(member: RoomMember, present: RoomMember): boolean {
   if (member.incarnation === undefined || present.incarnation === undefined) return false

@@ -16,7 +16,8 @@ import { MemoryBackend } from './memory-backend.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
 import { settleMsDefault, waitMsMax } from './protocol.js'
-import type { Authorize, IceServer, SignalingMetrics, StunOptions } from './public.js'
+import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions } from './public.js'
+import { RedisBackend } from './redis-backend.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
 import { type RoomIds, readStateFile, StateFile } from './state-file.js'
 import { StunServer } from './stun.js'
@@ -57,9 +58,14 @@ export interface SignalingServerOptions {
    */
   stateFile?: string
   /**
+   * Keeps the rooms in Redis or Valkey, so that several processes are one server. Needs the package
+   * `@redis/client`, and excludes `stateFile` and `keep`. Default: the rooms are in this process.
+   */
+  redis?: RedisOptions
+  /**
    * How long a server without the state of an earlier run founds no new rooms after its start, ms
    * (N1). Four times as long once a peer of an earlier run comes back. Default: 2,000, and 0 with
-   * port 0, since no such peer can know that port.
+   * port 0 and no Redis, since no such peer can know that port.
    */
   settleMs?: number
   /**
@@ -111,10 +117,14 @@ const gauges: readonly string[] = ['connections', 'rooms', 'peers'] satisfies (k
 
 /**
  * Starts a signaling server. Resolves when it listens. Rejects with Node's own error (`EADDRINUSE`,
- * `EACCES`) if it cannot, and with TypeError or RangeError for bad options.
+ * `EACCES`) if it cannot, with TypeError or RangeError for bad options, and with an error of the
+ * code `ERR_COMITY_REDIS` if it cannot use Redis.
  */
 export async function createSignalingServer(options: SignalingServerOptions = {}): Promise<SignalingServer> {
   const { stateFile } = options
+  if (options.redis !== undefined && stateFile !== undefined) {
+    throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
+  }
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
   const server = new WebSocketSignalingServer(options, ids)
   await server.listen(options.stun)
@@ -134,6 +144,7 @@ class WebSocketSignalingServer implements SignalingServer {
   readonly #limits: SignalingLimits
   readonly #service: SignalingService
   readonly #state: StateFile | null
+  readonly #redis: RedisBackend<Member> | null
   readonly #sockets: WebSocketServer
   readonly #pending = new PendingSockets()
   readonly #onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => this.#upgrade(request, socket, head)
@@ -146,7 +157,7 @@ class WebSocketSignalingServer implements SignalingServer {
   constructor(options: SignalingServerOptions, ids: RoomIds | null) {
     const { server, port = signalingPortDefault } = options
     // With port 0 the port is new, so no member of an earlier run knows it.
-    const { settleMs = port === 0 && !server ? 0 : settleMsDefault } = options
+    const { settleMs = port === 0 && !server && !options.redis ? 0 : settleMsDefault } = options
     if (!Number.isInteger(port) || port < 0 || port > 65_535) {
       throw new RangeError(`port: expected an integer from 0 to 65535, got ${port}`)
     }
@@ -177,6 +188,8 @@ class WebSocketSignalingServer implements SignalingServer {
       closeTimeout: closeTimeoutMs,
     }
     this.#sockets = new WebSocketServer(settings)
+    const { redis } = options
+    this.#redis = redis === undefined ? null : new RedisBackend(redis, { limits: this.#limits, settleMs })
     const memory = new MemoryBackend<Member>({
       limits: this.#limits,
       settleMs: ids ? 0 : settleMs,
@@ -185,7 +198,7 @@ class WebSocketSignalingServer implements SignalingServer {
     })
     this.#service = new SignalingService({
       limits: this.#limits,
-      backend: memory,
+      backend: this.#redis ?? memory,
       authorize: options.authorize,
       relays: relay,
       ice: () => {
@@ -216,6 +229,7 @@ class WebSocketSignalingServer implements SignalingServer {
 
   async listen(stun: StunOptions | undefined): Promise<void> {
     try {
+      await this.#redis?.open()
       if (stun !== undefined) this.#stun = await StunServer.listen(stun, this.#limits)
     } catch (error) {
       await this.#service.close()
@@ -301,6 +315,8 @@ class WebSocketSignalingServer implements SignalingServer {
       answer(426, 'This is a Comity signaling server: connect by WebSocket.\n', { upgrade: 'websocket' })
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       answer(405, 'method not allowed\n', { allow: 'GET, HEAD' })
+    } else if (path === '/healthz' && !this.#service.isAvailable) {
+      answer(503, 'the server cannot reach its Redis\n')
     } else {
       answer(200, path === '/healthz' ? 'ok\n' : formatMetrics(this.metrics()))
     }

@@ -21,7 +21,7 @@ import { RelayQuotas } from './relay-quotas.js'
 
 /** How long a client has to answer a close frame before its socket is cut, ms. */
 export const closeTimeoutMs = 1_000
-/** How long a sender of packets waits for a congested backend, ms: several round trips to Redis. */
+/** How often a paused sender checks whether the backend is still congested, ms: several round trips to Redis. */
 const congestionPauseMs = 10
 
 /** Why a connection is closed at once, before it has sent anything. */
@@ -77,6 +77,11 @@ export class SignalingService implements ConnectionListener {
 
   get connections(): number {
     return this.#connections.size
+  }
+
+  /** False while the backend cannot hold rooms. */
+  get isAvailable(): boolean {
+    return this.#backend.isAvailable
   }
 
   /** Why another connection of this address cannot be taken now, or null. */
@@ -166,7 +171,8 @@ export class SignalingService implements ConnectionListener {
     else this.#seat(connection, message)
   }
 
-  message(_connection: Connection, member: Member, message: SeatedMessage): void {
+  message(connection: Connection, member: Member, message: SeatedMessage): void {
+    this.#waitIfCongested(connection)
     if (message.type === 'register') this.#backend.register(member, message)
     else if (this.#backend.signal(member, message.to, message.data)) this.#signals += 1
     // A peer may leave while a signal to it is on its way. That is not the sender's fault, and the
@@ -182,7 +188,7 @@ export class SignalingService implements ConnectionListener {
     if (excess && !excess.isRefused) {
       this.#relaySlowed += 1
       connection.slowDown(excess)
-    } else if (this.#backend.isCongested) connection.pause(congestionPauseMs)
+    } else this.#waitIfCongested(connection)
     if (excess?.isRefused) connection.refuse('relay-quota', excess.message, excess.max)
     else if (!this.#backend.relay(member, packet)) this.#undeliverable += 1
     else {
@@ -204,6 +210,10 @@ export class SignalingService implements ConnectionListener {
     if (left > 0) this.#perAddress.set(address, left)
     else this.#perAddress.delete(address)
     if (this.#connections.size === 0) this.#onDrained()
+  }
+
+  #waitIfCongested(connection: Connection): void {
+    if (this.#backend.isCongested) connection.pause(congestionPauseMs, () => this.#backend.isCongested)
   }
 
   #createBackendListener(): BackendListener<Member> {

@@ -193,6 +193,13 @@ describe('in Node', () => {
     expect(text).toContain('--port')
   })
 
+  it('installs no client of Redis, and names the command for it', async () => {
+    const args = ['signal', '--port', '0', '--redis', 'redis://127.0.0.1:1']
+    const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', ...args)
+    expect(status).toBe(1)
+    expect(text).toContain('needs the package @redis/client: run npm install @redis/client\n')
+  })
+
   it('runs the example of the core, which says what its last line says', async () => {
     const readme = readFileSync(join(root, 'src/raft/README.md'), 'utf8')
     const example = readme.split('```js\n')[1]?.split('```')[0] ?? ''
