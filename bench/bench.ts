@@ -25,6 +25,7 @@ import type { Machine, Part } from './result.js'
 import { BenchRoom } from './room.js'
 import { median, summarize } from './samples.js'
 import { benchSecret } from './secret.js'
+import { benchSignaling } from './signaling.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
 import { benchTesting } from './testing.js'
@@ -60,6 +61,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('raft')) add(benchRaft())
     if (args.cores.includes('replica')) add(benchReplica())
     if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
+    if (args.cores.includes('signaling')) add(await benchSignaling(args.rounds, args.seconds))
     if (browser) {
       site = await openSite(join(folder, 'site'))
       const surroundings = { folder, executablePath: browser.path, url: site.url }
