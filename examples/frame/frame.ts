@@ -16,13 +16,17 @@ addEventListener('unhandledrejection', ({ reason }) => byId('error').replaceChil
 // The address names the room.
 const newAddress = (): string => `?room=${crypto.randomUUID().slice(0, 8)}`
 if (!location.search) history.replaceState(null, '', newAddress())
-const roomName = location.pathname + location.search
+export const roomName: string = location.pathname + location.search
 byId<HTMLAnchorElement>('next').href = location.href
 
 /** The number of this tab, from 1. It stays over a reload. */
 export const seat: number = await takeSeat(Number(sessionStorage.getItem(location.pathname) ?? 1))
 export const me = `Tab ${seat}`
-export const room: Room = await join(roomName, { state: me })
+/** Set by `serve.ts`. */
+declare const SIGNALING_URL: string
+/** Tabs find each other without a server. Only a page with a place for the command of a Node worker uses one. */
+export const signaling: string[] = document.getElementById('worker') ? [SIGNALING_URL] : []
+export const room: Room = await join(roomName, { state: me, signaling })
 document.title = `${me} · ${document.title}`
 
 const names = new Map<string, string>()

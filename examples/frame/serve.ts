@@ -1,6 +1,7 @@
 /**
  * `npm run examples`: serves the examples to this machine, on $PORT or a free port from 8000 on.
  * The library is built once. The examples are built at each request, so a reload shows an edit.
+ * A signaling server on another free port lets Node workers join.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,6 +10,7 @@ import process from 'node:process'
 import { context, type Plugin } from 'esbuild'
 import { buildSite } from '../../scripts/site.js'
 import { root } from '../../scripts/tree.js'
+import { createSignalingServer } from '../../src/signaling/index.js'
 
 const builtLibrary: Plugin = {
   name: 'built-library',
@@ -21,6 +23,7 @@ async function serve(port: string | undefined): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'comity-examples-'))
   process.on('exit', () => rmSync(folder, { recursive: true }))
   await buildSite(join(folder, 'comity'), ['src/index.ts'])
+  const signaling = await createSignalingServer({ host: '127.0.0.1', port: 0 })
   const examples = await context({
     absWorkingDir: join(root, 'examples'),
     entryPoints: ['./**/index.html', './**/view.ts', './**/*.css'],
@@ -31,6 +34,7 @@ async function serve(port: string | undefined): Promise<void> {
     sourcemap: true,
     format: 'esm',
     target: 'es2022',
+    define: { SIGNALING_URL: JSON.stringify(signaling.url) },
     plugins: [builtLibrary],
   })
   const server = await examples.serve({ servedir: folder, host: '127.0.0.1', ...(port && { port: Number(port) }) })

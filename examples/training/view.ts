@@ -1,23 +1,14 @@
 import { byId, showChart } from '../frame/dom.js'
-import { me, room, runOnStart, say, slowMotion } from '../frame/frame.js'
-import { descend, initialWeights, lossOf, predict, spiral } from '../models/network.js'
+import { me, room, roomName, runOnStart, say, signaling, slowMotion } from '../frame/frame.js'
+import { predict } from '../models/network.js'
+import { heldOut, spiralTraining } from './spiral.js'
 import { type Model, train } from './training.js'
 
-const epochs = 24
-const initial = initialWeights(16)
-const data = spiral(600, 1)
-const heldOut = spiral(200, 2)
-const loss = (weights: number[]): number => lossOf(weights, heldOut)
-let lastPart = ''
+// Browsers escape quotes in an address, so the name of the room cannot end its own.
+byId('worker').textContent = `node scripts/run.mjs examples/training/worker.ts ${signaling[0]} '${roomName}'`
 
-async function fit(weights: number[], index: number, count: number): Promise<number[]> {
-  const partition = data.filter((_, i) => i % count === index)
-  const part = `${me} trains on part ${index + 1} of ${count}: ${partition.length} points`
-  if (part !== lastPart) await say(part)
-  lastPart = part
-  await slowMotion()
-  return descend(weights, partition, 0.08)
-}
+const training = spiralTraining(me, say, slowMotion)
+const { epochs, initial, loss } = training
 
 function showPredictions(weights: number[]): void {
   const pen = byId<HTMLCanvasElement>('predictions').getContext('2d')
@@ -47,4 +38,4 @@ room.store.observe<Model>('model').subscribe((found) => {
   byId('outcome').textContent = `Epoch ${history.length} of ${epochs}: loss ${loss(weights).toFixed(4)}`
 })
 
-await runOnStart(() => train(room, { epochs, initial, fit, loss }))
+await runOnStart(() => train(room, training))

@@ -64,7 +64,7 @@ export interface Settings {
   readonly partition: 'pause' | 'continue'
   readonly timing: Timing
   readonly limits: Limits
-  /** Where this peer stores its log. */
+  /** Where this peer stores its log. In Node, `indexeddb` stands for its `directory`. */
   readonly storage: 'indexeddb' | 'memory'
   /**
    * True if the browser has promised to keep this site's storage, as of `join` or the last

@@ -21,6 +21,14 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'print the secret and the address of a new private room',
     load: async () => (await import('./secret.js')).secret,
   },
+  export: {
+    summary: 'write the keys, counters and variables of a room to a file',
+    load: async () => (await import('./backup.js')).exportRoom,
+  },
+  import: {
+    summary: 'write such a file into a room',
+    load: async () => (await import('./backup.js')).importRoom,
+  },
   demo: {
     summary: 'watch a room at work in this terminal',
     load: async () => (await import('./demo/demo.js')).demo,

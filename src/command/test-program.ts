@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -16,20 +16,22 @@ export interface Program {
   remove(): Promise<void>
 }
 
-export async function buildProgram(): Promise<Program> {
+/** `entry`: another program than `comity`. It finds the optional packages until `node_modules` is removed from its folder. */
+export async function buildProgram(entry: URL = new URL('./bin.ts', import.meta.url)): Promise<Program> {
   const folder = await mkdtemp(join(tmpdir(), 'comity-command-'))
   const script = join(folder, 'comity.mjs')
   const children: ChildProcess[] = []
+  await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(folder, 'node_modules'), 'junction')
   await build({
-    entryPoints: [fileURLToPath(new URL('./bin.ts', import.meta.url))],
+    entryPoints: [fileURLToPath(entry)],
     outfile: script,
     bundle: true,
     platform: 'node',
     format: 'esm',
     // Exists only in a build: no browser worker is started here.
-    external: ['*/worker-source.js'],
+    external: ['*/worker-source.js', 'lmdb', 'node-datachannel'],
     // ws is CommonJS and requires Node's own modules.
-    banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url)" },
+    banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url)" },
   })
   return {
     folder,

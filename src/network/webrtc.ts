@@ -27,6 +27,7 @@ export interface SimplePeerInstance {
 export type SimplePeerClass = new (options: {
   initiator: boolean
   trickle: boolean
+  iceCompleteTimeout: number
   config: RTCConfiguration
   wrtc: RtcClasses
 }) => SimplePeerInstance
@@ -112,6 +113,8 @@ export class WebRtcPeer {
     this.#peer = new SimplePeer({
       initiator: options.isInitiator,
       trickle: true,
+      // With `trickle` nothing waits for this timer, ms. It outlives the connection, and would keep Node alive.
+      iceCompleteTimeout: 1,
       // Always set, since simple-peer would otherwise use public STUN servers.
       config: { iceServers: options.iceServers },
       wrtc: {

@@ -6,6 +6,7 @@ import { type Joining, localNameOf } from '../client/options.js'
 import { PageNetwork } from '../client/page/network.js'
 import type { NetworkPlatform } from '../client/page/network-platform.js'
 import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
+import type { Obstacle } from '../client/page/unreached.js'
 import { randomAuthor } from '../client/variables/author.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
 import { SignalSeal } from '../network/signal-seal.js'
@@ -28,6 +29,11 @@ const looseClock: Clock = {
     const timer = setTimeout(run, ms).unref()
     return { cancel: () => clearTimeout(timer) }
   },
+}
+
+const withoutRelay: Obstacle = {
+  cause: 'blocked',
+  message: `this peer has no WebRTC, and the signaling server or the other peer does not relay. Allow the relay, or ${installWebRtc}`,
 }
 
 /** The longest period of a timer in Node, ms. */
@@ -129,6 +135,7 @@ export class NodePlatform implements PagePlatform {
 function networkWith(rtc: RtcClasses | null): NetworkPlatform {
   return {
     rtc,
+    ...(!rtc && { withoutRelay }),
     createSocket: (url) => new WebSocket(url, { closeTimeout } as WebSocket.ClientOptions),
     whenOnline: () => () => {},
     explain: (failure) => failure,

@@ -94,8 +94,8 @@ describe('the tarball', () => {
     for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
   })
 
-  it('installs no package of Yjs', () => {
-    for (const name of ['yjs', 'y-protocols', 'y-indexeddb'])
+  it('installs no package of Yjs, and no native code', () => {
+    for (const name of ['lmdb', 'node-datachannel', 'yjs', 'y-protocols', 'y-indexeddb'])
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
@@ -176,7 +176,7 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
 })
 
 describe('in Node', () => {
-  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing'])(
+  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing', 'comity/node'])(
     '%s can be imported',
     async (name) => {
       const imported = await consumer.node(
@@ -186,6 +186,17 @@ describe('in Node', () => {
       expect(Number(imported.stdout)).toBeGreaterThan(0)
     },
   )
+
+  it('has a Node peer that works without the optional packages, and names the one that it lacks', async () => {
+    const { status, stdout, text } = await consumer.node(`
+      const { join } = await import('comity/node')
+      const room = await join('alone')
+      console.log(await room.locks.request('door', () => 'held'))
+      await room.leave()
+      await join('alone', { directory: 'rooms' }).catch((error) => console.log(error.message))`)
+    expect(status, text).toBe(0)
+    expect(stdout).toMatch(/^held\n.*npm install lmdb.*\n$/)
+  })
 
   it('has the command of the signaling server', async () => {
     const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', 'signal', '--help')

@@ -5,6 +5,7 @@ import type { Failure } from '../../shared/failure.js'
 import type { WebSocketLike } from '../../signaling/platform.js'
 import { takeSocket } from './early-sockets.js'
 import { withLocalNetworkHint } from './local-network.js'
+import type { Obstacle } from './unreached.js'
 
 /** The part of the port to a worker that passes channels and packets. */
 export type LinksPort = Pick<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'onpacket' | 'relay'>
@@ -12,6 +13,8 @@ export type LinksPort = Pick<WorkerPort, 'connect' | 'disconnect' | 'onended' | 
 export interface NetworkPlatform {
   /** Default: the browser's. Null: only signaling servers carry this peer's frames. */
   readonly rtc?: RtcClasses | null
+  /** Without WebRTC: why a peer is out of reach when no server relays. */
+  readonly withoutRelay?: Obstacle
   readonly createSocket: (url: string) => WebSocketLike
   /** Calls the listener when the machine gets a network. Returns a function that ends this. */
   whenOnline(listener: () => void): () => void

@@ -132,7 +132,8 @@ export class PageNetwork {
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
   get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle'> {
-    const { obstacle } = this.#unreached
+    const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
+    const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     // A peer behind a silent connection counts as absent, until new attempts show that it is there.
     const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
     const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))

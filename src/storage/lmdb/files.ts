@@ -2,7 +2,9 @@
  * Opens the files of a directory. LMDB maps its file into memory and trusts it, so a short file or
  * a full disk would end the process with a signal. Those are found here first.
  */
+import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdirSync, openSync, readSync, statfsSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -100,9 +102,22 @@ function checkFile(path: string, name: string): void {
     for (const at of [0, pageBytes]) {
       if (pages.readUInt32LE(at + header.markAt) !== header.mark) throw damaged(path, `${name} has no valid header`)
       const lastPage = Number(pages.readBigUInt64LE(at + header.lastPageAt))
-      if (size < (lastPage + 1) * pageBytes) throw damaged(path, `${name} is cut short`)
+      // A sound file is short too if its last pages were freed before they were written.
+      if (size < (lastPage + 1) * pageBytes && !isReadable(join(path, name)))
+        throw damaged(path, `${name} is cut short`)
     }
   } finally {
     closeSync(file)
   }
+}
+
+/** Reads all values in another process, which a missing page ends. */
+function isReadable(file: string): boolean {
+  const script = `const [lmdb, path] = process.argv.slice(1)
+    const options = { path, readOnly: true, encoding: 'binary', keyEncoding: 'binary' }
+    for (const { value } of require(lmdb).open(options).getRange()) Buffer.from(value)`
+  const lmdb = createRequire(import.meta.url).resolve('lmdb')
+  return (
+    spawnSync(process.execPath, ['--input-type=commonjs', '-e', script, lmdb, file], { stdio: 'ignore' }).status === 0
+  )
 }

@@ -1,0 +1,111 @@
+import { writeFileSync } from 'node:fs'
+import { join as joinPath } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import type { Waiting } from '../client/page/waiting.js'
+import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
+import { temporaryPath } from '../storage/lmdb/test-directories.js'
+import { createSecret, forget, type NodeJoinOptions, type Room } from './index.js'
+import { createNodeRooms } from './rooms.js'
+
+/** Joins as a process of its own would. */
+async function enter(options: NodeJoinOptions): Promise<Room> {
+  const room = await createNodeRooms().join('room', options)
+  onTestFinished(() => room.leave())
+  return room
+}
+
+async function serve(options: SignalingServerOptions = {}) {
+  const server = await createSignalingServer({ host: '127.0.0.1', port: 0, ...options })
+  onTestFinished(() => server.close())
+  return server
+}
+
+it.each([
+  ['server-relay', 'an open', { webrtc: false }],
+  ['server-relay', 'a private', { webrtc: false }],
+  ['webrtc', 'a private', { serverRelay: false }],
+])('shares locks, keys and variables by %s in %s room, and a goodbye frees a lock', async (link, kind, way) => {
+  const server = await serve()
+  const secret = kind === 'a private' && { secret: await createSecret('room') }
+  const options = { signaling: server.url, timing: { lease: 600_000 }, ...way, ...secret }
+  const a = await enter({ ...options, directory: temporaryPath() })
+  const b = await enter(options)
+  expect(b.members.current.flatMap((member) => member.link ?? [])).toEqual([link])
+  // A direct link needs no server.
+  if (link === 'webrtc') await server.close()
+  const held = await b.locks.acquire('door')
+  await b.store.set('key', Uint8Array.of(1, 2))
+  await b.variable('note').set('hello', { acks: 1 })
+  expect(await a.locks.request('door', { ifAvailable: true }, (lock) => lock)).toBeNull()
+  const next = a.locks.acquire('door')
+  await b.leave()
+  expect((await next).token).toBeGreaterThan(held.token)
+  expect((await a.store.get('key'))?.value).toEqual(Uint8Array.of(1, 2))
+  await a.variable('note').loaded
+  expect(a.variable('note').current).toBe('hello')
+})
+
+it('keeps its identity, its keys, and a variable that was set in its last moment', async () => {
+  const directory = temporaryPath()
+  const first = await enter({ directory })
+  await first.store.set('key', 1)
+  await Promise.all([first.variable('note').set('last words'), first.leave()])
+  const second = await enter({ directory })
+  await second.variable('note').loaded
+  expect(second.peerId).toBe(first.peerId)
+  expect([(await second.store.get('key'))?.value, second.variable('note').current]).toEqual([1, 'last words'])
+})
+
+it('[K11] keeps a private room apart from the open one, and forgets only the one that is named', async () => {
+  const directory = temporaryPath()
+  const secret = await createSecret('room')
+  const [open, closed] = [await enter({ directory }), await enter({ directory, secret })]
+  await Promise.all([open.store.set('key', 'open'), closed.store.set('key', 'private')])
+  await expect(forget('room', { directory, acceptDataLoss: true })).rejects.toMatchObject({ reason: 'blocked' })
+  await Promise.all([open.leave(), closed.leave()])
+  await forget('room', { directory, acceptDataLoss: true })
+  expect(await (await enter({ directory })).store.get('key')).toBeFalsy()
+  expect((await (await enter({ directory, secret })).store.get('key'))?.value).toBe('private')
+})
+
+it('merges two rooms that were founded apart', async () => {
+  const directories = [temporaryPath(), temporaryPath()]
+  for (const [i, directory] of directories.entries()) {
+    const alone = await enter({ directory })
+    await alone.store.set(`from ${i}`, i)
+    await alone.leave()
+  }
+  const { url: signaling } = await serve()
+  const rooms = await Promise.all(directories.map((directory) => enter({ directory, signaling, webrtc: false })))
+  for (const room of rooms) {
+    const keys = async () => (await room.store.entries('from', { consistency: 'local' })).map(({ key }) => key)
+    await expect.poll(keys, { timeout: 40_000 }).toEqual(['from 0', 'from 1'])
+  }
+})
+
+it('says why it waits when it has neither WebRTC nor a relay', async () => {
+  const options = { signaling: (await serve({ relay: false })).url, webrtc: false }
+  await enter(options)
+  const why = await new Promise<Waiting>((resolve) => {
+    void enter({ ...options, until: 'local', onWaiting: (found) => found.message && resolve(found) })
+  })
+  expect(why).toMatchObject({ reason: 'unreachable', message: expect.stringContaining('npm install node-datachannel') })
+})
+
+it.each([
+  [{ directory: '' }, 'options.directory'],
+  [{ storage: 'memory' }, 'options.storage'],
+  [{ webrtc: 'yes' }, 'options.webrtc'],
+  [{ webrtc: false, serverRelay: false }, 'no link is left'],
+])('refuses %j', async (options, text) => {
+  await expect(enter(options as NodeJoinOptions)).rejects.toThrow(text)
+})
+
+it('refuses a file as its directory', async () => {
+  const directory = joinPath(temporaryPath(), 'file')
+  writeFileSync(directory, '')
+  await expect(enter({ directory })).rejects.toMatchObject({
+    code: 'storage',
+    message: expect.stringContaining('is a file'),
+  })
+})
