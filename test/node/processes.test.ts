@@ -92,6 +92,7 @@ it('refuses a directory that another process has open, which goes on', async () 
 const damages: Record<string, (file: string) => void> = {
   'is cut short': (file) => truncateSync(file, 3 * 4_096),
   'has no valid header': (file) => writeFileSync(file, 'not a database'),
+  'has a wrong page': (file) => writeFileSync(file, readFileSync(file).fill(255, 2 * 4_096)),
   'wrong checksum': (file) =>
     writeFileSync(file, readFileSync(file, 'latin1').replaceAll('minutes', 'MINUTES'), 'latin1'),
 }

@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import { StorageFault } from '../../shared/storage-fault.js'
 
 /** LMDB's own codes for a file that it cannot read: from `MDB_PAGE_NOTFOUND` to `MDB_INVALID`. */
-const damageCodes: readonly unknown[] = [-30797, -30796, -30795, -30794, -30793]
+export const damageCodes: readonly unknown[] = [-30797, -30796, -30795, -30794, -30793]
 
 export function damaged(path: string, what: string): StorageFault {
   const advice = 'move it away and start again, and the other members or an import bring the room back'
@@ -35,6 +35,8 @@ export function faultOf(path: string, cause: unknown): StorageFault {
     return fault('quota', 'took only a part of a write: free some space or check its disk, and start again')
   if (is('EACCES', 'EPERM', 'EROFS'))
     return fault('unavailable', 'is read-only: let this user write there, or choose another')
+  // Node reports a read-only disk in this way when it creates several levels of folders.
+  if (is('ENOENT')) return fault('unavailable', 'cannot be created: let this user write there, or choose another')
   if (is('EEXIST', 'ENOTDIR')) return fault('unavailable', 'is a file, or lies below one: choose another path')
   return fault('failed', `cannot be used (${message}): check its disk, or choose another`)
 }

@@ -1,16 +1,11 @@
-/**
- * Opens the files of a directory. LMDB maps its file into memory and trusts it, so a short file or
- * a full disk would end the process with a signal. Those are found here first.
- */
-import { spawnSync } from 'node:child_process'
-import { closeSync, fstatSync, mkdirSync, openSync, readSync, statfsSync } from 'node:fs'
-import { createRequire } from 'node:module'
+/** Opens the files of a directory, for one process at a time. */
+import { accessSync, constants, existsSync, mkdirSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
-import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RootDatabase } from 'lmdb'
 import { StorageFault } from '../../shared/storage-fault.js'
-import { damaged, full, inUse } from './faults.js'
+import { checkHeader, checkPages, pageBytes } from './damage.js'
+import { full, inUse } from './faults.js'
 import type { Key } from './records.js'
 
 type Lmdb = Pick<typeof import('lmdb'), 'open'>
@@ -28,10 +23,6 @@ const freeWithin = 2_000
 const pauseMax = 100
 /** The free space that must be left, bytes: for the lock files, and for the pages that commits under way copy. */
 const spaceMin = 1024 * 1024
-/** The size of LMDB's pages, bytes. It is fixed, so that a directory can move between machines. */
-const pageBytes = 4_096
-/** Where the first two pages have LMDB's mark and the number of the last page, in bytes, on 64-bit machines. */
-const header = { markAt: 24, mark: 0xbeefc0de, lastPageAt: 144 }
 
 /** Creates what is missing, for this user alone. Rejects with a `StorageFault`, or an error for `faultOf`. */
 export async function openFiles(path: string): Promise<Files> {
@@ -40,6 +31,7 @@ export async function openFiles(path: string): Promise<Files> {
   requireSpace(path, 0)
   const free = await occupy(lmdb, path)
   try {
+    await checkPages(path, 'rooms.mdb')
     const database = openDatabase(lmdb, path, 'rooms.mdb')
     return { database, close: () => database.close().finally(free) }
   } catch (error) {
@@ -86,38 +78,11 @@ async function occupy(lmdb: Lmdb, path: string): Promise<() => Promise<void>> {
 }
 
 function openDatabase(lmdb: Lmdb, path: string, name: string): Database {
-  checkFile(path, name)
+  // The lock file is not opened here, since closing it would free the locks of this process.
+  const lock = join(path, `${name}-lock`)
+  if (existsSync(lock)) accessSync(lock, constants.R_OK | constants.W_OK)
+  checkHeader(path, name)
   const options = { path: join(path, name), encoding: 'binary', pageSize: pageBytes, permissionsMode: 0o600 } as const
   // Without `overlappingSync` a commit resolves only when it is flushed.
   return lmdb.open<Buffer, Key>({ ...options, useVersions: true, overlappingSync: false, eventTurnBatching: false })
-}
-
-function checkFile(path: string, name: string): void {
-  const file = openSync(join(path, name), 'a+', 0o600)
-  try {
-    const { size } = fstatSync(file)
-    if (size === 0 || !process.arch.endsWith('64')) return
-    const pages = Buffer.alloc(2 * pageBytes)
-    readSync(file, pages, 0, pages.length, 0)
-    for (const at of [0, pageBytes]) {
-      if (pages.readUInt32LE(at + header.markAt) !== header.mark) throw damaged(path, `${name} has no valid header`)
-      const lastPage = Number(pages.readBigUInt64LE(at + header.lastPageAt))
-      // A sound file is short too if its last pages were freed before they were written.
-      if (size < (lastPage + 1) * pageBytes && !isReadable(join(path, name)))
-        throw damaged(path, `${name} is cut short`)
-    }
-  } finally {
-    closeSync(file)
-  }
-}
-
-/** Reads all values in another process, which a missing page ends. */
-function isReadable(file: string): boolean {
-  const script = `const [lmdb, path] = process.argv.slice(1)
-    const options = { path, readOnly: true, encoding: 'binary', keyEncoding: 'binary' }
-    for (const { value } of require(lmdb).open(options).getRange()) Buffer.from(value)`
-  const lmdb = createRequire(import.meta.url).resolve('lmdb')
-  return (
-    spawnSync(process.execPath, ['--input-type=commonjs', '-e', script, lmdb, file], { stdio: 'ignore' }).status === 0
-  )
 }
