@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { root } from '../scripts/tree.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import type { Order, Signal } from './node-peer.js'
-import type { Part, Row } from './result.js'
+import type { Limit, Part } from './result.js'
 import { median } from './samples.js'
 
 /** Samples of each row in one round. The rows take turns, so that they meet the same load. */
@@ -75,21 +75,22 @@ async function measure(leader: Peer, follower: Peer, rounds: number): Promise<Sa
 }
 
 function partOf({ trip, write, leader, follower }: Samples): Part {
-  const acquire = (at: string, samples: number[], trips: number): Row => ({
-    id: `acquire-${at}`,
-    label: `acquire at the ${at}`,
-    samples,
-    limit: { formula: `${trips} trip${trips > 1 ? 's' : ''} + 1 write`, ms: trips * median(trip) + median(write) },
-    aim: { timesLimit: 2 },
-  })
+  // As for the tabs of one browser, a write counts twice at a follower, since the peers share one disk.
+  const limit = (formula: string, times: number): Limit => ({ formula, ms: times * (median(trip) + median(write)) })
   return {
     id: 'node',
     title: 'comity/node: three processes with a directory each, WebRTC',
     rows: [
       { id: 'trip', label: 'machine: round trip on a data channel', samples: trip },
       { id: 'write', label: 'machine: flushed write of LMDB', samples: write },
-      acquire('leader', leader, 1),
-      acquire('follower', follower, 2),
+      { id: 'acquire-leader', label: 'acquire, leader', samples: leader, limit: limit('1 trip + 1 write', 1) },
+      {
+        id: 'acquire-follower',
+        label: 'acquire, follower',
+        samples: follower,
+        limit: limit('2 trips + 2 writes', 2),
+        aim: { timesLimit: 2 },
+      },
     ],
     notes: ['each sample follows 8 ms of rest; the three directories share one disk'],
     problems: [],
