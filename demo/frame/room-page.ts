@@ -1,7 +1,8 @@
 /** What every page of the demo has around its own content: the room, and the parts that show it, share its link and break it. */
 import { join, type Room, type RoomStatus } from '../../src/index.js'
 import { agreeOnColors } from './colors.js'
-import { byId, setText } from './dom.js'
+import { byId } from './dom.js'
+import { enterByLink } from './entrance.js'
 import { EventLog } from './event-log.js'
 import { connectFaults, connectLinksSwitch, SignalingSwitch } from './faults.js'
 import { MemberNews } from './member-news.js'
@@ -9,11 +10,9 @@ import { Panel } from './panel.js'
 import { chip, claimPerson, Directory, type Person } from './person.js'
 import { connectRecovery } from './recovery.js'
 import { type Describe, listUnmerged, tellOfResets } from './reset-notice.js'
-import { connectShare } from './share.js'
+import { roomBehind } from './room-link.js'
 import { StatusLine } from './status-line.js'
 import { endWorkers, rememberWorkers } from './workers.js'
-
-const roomDefault = 'demo'
 
 export interface RoomPage {
   readonly room: Room<Person>
@@ -46,17 +45,14 @@ export async function openRoomPage(content: Content): Promise<void> {
   const { rooms, show, render, describe, pause, needsMajority = true, partition = 'pause' } = content
   rememberWorkers()
   connectSkipLink()
-  const name = roomName()
-  setText(byId('room-name', HTMLElement), name)
   byId('another', HTMLAnchorElement).href = location.href
-  // Another room is another page: nothing of this one is left behind in it.
-  addEventListener('hashchange', () => location.reload())
+  const link = await enterByLink()
+  if (link === null) return
 
   const status = new StatusLine(pause, needsMajority, partition === 'continue')
   const directory = new Directory()
   const log = new EventLog(directory)
   new SignalingSwitch(log, status)
-  connectShare()
   const links = connectLinksSwitch()
   const self = await claimPerson()
   const showSelf = (peerId: string) => {
@@ -68,8 +64,10 @@ export async function openRoomPage(content: Content): Promise<void> {
   let room: Room<Person>
   try {
     const signaling = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
+    const { name, ...secret } = await roomBehind(link, rooms)
     // 'local': the page shows the room from the first moment, also while the room has no majority.
-    room = await join<Person>(rooms + name, {
+    room = await join<Person>(name, {
+      ...secret,
       signaling,
       links,
       state: self,
@@ -111,14 +109,6 @@ function connectSkipLink(): void {
     event.preventDefault()
     byId('content', HTMLElement).focus()
   })
-}
-
-function roomName(): string {
-  try {
-    return decodeURIComponent(location.hash.slice(1)) || roomDefault
-  } catch {
-    return roomDefault
-  }
 }
 
 const statusNews: Record<RoomStatus, string> = {

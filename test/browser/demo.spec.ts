@@ -1,5 +1,6 @@
 import type { BrowserContext, Page } from '@playwright/test'
 import decodeQR from 'qr/decode.js'
+import { newFragment } from '../../demo/frame/room-link.js'
 import { enter, expect, smallTargets, test } from './demo.js'
 import { unless } from './kit.js'
 
@@ -97,7 +98,7 @@ test('two browsers: when either is closed, the other has the paragraph, the text
   await expect(again.getByTestId('share-needs-https')).toBeVisible()
   await expect(again.getByTestId('share-code')).toBeHidden()
   await again.locator('#share-close').click()
-  const secure = demo.replace('http:', 'https:')
+  const secure = demo.replace('http:', 'https:').replace(/#.*/, await newFragment())
   expect(await scan(await context.newPage(), secure)).toBe(secure)
 })
 
