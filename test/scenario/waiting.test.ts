@@ -26,6 +26,20 @@ async function pair(seed: string, options: Parameters<typeof visit>[1] = {}) {
 }
 
 describe('[N6] a page says why it waits', () => {
+  it('does not blame absent members for a worker that was slow to load', async () => {
+    const { story } = await pair('slow worker')
+    story.sim.registrar?.goDown()
+    const { heard, onWaiting } = listening()
+    const late = visit(story, { onWaiting })
+    late.page.thread.block()
+    await story.pass(5_000)
+    late.page.thread.unblock()
+    await story.pass(1_500)
+    expect(heard.map(({ reason }) => reason)).toEqual(['loading'])
+    await story.pass(1_500)
+    expect(heard.map(({ reason }) => reason)).toEqual(['loading', 'no-member'])
+  })
+
   it('names the missing voter within 3 s, once, and is ready when that one returns', async () => {
     const { story, a, b } = await pair('morning')
     await night(story, b, a)

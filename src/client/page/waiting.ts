@@ -49,6 +49,8 @@ export interface WaitWatchOptions {
 
 /** A page hears why it waits this long after its start, ms. An ordinary join takes less. */
 const tellAfter = 2_500
+/** Signaling and other tabs get this long after the worker's start to show a member, ms. It fits into `tellAfter`. */
+const showWithin = 2_000
 /** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
 const lookEvery = 250
 /** A page that has seen no other peer goes on this long after its worker's start, ms. Signaling answers well before. */
@@ -80,6 +82,8 @@ export class WaitWatch {
   readonly #listeners = new Map<(why: Waiting) => void, string>()
   #wait: Wait | null = null
   #download: Pick<Waiting, 'progress'> = {}
+  /** When the present worker began to run, ms of monotonic time. */
+  #workerAt = 0
 
   constructor(options: WaitWatchOptions) {
     this.#options = options
@@ -123,7 +127,8 @@ export class WaitWatch {
 
   /** The worker runs. Signaling can show peers only from now on, and the download may have taken seconds. */
   workerStarted(): void {
-    if (this.#wait) this.#wait.retryAt = this.#options.connection.clock.now().monotonic + aloneAfter
+    this.#workerAt = this.#options.connection.clock.now().monotonic
+    if (this.#wait) this.#wait.retryAt = this.#workerAt + aloneAfter
   }
 
   stop(): void {
@@ -161,7 +166,7 @@ export class WaitWatch {
   }
 
   #why({ hasIdentity, others, shown, dialing, obstacle }: Surroundings): Waiting {
-    const { status } = this.#options.connection
+    const { status, clock } = this.#options.connection
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
     if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
@@ -169,7 +174,8 @@ export class WaitWatch {
     if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
-    return { reason: others.length + shown.length > 0 ? 'no-quorum' : 'no-member', missing }
+    if (others.length + shown.length > 0) return { reason: 'no-quorum', missing }
+    return { reason: clock.now().monotonic < this.#workerAt + showWithin ? 'loading' : 'no-member', missing }
   }
 
   #goOnIfDue(wait: Wait, lease: number, now: number): void {
