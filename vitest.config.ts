@@ -17,8 +17,10 @@ if (process.env['COMITY_SEED'] === undefined) {
 
 /** Tests that replace modules or globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
 function findMocking(): string[] {
-  const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
-  const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => `src/${file.replaceAll('\\', '/')}`)
+  const files = ['src', 'test/recipes'].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+  )
+  const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))
   return tests.filter((file) =>
     /\bvi\.(mock|stubGlobal)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
   )

@@ -157,6 +157,7 @@ export const layers: readonly Layer[] = [
     mayTypes: ['**'],
     packages: ['valibot'],
   },
+  { name: 'react', files: ['react/**'], may: ['client/**', 'shared/**'], mayTypes: [], packages: ['react'] },
   {
     name: 'testing',
     files: ['testing/**'],

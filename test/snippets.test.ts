@@ -9,7 +9,7 @@ import { root } from '../scripts/tree.js'
 import { type Block, blocksOf, docPages } from './recipes/blocks.js'
 
 /** A name that the example does not declare, or a parameter of a function that it only stands for. */
-const leftToReader = ['TS2304', 'TS2552', 'TS18004', 'TS7006', 'TS7031']
+const leftToReader = ['TS2304', 'TS2552', 'TS2593', 'TS18004', 'TS7006', 'TS7031']
 const preamble = `import type { Lock, Room } from 'comity'
 declare const room: Room
 declare const { locks, store }: Room
@@ -44,19 +44,20 @@ it('every example of the documentation compiles', async () => {
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const src = relative(folder, join(root, 'src'))
   const paths = { comity: [`${src}/index.ts`], 'comity/*': [`${src}/*/index.ts`] }
-  const compilerOptions = { noEmit: true, noUnusedLocals: false, noUnusedParameters: false, paths }
+  const compilerOptions = { noEmit: true, jsx: 'react-jsx', noUnusedLocals: false, noUnusedParameters: false, paths }
   const declarations = `${src}/network/simple-peer.d.ts`
   writeFileSync(
     join(folder, 'tsconfig.json'),
     JSON.stringify({
       extends: relative(folder, join(root, 'tsconfig.json')),
       compilerOptions,
-      include: ['*.ts', declarations],
+      include: ['*.ts', '*.tsx', declarations],
     }),
   )
-  for (const [i, snippet] of snippets.entries()) writeFileSync(join(folder, `snippet-${i}.ts`), moduleOf(snippet))
+  for (const [i, snippet] of snippets.entries())
+    writeFileSync(join(folder, `snippet-${i}.${snippet.extension}`), moduleOf(snippet))
   const complaints = (await complaintsOf(folder))
     .filter((line) => !leftToReader.some((code) => line.includes(`error ${code}:`)))
-    .map((line) => line.replace(/^.*?snippet-(\d+)\.ts\((\d+)/, (_all, i, at) => `${snippets[Number(i)]?.at} (${at}`))
+    .map((line) => line.replace(/^.*?snippet-(\d+)\.tsx?\((\d+)/, (_all, i, at) => `${snippets[Number(i)]?.at} (${at}`))
   expect(complaints).toEqual([])
 })

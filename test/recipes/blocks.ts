@@ -7,6 +7,7 @@ export interface Block {
   /** File and line, such as `docs/locks.md:14`. */
   readonly at: string
   readonly text: string
+  readonly extension: 'ts' | 'tsx'
 }
 
 /** The README and the pages of `docs/`, as paths from the root. */
@@ -17,9 +18,10 @@ export function docPages(): string[] {
 
 export function blocksOf(page: string): Block[] {
   const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
-  return [...text.matchAll(/^ *```(?:ts|typescript)\n(.*?)^ *```/gms)].map((match) => ({
+  return [...text.matchAll(/^ *```(tsx?|typescript)\n(.*?)^ *```/gms)].map((match) => ({
     at: `${page}:${text.slice(0, match.index).split('\n').length}`,
-    text: match[1] ?? '',
+    text: match[2] ?? '',
+    extension: match[1] === 'tsx' ? 'tsx' : 'ts',
   }))
 }
 

@@ -34,7 +34,7 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
     return ''
   })
   const source = `async function recipe() {\n${body}\nreturn (${result})\n}`
-  const { code } = transformSync(source, { loader: 'ts', target: 'es2022', sourcefile: block.at })
+  const { code } = transformSync(source, { loader: block.extension, target: 'es2022', sourcefile: block.at })
   ran.add(block.at)
   const run = compileFunction(`'use strict'\n${code}\nreturn recipe()`, Object.keys(names), { filename: block.at })
   return run(...Object.values(names))

@@ -1,0 +1,9 @@
+'use client'
+
+/** A provider and hooks for React 18 and 19. See docs/react.md. */
+export { useChannel } from './channel.js'
+export { MissingProviderError, type Register, useRoom } from './context.js'
+export { type Held, useHold, useLock } from './hold.js'
+export { useObservable, useStatus } from './observable.js'
+export { RoomProvider, type RoomProviderProps } from './provider.js'
+export { useVariable } from './variable.js'

@@ -1,0 +1,10 @@
+import { useInsertionEffect, useRef } from 'react'
+
+/** The value of the last committed render. It is set before the effects of any component run. */
+export function useLatest<T>(value: T): { readonly current: T } {
+  const latest = useRef(value)
+  useInsertionEffect(() => {
+    latest.current = value
+  })
+  return latest
+}

@@ -1,0 +1,67 @@
+import { useCallback, useMemo, useRef, useSyncExternalStore } from 'react'
+import type { Loadable, Observable } from '../client/observable.js'
+import type { Room } from '../client/room.js'
+import { useRoomFor } from './context.js'
+
+type Status = Pick<Room, 'status' | 'missing' | 'error' | 'peerId'>
+
+/**
+ * The present value of an observable, or the part of it that `select` returns. The component renders
+ * when that changes by `equal` (default `Object.is`), and when the source has loaded. Never suspends,
+ * and needs no provider. Throws `TypeError` if `source` is not an observable.
+ */
+export function useObservable<T, R = T>(
+  source: Observable<T>,
+  select?: (value: T) => R,
+  equal: (a: R, b: R) => boolean = Object.is,
+): R {
+  if (typeof source?.subscribe !== 'function')
+    throw new TypeError('useObservable: expected an observable, such as room.members or room.store.observe(key)')
+  const subscribe = useCallback((tell: () => void) => source.subscribe(tell), [source])
+  // Only decides which of two equal results is returned, so a discarded render may write it too.
+  const last = useRef<{ readonly source: unknown; readonly selected: R } | null>(null)
+  const read = useMemo(() => {
+    let known: { readonly value: T; readonly selected: R } | undefined
+    return (): R => {
+      const value = source.current
+      if (known && Object.is(known.value, value)) return known.selected
+      const next = select ? select(value) : (value as unknown as R)
+      const before = last.current
+      const selected = before?.source === source && equal(before.selected, next) ? before.selected : next
+      known = { value, selected }
+      last.current = { source, selected }
+      return selected
+    }
+  }, [source, select, equal])
+  const isLoaded = () => (source as Partial<Loadable<T>>).isLoaded
+  useSyncExternalStore(subscribe, isLoaded, isLoaded)
+  return useSyncExternalStore(subscribe, read, read)
+}
+
+/** The state of the provider's room: the same object until a field changes. Throws `MissingProviderError`. */
+export function useStatus(): Status {
+  const room = useRoomFor('useStatus')
+  const { subscribe, read } = useMemo(() => statusStoreOf(room), [room])
+  return useSyncExternalStore(subscribe, read, read)
+}
+
+function statusStoreOf(room: Status & EventTarget): { subscribe(tell: () => void): () => void; read(): Status } {
+  let known: Status | undefined
+  return {
+    subscribe: (tell) => listen(room, ['statuschange', 'identitychange'], tell),
+    read() {
+      const { status, missing, error, peerId } = room
+      if (known?.status !== status || known.missing !== missing || known.error !== error || known.peerId !== peerId)
+        known = { status, missing, error, peerId }
+      return known
+    },
+  }
+}
+
+/** Adds the listener for these events. Returns a function that removes it. */
+export function listen(target: EventTarget, types: readonly string[], listener: () => void): () => void {
+  for (const type of types) target.addEventListener(type, listener)
+  return () => {
+    for (const type of types) target.removeEventListener(type, listener)
+  }
+}

@@ -1,0 +1,128 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { compileFunction } from 'node:vm'
+import { build } from 'esbuild'
+import * as React from 'react'
+import { compile } from 'svelte/compiler'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import * as vue from 'vue'
+import { root } from '../../scripts/tree.js'
+import * as comity from '../../src/index.js'
+import * as hooks from '../../src/react/index.js'
+import { eventually, render, type View } from '../../src/react/test-render.js'
+import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+
+// Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
+await vi.hoisted(async () => {
+  const { JSDOM } = await import('jsdom')
+  const { window } = new JSDOM()
+  const names = ['window', 'document', 'navigator', 'Node', 'Element', 'Text', 'Comment', 'HTMLInputElement']
+  for (const name of [...names, 'HTMLMediaElement']) vi.stubGlobal(name, window[name])
+})
+
+const page = 'docs/react.md'
+let network: TestNetwork
+let own: comity.Room
+let other: comity.Room
+
+beforeEach(async () => {
+  network = createNetwork()
+  const mine = network.page()
+  mine.install()
+  other = await network.page().join('r')
+  own = await mine.join('r', { signaling: 'wss://signal.example.com' })
+})
+afterEach(() => network.close())
+
+function component(name: string): Promise<React.FC<Record<string, unknown>>> {
+  return evaluate(blockOf(page, `function ${name}(`), { ...hooks, React, useState: React.useState }, name)
+}
+
+function renderIn(room: comity.Room, node: React.ReactNode): View {
+  return render(React.createElement(hooks.RoomProvider, { room }, node))
+}
+
+/** Sets the text past React's own record of it, as a key does. */
+function type(input: Element | null, text: string): void {
+  Reflect.set(HTMLInputElement.prototype, 'value', text, input)
+  input?.dispatchEvent(new window.Event('input', { bubbles: true }))
+}
+
+it('the title is shared in both directions', async () => {
+  const { element, until } = render(React.createElement(await component('App'), { name: 'r' }))
+  await other.variable('title').set('theirs')
+  await until('Shared')
+  await eventually(() => expect(element.querySelector('input')?.value).toBe('theirs'))
+  type(element.querySelector('input'), 'mine')
+  expect(element.querySelector('input')?.value).toBe('mine')
+  await eventually(() => expect(other.variable('title').current).toBe('mine'))
+})
+
+it('a clap reaches the other page', async () => {
+  const applause = React.createElement(await component('Applause'))
+  const [mine, theirs] = [renderIn(own, applause), renderIn(other, applause)]
+  await network.settle()
+  mine.element.querySelector('button')?.click()
+  await theirs.until('2 here, 1 claps')
+})
+
+it('a paragraph is locked for the other page, and can be taken again after a loss', async () => {
+  const Paragraph = await component('Paragraph')
+  const theirs = renderIn(other, React.createElement(Paragraph, { id: '1', isEditing: false }))
+  const mine = renderIn(own, React.createElement(Paragraph, { id: '1', isEditing: true }))
+  await Promise.all([mine.until('You are editing'), theirs.until('Locked')])
+  await other.locks.request('paragraph/1', { steal: true }, () => mine.until(/was lost/))
+  await theirs.until('Free')
+  mine.element.querySelector('button')?.click()
+  await mine.until('You are editing')
+})
+
+it('the seat goes to the next page when the first is unmounted', async () => {
+  const seat = React.createElement(await component('Seat'))
+  const mine = renderIn(own, seat)
+  await mine.until('You have the seat')
+  const theirs = renderIn(other, seat)
+  await network.settle()
+  await theirs.until('Waiting for the seat')
+  mine.show(null)
+  await theirs.until('You have the seat')
+})
+
+it("Vue's composable follows a changing source, and ends with its scope", async () => {
+  const props = vue.reactive({ name: 'a' })
+  const scope = vue.effectScope()
+  const given = { shallowRef: vue.shallowRef, watch: vue.watch, room: own, props }
+  const title = await scope.run(() => evaluate<vue.Ref<string>>(blockOf(page, 'shallowRef'), given, 'title'))
+  await Promise.all([other.variable('a').set('first'), other.variable('b').set('second')])
+  await eventually(() => expect(title?.value).toBe('first'))
+  props.name = 'b'
+  await eventually(() => expect(title?.value).toBe('second'))
+  scope.stop()
+  await other.variable('b').set('later')
+  await network.settle()
+  expect(title?.value).toBe('second')
+})
+
+it("Svelte's component shares its field in both directions", async () => {
+  const [, source = ''] = /```svelte\r?\n(.*?)```/s.exec(readFileSync(join(root, page), 'utf8')) ?? []
+  const { code } = compile(source, { name: 'Title' }).js
+  const { outputFiles } = await build({
+    stdin: { contents: `${code}\nexport { mount, unmount } from 'svelte'`, resolveDir: root },
+    bundle: true,
+    write: false,
+    format: 'cjs',
+    external: ['comity'],
+  })
+  const module = { exports: {} as typeof import('svelte') & { default: import('svelte').Component<object> } }
+  compileFunction(outputFiles[0]?.text ?? '', ['module', 'require'])(module, () => comity)
+  const target = document.body.appendChild(document.createElement('div'))
+  const mounted = module.exports.mount(module.exports.default, { target, props: { room: own, name: 'title' } })
+  await other.variable('title').set('theirs')
+  await eventually(() => expect(target.querySelector('input')?.value).toBe('theirs'))
+  type(target.querySelector('input'), 'mine')
+  await eventually(() => expect(other.variable('title').current).toBe('mine'))
+  await module.exports.unmount(mounted)
+})
+
+itRunsEveryBlock(page)
