@@ -48,7 +48,7 @@ export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presen
 export type { Presence } from './client/presence/presence.js'
 export type { QueueView, TakeOptions, Task, WorkOptions, WorkQueue } from './client/queue.js'
 export type { Member, Metrics, Room, RoomEventMap, RoomReset, RoomStatus, Settings } from './client/room.js'
-export { createSecret, roomAddress } from './client/secret.js'
+export { createSecret, roomAddress, type SecretOptions } from './client/secret.js'
 export type { Permit } from './client/semaphore/permit.js'
 export type { AcquireOptions, Semaphore, SemaphoreOptions } from './client/semaphore/semaphore.js'
 export {

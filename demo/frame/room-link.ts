@@ -47,27 +47,14 @@ export async function readLink(fragment: string): Promise<RoomLink | BrokenLink>
   }
 }
 
-/**
- * What a page passes to `join` for its own room behind a link, which is named `prefix` and the link's name. A secret belongs to
- * one name, so this keeps its random part and computes the check for the longer name (K1). The rooms share no key.
- */
+/** What a page passes to `join` for its own room behind a link, which is named `prefix` and the link's name. */
 export async function roomBehind(
   { name, secret }: RoomLink,
   prefix: string,
 ): Promise<{ name: string; secret?: string }> {
   if (secret === null) return { name: prefix + name }
-  const seed = secret.trim().slice(0, 32)
-  const bytes = Uint8Array.from(seed.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
-  const key = await crypto.subtle.importKey('raw', bytes, 'HKDF', false, ['deriveBits'])
-  const encoder = new TextEncoder()
-  const hkdf = {
-    name: 'HKDF',
-    hash: 'SHA-256',
-    salt: encoder.encode('comity secret 1'),
-    info: encoder.encode(prefix + name),
-  }
-  const check = new DataView(await crypto.subtle.deriveBits(hkdf, key, 32)).getUint32(0)
-  return { name: prefix + name, secret: seed + check.toString(16).padStart(8, '0') }
+  if (prefix === '') return { name, secret }
+  return { name: prefix + name, secret: await createSecret(prefix + name, { from: { name, secret } }) }
 }
 
 /** Empty for a text with a broken escape. */

@@ -29,6 +29,19 @@ it.each(['minutes', 'ä/#&= \u{1f600}', '\u20ac'.repeat(256)])(
   },
 )
 
+it('[K1] a secret that follows from another room is the same for each page, and opens only its own room', async () => {
+  const from = { name: 'minutes', secret }
+  const child = await createSecret('minutes/draft', { from })
+  const { linkKey } = await keysOf('minutes', secret)
+  expect(child.slice(0, 32)).toBe(
+    Buffer.from(hkdfSync('sha256', linkKey, 'comity child secret 1', 'minutes/draft', 16)).toString('hex'),
+  )
+  expect(await roomAddress('minutes/draft', child)).toMatch(/^[0-9a-f]{32}$/)
+  await expect(roomAddress('minutes', child)).rejects.toMatchObject(refusal)
+  await expect(createSecret('minutes/draft', { from: { ...from, name: 'minute' } })).rejects.toMatchObject(refusal)
+  await expect(createSecret('minutes/draft', { from: secret as never })).rejects.toThrow('options.from.secret')
+})
+
 it('[K1] reads either case, with outer white space', async () => {
   expect(await roomAddress('minutes', `\ufeff ${secret.toUpperCase()}\r\n`)).toBe(await roomAddress('minutes', secret))
 })

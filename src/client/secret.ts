@@ -3,24 +3,37 @@ import { newSecret, type RoomKeys, roomKeysOf } from '../shared/secret.js'
 import { RoomAuthError, UnsupportedError } from './errors.js'
 import { checkRoomName, warnOnce } from './options.js'
 
+/** The options of `createSecret`. */
+export interface SecretOptions {
+  /**
+   * A private room from which the secret follows, so that one link opens several rooms. Each page
+   * then gets the same result, which does not open that room.
+   */
+  from?: { readonly name: string; readonly secret: string }
+}
+
 /**
  * Makes the secret of a new private room of this name: 40 hex digits. Each call makes another room.
  * Pass it to `join`, and to other people in the fragment of a link. Also runs in Node.
  *
- * Rejects with `TypeError` or `RangeError` for a wrong name, and with `UnsupportedError` in a page
- * that is no secure context.
+ * Rejects with `TypeError` or `RangeError` for a wrong name, with `RoomAuthError` for a wrong secret
+ * in `from`, and with `UnsupportedError` in a page that is no secure context.
  */
-export async function createSecret(name: string): Promise<string> {
+export async function createSecret(name: string, options?: SecretOptions): Promise<string> {
   checkRoomName(name)
   requireWebCrypto()
-  return newSecret(name)
+  const from = options?.from
+  if (from === undefined) return newSecret(name)
+  const secret = checkSecret(from?.secret, 'options.from.secret')
+  checkRoomName(from.name)
+  return newSecret(name, await keysOf(from.name, secret))
 }
 
 /**
  * The name by which signaling servers know a private room: 32 hex digits, which reveal neither name
  * nor secret. Use it for tokens, and to tell rooms of one name apart. Also runs in Node.
  *
- * Rejects as `createSecret` does, and with `RoomAuthError` if the secret is not one of this name.
+ * Rejects as `createSecret` does: with `RoomAuthError` if the secret is not one of this name.
  */
 export async function roomAddress(name: string, secret: string): Promise<string> {
   checkRoomName(name)

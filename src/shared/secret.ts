@@ -19,9 +19,14 @@ const seedBytes = 16
 /** The output of HKDF, bytes: check 4, address 16, local name 16, and two keys of 32. */
 const derivedBytes = 100
 
-/** A new secret for the room of this name: a random seed and its check, as 40 hex digits. */
-export async function newSecret(name: string): Promise<string> {
-  const seed = crypto.getRandomValues(new Uint8Array(seedBytes))
+/**
+ * A secret for the room of this name: a seed and its check, as 40 hex digits. The seed is random, or
+ * follows from the keys of a `parent` room, of which it reveals nothing.
+ */
+export async function newSecret(name: string, parent: RoomKeys | null = null): Promise<string> {
+  const seed = parent
+    ? await hkdf(parent.linkKey, 'comity child secret 1', name, seedBytes)
+    : crypto.getRandomValues(new Uint8Array(seedBytes))
   return hexOf(seed) + (await derive(name, seed)).check
 }
 
@@ -34,11 +39,8 @@ export async function roomKeysOf(name: string, secret: string): Promise<RoomKeys
   return check === given ? keys : null
 }
 
-async function derive(name: string, seed: Uint8Array<ArrayBuffer>): Promise<RoomKeys & { check: string }> {
-  const encoder = new TextEncoder()
-  const key = await crypto.subtle.importKey('raw', seed, 'HKDF', false, ['deriveBits'])
-  const hkdf = { name: 'HKDF', hash: 'SHA-256', salt: encoder.encode('comity secret 1'), info: encoder.encode(name) }
-  const bytes = new Uint8Array(await crypto.subtle.deriveBits(hkdf, key, derivedBytes * 8))
+async function derive(name: string, seed: Uint8Array): Promise<RoomKeys & { check: string }> {
+  const bytes = await hkdf(seed, 'comity secret 1', name, derivedBytes)
   return {
     check: hexOf(bytes.slice(0, 4)),
     address: hexOf(bytes.slice(4, 20)),
@@ -47,6 +49,13 @@ async function derive(name: string, seed: Uint8Array<ArrayBuffer>): Promise<Room
     signalKey: bytes.slice(36, 68),
     linkKey: bytes.slice(68),
   }
+}
+
+async function hkdf(key: Uint8Array, salt: string, info: string, bytes: number): Promise<Uint8Array> {
+  const encoder = new TextEncoder()
+  const imported = await crypto.subtle.importKey('raw', key.slice(), 'HKDF', false, ['deriveBits'])
+  const algorithm = { name: 'HKDF', hash: 'SHA-256', salt: encoder.encode(salt), info: encoder.encode(info) }
+  return new Uint8Array(await crypto.subtle.deriveBits(algorithm, imported, bytes * 8))
 }
 
 function hexOf(bytes: Uint8Array): string {

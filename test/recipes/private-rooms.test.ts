@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { type Room, roomAddress } from '../../src/index.js'
+import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
 const page = 'docs/private-rooms.md'
@@ -22,6 +22,13 @@ it('a link leads to the room of its maker, and each cut of it says so', async ()
   expect(await open(made.link)).toBe(made.room)
   for (let end = made.link.indexOf('#'); end < made.link.length; end += 1)
     expect(await open(made.link.slice(0, end))).toBe('cut')
+})
+
+it('one link opens a room for each document, the same in each page', async () => {
+  const given = { join, signaling, name: 'team', secret: await createSecret('team') }
+  const inPage = (id: string) => evaluate(blockOf(page, 'openDocument'), given, `await openDocument('${id}')`)
+  expect(await inPage('a')).toBe(await inPage('a'))
+  expect(await inPage('a')).not.toBe(await inPage('b'))
 })
 
 it('[K13] a move takes keys, counters and variables along, and the old room sees no later write', async () => {
