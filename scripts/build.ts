@@ -1,5 +1,5 @@
 /**
- * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
+ * Builds `dist/`: the sources one to one as ES modules with their types and source maps, and the worker as one file and as text. Fails
  * when the page's bundle holds what belongs to the worker, or when page or worker outgrow their budget; with `--unchecked`,
  * for an installation from git, it looks at neither.
  */
@@ -66,14 +66,17 @@ function referToDisposables(): void {
 }
 
 async function writeWorker(): Promise<string> {
-  const { code, inputs } = await bundleWorker({ minify: true })
+  const { code, map, inputs } = await bundleWorker({ minify: true, map: true })
+  if (map === undefined) fail('the worker has no source map')
   const ofPage = inputs.find((input) => /\/node_modules\/simple-peer\/|\/src\/client\//.test(input))
   if (ofPage !== undefined) fail(`the worker holds ${ofPage}, which needs a page`)
   mkdirSync(join(dist, 'bridge'), { recursive: true })
   const heading = 'worker.js and bridge/worker-source.js contain code of the packages below.\n\n'
   writeFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
   const notice = '/*! Comity, MIT licence. Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */\n'
-  writeFileSync(join(dist, 'worker.js'), notice + code)
+  // The notice comes last, so that the map also fits the worker that a page starts from its text.
+  writeFileSync(join(dist, 'worker.js'), `${code}\n${notice}//# sourceMappingURL=worker.js.map\n`)
+  writeFileSync(join(dist, 'worker.js.map'), map)
   // A script to start, not a module to import from: nothing is exported.
   writeFileSync(join(dist, 'worker.d.ts'), 'export {}\n')
   writeFileSync(join(dist, 'bridge/worker-source.js'), `${notice}export default ${JSON.stringify(code)}\n`)

@@ -4,6 +4,7 @@
  * whose default export is that script. In a build the module is a file in `dist/bridge/`; in Vite this plugin makes it.
  */
 import { join, resolve } from 'node:path'
+import remapping from '@jridgewell/remapping'
 import { type BuildResult, type Plugin as BundlePlugin, build } from 'esbuild'
 import { minifySync, normalizePath, type Plugin } from 'vite'
 import { root } from './tree.js'
@@ -13,17 +14,26 @@ const target = ['es2022', 'chrome108', 'firefox115', 'safari16.4']
 
 export interface WorkerBundleOptions {
   readonly minify: boolean
+  /** Also makes the source map of a minified worker, for a file in `dist/`. */
+  readonly map?: boolean
   readonly plugins?: BundlePlugin[]
+}
+
+interface Script {
+  readonly code: string
+  /** Its source map as JSON, if that was asked for. */
+  readonly map?: string
 }
 
 /**
  * Bundles the worker. The result runs as a module and as a classic worker alike: it imports and exports nothing.
  * `inputs` are absolute paths with `/` on every system, as Vite's are.
  */
-export async function bundleWorker(options: WorkerBundleOptions): Promise<{ code: string; inputs: string[] }> {
+export async function bundleWorker(options: WorkerBundleOptions): Promise<Script & { inputs: string[] }> {
   const result: BuildResult<{ write: false; metafile: true }> = await build({
     absWorkingDir: root,
     entryPoints: ['src/bridge/worker.ts'],
+    outfile: 'dist/worker.js',
     bundle: true,
     write: false,
     metafile: true,
@@ -31,24 +41,30 @@ export async function bundleWorker(options: WorkerBundleOptions): Promise<{ code
     format: 'iife',
     target,
     minify: options.minify,
-    sourcemap: options.minify ? false : 'inline',
+    sourcemap: options.minify ? options.map === true && 'external' : 'inline',
     legalComments: 'none',
     logLevel: 'error',
     plugins: options.plugins ?? [],
   })
-  const [file] = result.outputFiles
+  const file = result.outputFiles.find(({ path }) => path.endsWith('.js'))
+  const map = result.outputFiles.find(({ path }) => path.endsWith('.map'))
   if (file === undefined) throw new Error('esbuild gave no output for src/bridge/worker.ts')
-  const code = options.minify ? minifyAgain(file.text) : file.text
-  return { code, inputs: Object.keys(result.metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
+  const script = options.minify ? minifyAgain(file.text, map?.text) : { code: file.text }
+  return { ...script, inputs: Object.keys(result.metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
 }
 
 /** Vite's minifier (oxc) makes esbuild's output about 4 KB smaller after gzip. */
-function minifyAgain(script: string): string {
+function minifyAgain(script: string, firstMap: string | undefined): Script {
   // ASCII, so that the script means the same whatever charset a server declares for it.
-  const { code, errors } = minifySync('worker.js', script, { compress: { target }, codegen: { asciiOnly: true } })
+  const options = { compress: { target }, codegen: { asciiOnly: true }, sourcemap: firstMap !== undefined }
+  const { code, map, errors } = minifySync('worker.js', script, options)
   const [error] = errors
   if (error !== undefined) throw new Error(`the worker cannot be minified: ${error.message}`)
-  return code
+  if (!map || firstMap === undefined) return { code }
+  const whole = remapping([JSON.stringify(map), firstMap], () => null)
+  // A linked `node_modules` lies anywhere on the machine.
+  const sources = whole.sources.map((source) => source?.replace(/^.*\/node_modules\//, '../node_modules/'))
+  return { code, map: JSON.stringify({ ...whole, file: 'worker.js', sources }) }
 }
 
 const sourceFile = normalizePath(join(root, 'src/bridge/worker-source.js'))

@@ -1,5 +1,6 @@
 /** The package as users get it: packed, installed, and bundled by tools that know nothing of it, in a real browser. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium } from '@playwright/test'
@@ -97,6 +98,36 @@ describe('the tarball', () => {
   it('installs no package of Yjs', () => {
     for (const name of ['yjs', 'y-protocols', 'y-indexeddb'])
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
+  })
+
+  it('has a source map for each script, with its sources and without a path of this machine', () => {
+    const scripts = files.filter((file) => file.endsWith('.js') && file !== 'dist/bridge/worker-source.js')
+    for (const script of scripts) {
+      const { sources, sourcesContent } = JSON.parse(consumer.read(`node_modules/comity/${script}.map`))
+      for (const source of sources) expect(source, script).toMatch(/^(\.\.\/)+(src|node_modules)\//)
+      expect(sourcesContent, script).toEqual(sources.map(() => expect.any(String)))
+    }
+  })
+
+  it.each([
+    ['worker.js', 'begin without a claim', 'src/tabs/tab-peer.ts'],
+    ['client/options.js', 'expected well-formed Unicode', 'src/client/options.ts'],
+  ])('maps a text in %s to its line in the sources', (script, text, source) => {
+    const lineOf = (lines: readonly string[]) => lines.findIndex((line) => line.includes(text))
+    const built = consumer.read(`node_modules/comity/dist/${script}`).split('\n')
+    const map = new SourceMap(JSON.parse(consumer.read(`node_modules/comity/dist/${script}.map`)))
+    expect(map.findEntry(lineOf(built), built[lineOf(built)]?.indexOf(text) ?? 0)).toMatchObject({
+      originalSource: expect.stringContaining(source),
+      originalLine: lineOf(readFileSync(join(root, source), 'utf8').split('\n')),
+    })
+  })
+
+  it('has the text of the worker at the places that its map knows', async () => {
+    const { stdout } = await consumer.node(
+      `import text from './node_modules/comity/dist/bridge/worker-source.js'; process.stdout.write(text)`,
+    )
+    expect(stdout).not.toContain('sourceMappingURL')
+    expect(stdout.length > 0 && consumer.read('node_modules/comity/dist/worker.js').startsWith(stdout)).toBe(true)
   })
 
   it('is made from a lock file that names no registry', () => {

@@ -2,6 +2,7 @@
 
 import type { Project } from './project.js'
 import { ours } from './project.js'
+import { nextApp, react18 } from './react.js'
 import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
@@ -122,6 +123,8 @@ export const tools = {
       await share(await project.serve('dist'))
     },
   },
+  react18,
+  'next-app': nextApp,
   jest29: jest('29.7.0'),
   jest30: jest('30.5.2'),
   vitest,

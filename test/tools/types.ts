@@ -43,7 +43,8 @@ export async function compileServer(project: Project, tsc: string): Promise<void
   await compile(project, tsc, 'server.ts', server, own)
 }
 
-async function compile(project: Project, tsc: string, file: string, text: string, own: object): Promise<void> {
+/** Compiles one file with these options besides the strict ones. Throws with what the compiler says. */
+export async function compile(project: Project, tsc: string, file: string, text: string, own: object): Promise<void> {
   project.write(file, text)
   project.write('tsconfig.json', JSON.stringify({ compilerOptions: { ...options, ...own }, files: [file] }))
   await project.run(tsc, '-p', '.')
