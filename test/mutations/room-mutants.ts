@@ -708,7 +708,7 @@ const secrets: readonly RoomMutant[] = [
   },
   {
     name: 'a page that holds a private room may join the open one of its name',
-    file: 'client/join.ts',
+    file: 'client/page-rooms.ts',
     find: 'if (secret === null) refuseDowngrade(room)',
     replace: 'if (secret === null) void refuseDowngrade',
     cites: ['K4'],

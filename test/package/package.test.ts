@@ -95,8 +95,8 @@ describe('the tarball', () => {
     for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
   })
 
-  it('installs no package of Yjs', () => {
-    for (const name of ['yjs', 'y-protocols', 'y-indexeddb'])
+  it('installs neither React nor a package of Yjs', () => {
+    for (const name of ['react', 'yjs', 'y-protocols', 'y-indexeddb'])
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
