@@ -32,7 +32,7 @@ export interface Timing {
   readonly lease: number
   /** How long a phase of a barrier may take from its first arrival, by default: 30,000. */
   readonly barrier: number
-  /** Reserved, without effect. */
+  /** How long a ballot is open at most, by default: 30,000. */
   readonly ballot: number
   /** Longest lease of an election's leader. After it a silent leader is replaced: 15,000. */
   readonly reelection: number

@@ -15,18 +15,21 @@ import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
 import { compilePage, compileServer, resolutions } from '../tools/types.js'
+import { followTutorial } from './tutorial.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 
 const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
+let tarball: string
 let files: readonly string[] = []
 let consumer: Project
 let browser: Browser
 
 beforeAll(async () => {
-  const { tarball, files: packedFiles } = await pack(folder)
-  files = packedFiles
+  const packed = await pack(folder)
+  tarball = packed.tarball
+  files = packed.files
   consumer = new Project()
   await consumer.install(tarball, ...tools.vite5.packages)
   browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
@@ -205,6 +208,8 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
     await context.close()
   }
 })
+
+it('the tutorial leads from an empty folder to two tabs and two browsers', () => followTutorial(tarball, browser), busy)
 
 describe('in Node', () => {
   it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing'])(

@@ -32,3 +32,22 @@ export function blockOf(page: string, quote: string): Block {
   if (more.length > 0) throw new Error(`${more.length + 1} blocks of ${page} contain ${JSON.stringify(quote)}`)
   return block
 }
+
+/** The rows of the first table below a heading, as cells, without the head. Throws if there is none. */
+export function tableOf(page: string, heading: string): string[][] {
+  const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
+  const [table] = /(^\|.*\n)+/m.exec(text.split(`# ${heading}\n`)[1] ?? '') ?? []
+  if (!table) throw new Error(`${page} has no table below the heading ${JSON.stringify(heading)}`)
+  const rows = table.trim().split('\n').slice(2)
+  return rows.map((row) =>
+    row
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  )
+}
+
+/** What a cell has between backticks. */
+export function codeIn(cell = ''): string[] {
+  return [...cell.matchAll(/`([^`]+)`/g)].map(([, code]) => code ?? '')
+}

@@ -96,13 +96,17 @@ export class Project {
     const port = await freePort()
     // `--force`: another version may have left its prepared dependencies in this folder.
     const args = ['--host', '127.0.0.1', '--port', String(port), '--strictPort', '--force']
-    const child = spawn(...commandOf(vite, args), {
+    return this.start(vite, args, `http://127.0.0.1:${port}/`)
+  }
+
+  /** Starts a server that runs until the project is removed. Gives `url` once that answers. */
+  async start(program: string, args: readonly string[], url: string): Promise<string> {
+    const child = spawn(...commandOf(program, args), {
       cwd: this.folder,
       env: plainEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     this.#stops.push(() => stopped(child))
-    const url = `http://127.0.0.1:${port}/`
     await answering(url, child)
     return url
   }

@@ -51,7 +51,7 @@ type Reference = readonly [peerId: string, id: number]
  * Most intents of one page. A page sends all of them to every page whenever one changes, and 64 are
  * about 4 KiB.
  */
-const intentsMax = 64
+export const intentsMax = 64
 /**
  * Overlaps shorter than this are told to the other page, ms. It is longer than a message takes on
  * any link that still counts as alive.

@@ -9,7 +9,7 @@ import type { Declarations } from './declarations.js'
  * Largest encoded state, bytes. A state such as a cursor or a selection is sent whole, up to 20
  * times a second.
  */
-const stateBytesMax = 4_096
+export const stateBytesMax = 4_096
 
 /**
  * The present state of each page of the room, by peer id, this page included: cursors, selections,

@@ -11,6 +11,7 @@ import { settingsOf } from '../../machine/state.js'
 import { storeBytesMax, storeKeysMax } from '../../machine/store/limits.js'
 import { compareStrings } from '../../shared/codec.js'
 import type { HostMetrics } from '../page/records.js'
+import { waitingMax } from '../page/session.js'
 import { listItems, listWaits, type WholeItem } from './items.js'
 import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } from './records.js'
 
@@ -81,6 +82,6 @@ function listLimits(machine: MachineState, items: readonly WholeItem[], metrics:
     { limit: 'counters', used: counter.in(machine).size, max: countersMax },
     { limit: 'storeKeys', used: machine.store.items.size, max: storeKeysMax },
     { limit: 'storeBytes', used: machine.store.size, max: storeBytesMax },
-    { limit: 'pendingProposals', used: metrics.pendingCommands, max: limits.pendingProposals },
+    { limit: 'pendingProposals', used: metrics.pendingCommands, max: Math.max(waitingMax, limits.pendingProposals) },
   ]
 }

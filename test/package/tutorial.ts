@@ -1,0 +1,85 @@
+/** Follows docs/tutorial.md with its own files and commands. Only ports differ, and Vite is this repository's. */
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Browser, type BrowserContext, expect as eager, type Page } from '@playwright/test'
+import { onTestFinished } from 'vitest'
+import { freePort } from '../../scripts/port.js'
+import { root } from '../../scripts/tree.js'
+import { ours, Project } from '../tools/project.js'
+
+/** The time-out, ms, allows for Vite's first start on a busy machine. */
+const expect = eager.configure({ timeout: 60_000 })
+
+export async function followTutorial(tarball: string, browser: Browser): Promise<void> {
+  const text = readFileSync(join(root, 'docs/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
+  const blocks = [...text.matchAll(/^```\w+\n(.*?)\n```/gms)].map(([, block]) => block ?? '')
+  const [install, html = '', main = '', dev, signal = '', config = '', newJoin = '', build, ...more] = blocks
+  expect([install, dev, build, more]).toEqual([
+    'npm init -y\nnpm install ../comity/comity-*.tgz\nnpm install --save-dev vite',
+    'npx vite',
+    'npx vite build',
+    [],
+  ])
+
+  const project = new Project()
+  const [first, second] = [await browser.newContext(), await browser.newContext()]
+  onTestFinished(async () => {
+    await Promise.all([first.close(), second.close()])
+    await project.remove()
+  })
+  for (const file of readdirSync(project.folder)) rmSync(join(project.folder, file), { recursive: true })
+  await project.run('npm', 'init', '-y')
+  await project.install(tarball)
+  project.write('index.html', html)
+  project.write('main.js', main)
+  await inTwoTabs(first, await project.viteDev(ours('vite')))
+
+  const port = String(await freePort())
+  const [, program = '', ...flags] = signal.replace('4444', port).split(' ')
+  const state = ['--state', join(project.folder, 'rooms.json')]
+  await project.start(project.own(program), [...flags, ...state], `http://127.0.0.1:${port}/healthz`)
+  project.write('vite.config.mjs', config.replace('4444', port))
+  project.write('main.js', main.replace(/^const room = .*$/m, newJoin))
+  await inTwoBrowsers(first, second, await project.viteDev(ours('vite')))
+  await project.run(ours('vite'), 'build')
+}
+
+async function inTwoTabs(context: BrowserContext, url: string): Promise<void> {
+  const [a, b] = [await open(context, url), await open(context, url)]
+  await a.getByLabel('Note').fill('Ship it')
+  await expect(b.getByLabel('Note')).toHaveValue('Ship it')
+  await b.reload()
+  await expect(b.getByLabel('Note')).toHaveValue('Ship it')
+  await queueUp(a, b)
+  await expect(b.getByText('This page waits for the lock “microphone”')).toBeVisible()
+  await a.close({ runBeforeUnload: true })
+  await expect(b.locator('#microphone')).toHaveText('You speak, 0 waiting')
+  await b.close()
+}
+
+async function inTwoBrowsers(first: BrowserContext, second: BrowserContext, url: string): Promise<void> {
+  const a = await open(first, url)
+  await a.getByLabel('Note').fill('From the first browser')
+  const b = await open(second, url)
+  await expect(b.getByLabel('Note')).toHaveValue('From the first browser')
+  await queueUp(a, b)
+  await expect(b.getByRole('table', { name: 'Members' })).toContainText('webrtc')
+  await a.getByRole('button', { name: 'Done' }).click()
+  await expect(b.locator('#microphone')).toHaveText('You speak, 0 waiting')
+}
+
+async function open(context: BrowserContext, url: string): Promise<Page> {
+  const page = await context.newPage()
+  await page.goto(url)
+  await expect(page.locator('#microphone')).toHaveText('Free, 0 waiting')
+  return page
+}
+
+/** The first page takes the microphone. The second one waits for it, and opens its inspector. */
+async function queueUp(a: Page, b: Page): Promise<void> {
+  await a.getByRole('button', { name: 'Speak' }).click()
+  await expect(a.locator('#microphone')).toHaveText('You speak, 0 waiting')
+  await b.getByRole('button', { name: 'Speak' }).click()
+  await expect(b.locator('#microphone')).toHaveText('Another page speaks, 1 waiting')
+  await b.getByRole('button', { name: /^Comity/ }).click()
+}
