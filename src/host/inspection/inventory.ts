@@ -11,14 +11,19 @@ import { settingsOf } from '../../machine/state.js'
 import { storeBytesMax, storeKeysMax } from '../../machine/store/limits.js'
 import { compareStrings } from '../../shared/codec.js'
 import type { HostMetrics } from '../page/records.js'
-import { waitingMax } from '../page/session.js'
 import { listItems, listWaits, type WholeItem } from './items.js'
 import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } from './records.js'
 
 /** The most holders or waiters listed for one item, and the most waits of the page: what fits a table's cell. */
 const claimsShown = 8
 
-export function takeInventory(machine: MachineState, metrics: HostMetrics, query: InventoryQuery): Inventory {
+/** `waitingMax`: how many commands of the page may wait to be sent, unless the room allows more. */
+export function takeInventory(
+  machine: MachineState,
+  metrics: HostMetrics,
+  waitingMax: number,
+  query: InventoryQuery,
+): Inventory {
   const items = listItems(machine, metrics.clusterTime)
   const counters = matching([...counter.in(machine)], ([name]) => name, query)
   return {
@@ -29,7 +34,7 @@ export function takeInventory(machine: MachineState, metrics: HostMetrics, query
       counters.map(([name, value]) => ({ name, value })),
       query.rows,
     ),
-    limits: listLimits(machine, items, metrics),
+    limits: listLimits(machine, items, metrics, waitingMax),
     metrics,
   }
 }
@@ -69,7 +74,12 @@ function listKeys({ store }: MachineState, query: InventoryQuery): Listing<KeyRe
   return { rows, total: found.length }
 }
 
-function listLimits(machine: MachineState, items: readonly WholeItem[], metrics: HostMetrics): LimitUse[] {
+function listLimits(
+  machine: MachineState,
+  items: readonly WholeItem[],
+  metrics: HostMetrics,
+  waitingMax: number,
+): LimitUse[] {
   const { limits } = settingsOf(machine)
   const queues = [...machine.locks.resources.values()].map(({ queue }) => queue.length)
   return [

@@ -33,7 +33,7 @@ import { OwnLease } from './lease.js'
 import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from './protocol.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
-import { OwnSession } from './session.js'
+import { OwnSession, waitingMax } from './session.js'
 import { RoomStatus } from './status.js'
 import { StoreWatches } from './store-watches.js'
 import { lockRecord, Watches } from './watches.js'
@@ -334,7 +334,7 @@ export class PageSide {
   }
 
   #sendInventory(id: WatchId, query: InventoryQuery): void {
-    const inventory = takeInventory(this.#context.machine, this.#metrics(), query)
+    const inventory = takeInventory(this.#context.machine, this.#metrics(), waitingMax, query)
     this.#context.emit({ type: 'watched', id, value: { type: 'inventory', inventory } })
   }
 
