@@ -14,7 +14,7 @@ it('each call works or waits without a majority as its row says, and succeeds wh
   await story.until(() => a.page.room.status === 'no-quorum')
   const rows = tableOf(page, 'A primitive').map(([, call, withoutMajority]) => {
     const text = `await ${codeIn(call)[0]}`
-    return { text, withoutMajority, started: story.start(a, { at: page, text }) }
+    return { text, withoutMajority, started: story.start(a, { at: page, text, extension: 'ts' }) }
   })
   await story.pass(3_000)
   expect(new Set(rows.map((row) => row.withoutMajority))).toEqual(new Set(['works', 'waits']))
