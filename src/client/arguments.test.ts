@@ -123,6 +123,7 @@ describe('join', () => {
       whenNoQuorum: 'wait',
       linger: 1_000,
       onWaiting: null,
+      debug: null,
       create: true,
       partition: 'pause',
       worker: null,

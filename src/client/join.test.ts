@@ -232,3 +232,12 @@ describe('join() with a secret', () => {
     expect(ports).toEqual([])
   })
 })
+
+it('a further handle can turn the debug log on', async () => {
+  const lines: string[] = []
+  await join('logged', options)
+  await join('logged', { ...options, debug: (line) => lines.push(line) })
+  ports[0]?.tell({ type: 'failed', failure: { code: 'internal', message: 'the cause' } })
+  await quiet()
+  expect(lines).toEqual([expect.stringContaining('the cause')])
+})

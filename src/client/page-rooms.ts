@@ -97,6 +97,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     if (known && !known.peer.leaving) {
       if (!known.peer.isIdle) {
         refuseContradiction(known.joining, joining, options)
+        if (joining.debug) known.peer.logTo(joining.debug)
         return known
       }
       if (canContinue(known, joining)) {

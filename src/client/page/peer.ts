@@ -235,6 +235,11 @@ export class PagePeer implements SharedRoom {
     this.#startDebugLog()
   }
 
+  /** Takes the option `debug` of a further handle. */
+  logTo(debug: Joining['debug']): void {
+    this.updateOptions({ ...this.#joining, debug })
+  }
+
   #startDebugLog(): void {
     if (this.#isLogging || !this.#joining.debug) return
     this.#isLogging = true
