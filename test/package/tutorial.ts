@@ -35,7 +35,7 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   await inTwoTabs(first, await project.viteDev(ours('vite')))
 
   const port = String(await freePort())
-  const [, program = '', ...flags] = signal.replace('4444', port).split(' ')
+  const [program = '', ...flags] = signal.replace('npx --no ', '').replace('4444', port).split(' ')
   const state = ['--state', join(project.folder, 'rooms.json')]
   await project.start(project.own(program), [...flags, ...state], `http://127.0.0.1:${port}/healthz`)
   project.write('vite.config.mjs', config.replace('4444', port))

@@ -25,8 +25,8 @@ it('a link leads to the room of its maker, and each cut of it says so', async ()
 })
 
 it('one link opens a room for each document, the same in each page', async () => {
-  const given = { join, signaling, name: 'team', secret: await createSecret('team') }
-  const inPage = (id: string) => evaluate(blockOf(page, 'openDocument'), given, `await openDocument('${id}')`)
+  const given = { join, signaling, team: { name: 'team', secret: await createSecret('team') } }
+  const inPage = (id: string) => evaluate(blockOf(page, 'openDocument'), given, `await openDocument(team, '${id}')`)
   expect(await inPage('a')).toBe(await inPage('a'))
   expect(await inPage('a')).not.toBe(await inPage('b'))
 })
