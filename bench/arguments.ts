@@ -10,6 +10,7 @@ export type PlaceName = (typeof placeNames)[number]
 export const sectionNames = [
   'steady',
   'variables',
+  'channel',
   'contention',
   'failover',
   'hand-over',

@@ -10,6 +10,7 @@ import { ensureChromium } from '../scripts/chromium.js'
 import type { Site } from '../scripts/site.js'
 import { root } from '../scripts/tree.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
+import { benchChannel } from './channel.js'
 import { benchContention } from './contention.js'
 import { benchFailover } from './failover.js'
 import { benchHolder } from './holder.js'
@@ -112,6 +113,7 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
   await run(false, [
     wants('steady') && ((place) => steady(place, rounds)),
     wants('variables') && ((place) => benchVariables(place, rounds * 20)),
+    wants('channel') && id === 'three-browsers' && ((place) => benchChannel(place, rounds * 20)),
     wants('contention') && ((place) => benchContention(place, rounds)),
     wants('failover') && ((place) => benchFailover(place, rounds, ['close', 'crash'])),
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
@@ -120,7 +122,8 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('secret') && ((place) => benchSecret(place, rounds)),
     wants('transfer') && id === 'three-browsers' && ((place) => benchTransfer(place, rounds)),
   ])
-  if (wants('transfer') && id === 'one-browser') add({ notes: ['transfer is measured in three-browsers only'] })
+  for (const section of ['channel', 'transfer'] as const)
+    if (wants(section) && id === 'one-browser') add({ notes: [`${section} is measured in three-browsers only`] })
   await run(true, [
     wants('variables') && benchPouring,
     wants('failover') && ((place) => benchFailover(place, rounds, ['freeze'])),

@@ -12,7 +12,7 @@ import { connectProbes } from './yardstick.js'
 import { openYjsSignaling } from './yjs-signaling.js'
 
 const blocks = 6
-const names: Record<Means, string> = { variables: 'variable', yjs: 'y-webrtc' }
+const names = { variables: 'variable', yjs: 'y-webrtc' } as const
 const kinds = ['variables', 'yjs'] as const
 /** Pauses before each sample, ms: none, and about the time between two keys of a fast typist. */
 const rests = [0, 50] as const

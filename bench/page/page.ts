@@ -3,9 +3,10 @@
  * here, in the page.
  */
 import { join, type Lock, type Party, type Room } from '../../src/index.js'
+import { BareLine, channelOf, type Line, throughWorkers } from './lines.js'
 import { Probe } from './probe.js'
 import type { BenchApi, Failover, Hold, Means, PageJoinOptions, Rejoined, TurnPlan } from './protocol.js'
-import { StopWatch, variablesOf } from './shared-values.js'
+import { type SharedValues, StopWatch, variablesOf } from './shared-values.js'
 import { fill, timeExport, timeImport, untilFilled } from './transfer.js'
 import type { YjsValues } from './yjs.js'
 
@@ -30,6 +31,9 @@ const probe = new Probe()
 let joined: Room | null = null
 let failover: Promise<Failover> | null = null
 let yjs: YjsValues | null = null
+let provider: SharedValues | null = null
+let channel: Line | null = null
+let bare: BareLine | null = null
 const stopWatches = new Map<Means, StopWatch>()
 
 // The listener is added before the library's, so that it sees the start of `pagehide`. This read
@@ -51,8 +55,18 @@ function sharedYjs(): YjsValues {
   return yjs
 }
 
+function opened<T>(what: T | null): T {
+  if (!what) throw new Error('the page has not opened this means')
+  return what
+}
+
+function valuesBy(means: Means): SharedValues {
+  if (means === 'workers') return throughWorkers(probe)
+  return means === 'variables' ? variablesOf(room()) : opened({ yjs, provider, channel, bare }[means])
+}
+
 function stopWatch(means: Means): StopWatch {
-  const known = stopWatches.get(means) ?? new StopWatch(means === 'yjs' ? sharedYjs() : variablesOf(room()), clock)
+  const known = stopWatches.get(means) ?? new StopWatch(valuesBy(means), clock)
   stopWatches.set(means, known)
   return known
 }
@@ -257,6 +271,24 @@ window.bench = {
     yjs = openYjs(name, signaling)
   },
   yjsTraffic: () => sharedYjs().traffic(),
+  async openProvider() {
+    provider = (await import('./yjs.js')).openProvider(room())
+  },
+  openChannel() {
+    channel ??= channelOf(room())
+    return room().channel('bench').peers.current.length
+  },
+  negotiateBare(description) {
+    bare ??= new BareLine()
+    return bare.negotiate(description)
+  },
+  async pump(line, bytes) {
+    const begun = performance.now()
+    await opened({ channel, bare }[line]).pump(bytes)
+    // The answer follows the last byte.
+    await stopWatch(line).ask(1, 0)
+    return performance.now() - begun
+  },
   answerSets: (means) => stopWatch(means).answer(),
   askBySet: (means, count, rest) => stopWatch(means).ask(count, rest),
   pour: (means, perSecond, seconds) => stopWatch(means).pour(perSecond, seconds),

@@ -1,5 +1,5 @@
 /** Measures messages and writes in a worker, without the library. */
-import type { FromProbe, ProbeId, ToProbe } from './protocol.js'
+import type { FromProbe, ProbeId, Text, ToProbe } from './protocol.js'
 
 /** About the size of one small command on the wire and in the log, bytes. */
 const payloadBytes = 200
@@ -9,7 +9,7 @@ interface Line {
 }
 
 /** The first byte of a message. For turns, the round and the number of the turn follow. */
-const kinds = { ask: 0, answer: 1, passOn: 2, append: 3, acknowledge: 4, turn: 5 } as const
+const kinds = { ask: 0, answer: 1, passOn: 2, append: 3, acknowledge: 4, turn: 5, text: 6 } as const
 
 const lines = new Map<ProbeId, Line>()
 let answered: (() => void) | undefined
@@ -22,6 +22,7 @@ let written = 0
 function hear(from: ProbeId, data: Uint8Array<ArrayBuffer>): void {
   const [kind] = data
   if (kind === kinds.answer) answered?.()
+  else if (kind === kinds.text) postMessage({ text: String.fromCharCode(...data.subarray(1)) } satisfies FromProbe)
   else if (kind === kinds.ask) {
     const echo = data.slice()
     echo[0] = kinds.answer
@@ -202,6 +203,9 @@ async function perform(message: ToProbe): Promise<number[]> {
   }
 }
 
-addEventListener('message', ({ data }: MessageEvent<ToProbe>) => {
-  void perform(data).then((samples) => postMessage({ id: data.id, samples } satisfies FromProbe))
+addEventListener('message', ({ data }: MessageEvent<ToProbe | Text>) => {
+  if ('text' in data) {
+    const bytes = Uint8Array.of(kinds.text, ...[...data.text].map((letter) => letter.charCodeAt(0)))
+    for (const line of lines.values()) line.send(bytes)
+  } else void perform(data).then((samples) => postMessage({ id: data.id, samples } satisfies FromProbe))
 })

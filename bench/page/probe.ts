@@ -12,10 +12,16 @@ export class Probe {
   /** Resolves when the worker reports that the channel is open. */
   #opened: Promise<unknown> = Promise.resolve()
 
+  ontext: (text: string) => void = () => {}
+
   constructor() {
     this.#worker.onmessage = ({ data }: MessageEvent<FromProbe>) => {
       if ('turn' in data) {
         this.#onturn()
+        return
+      }
+      if ('text' in data) {
+        this.ontext(data.text)
         return
       }
       this.#waiting.get(data.id)?.(data.samples)
@@ -29,6 +35,11 @@ export class Probe {
     const answer = new Promise<number[]>((resolve) => this.#waiting.set(message.id, resolve))
     this.#worker.postMessage(message, transferred)
     return answer
+  }
+
+  /** Sends ASCII text to the pages of the linked probes. */
+  tell(text: string): void {
+    this.#worker.postMessage({ text })
   }
 
   /** Returns the times of this page's turns. It passes each on at once. */
@@ -71,7 +82,7 @@ export class Probe {
   }
 }
 
-async function describe(connection: RTCPeerConnection, description: RTCSessionDescriptionInit): Promise<string> {
+export async function describe(connection: RTCPeerConnection, description: RTCSessionDescriptionInit): Promise<string> {
   const gathered = new Promise<void>((resolve) => {
     connection.onicegatheringstatechange = () => {
       if (connection.iceGatheringState === 'complete') resolve()

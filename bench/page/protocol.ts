@@ -81,6 +81,14 @@ export interface BenchApi {
   openYjs(name: string, signaling: readonly string[]): Promise<void>
   /** What this page has sent of that document to other browsers. */
   yjsTraffic(): Promise<Traffic>
+  /** Shares another Yjs document, by `comity/yjs` and without storing it. */
+  openProvider(): Promise<void>
+  /** Listens to a channel of the room, if this page does not yet. Returns the number of its peers. */
+  openChannel(): number
+  /** One step towards a bare data channel between two pages: null gives an offer, and an offer its answer. */
+  negotiateBare(description: string | null): Promise<string>
+  /** Measures the time until the other page has that many bytes, ms. That page has to answer sets. */
+  pump(line: LineName, bytes: number): Promise<number>
   /** From now on this page answers what `askBySet` of another one sets. */
   answerSets(means: Means): void
   /**
@@ -97,8 +105,10 @@ export interface BenchApi {
   seenPouring(means: Means): readonly Seen[]
 }
 
-/** How pages share values: by the room's variables, or by a Yjs document over `y-webrtc`. */
-export type Means = 'variables' | 'yjs'
+/** A channel of the room, or a data channel without the library. */
+export type LineName = 'channel' | 'bare'
+/** How pages share values: by variables, by a Yjs document over `y-webrtc` or `comity/yjs`, or as messages. `workers`: by the probes. */
+export type Means = 'variables' | 'yjs' | 'provider' | 'workers' | LineName
 
 export interface Traffic {
   readonly messages: number
@@ -183,4 +193,9 @@ export type ToProbe =
   | { readonly id: number; readonly type: 'passOn' }
 
 /** The answer to the message of that id; with a number of its own, a turn for the page. */
-export type FromProbe = { readonly id: number; readonly samples: number[] } | { readonly turn: number }
+export type FromProbe = { readonly id: number; readonly samples: number[] } | { readonly turn: number } | Text
+
+/** From one page to another, through both probes. It gets no answer. */
+export interface Text {
+  readonly text: string
+}

@@ -1,9 +1,11 @@
 /**
- * A Yjs document that pages share over `y-webrtc`. A separate script, so that other pages do not
+ * A Yjs document that pages share over `y-webrtc` or `comity/yjs`. A separate script, so that other pages do not
  * load it.
  */
 import { WebrtcProvider } from 'y-webrtc'
 import { Doc } from 'yjs'
+import type { Room } from '../../src/index.js'
+import { ComityProvider } from '../../src/yjs/index.js'
 import type { Traffic } from './protocol.js'
 import type { SharedValues } from './shared-values.js'
 
@@ -11,12 +13,8 @@ export interface YjsValues extends SharedValues {
   traffic(): Promise<Traffic>
 }
 
-/** `signaling`: addresses of servers. None: only the tabs of one browser find each other. */
-export function openYjs(room: string, signaling: readonly string[]): YjsValues {
-  const doc = new Doc()
+function valuesOf(doc: Doc): SharedValues {
   const values = doc.getMap('values')
-  // Both are named, since the defaults of both are public servers.
-  const provider = new WebrtcProvider(room, doc, { signaling, peerOpts: { config: { iceServers: [] } } })
   return {
     async set(name, value) {
       values.set(name, value)
@@ -25,6 +23,21 @@ export function openYjs(room: string, signaling: readonly string[]): YjsValues {
       values.observe(({ keysChanged }) => {
         if (keysChanged.has(name)) tell(String(values.get(name)))
       }),
+  }
+}
+
+/** Stores nothing, as `y-webrtc` does. */
+export function openProvider(room: Room): SharedValues {
+  return valuesOf(new ComityProvider(room, 'bench', new Doc(), { persist: false }).doc)
+}
+
+/** `signaling`: addresses of servers. None: only the tabs of one browser find each other. */
+export function openYjs(room: string, signaling: readonly string[]): YjsValues {
+  const doc = new Doc()
+  // Both are named, since the defaults of both are public servers.
+  const provider = new WebrtcProvider(room, doc, { signaling, peerOpts: { config: { iceServers: [] } } })
+  return {
+    ...valuesOf(doc),
     async traffic() {
       const connections = [...(provider.room?.webrtcConns.values() ?? [])]
       const reports = await Promise.all(
