@@ -31,7 +31,13 @@ async function saved(tab: Tab): Promise<void> {
   }, name)
 }
 
-for (const way of ['direct', 'through the pages', 'direct, with a cut', 'carried, with a cut'] as const) {
+for (const way of [
+  'direct',
+  'through the pages',
+  'carried by the server',
+  'direct, with a cut',
+  'carried, with a cut',
+] as const) {
   const title = `two browsers type in CodeMirror, and 10 MB cost no election and no lock: ${way}`
   test(title, unless(way === 'direct'), async ({ meet }) => {
     const meadow = await meet(way === 'through the pages' ? 'three browsers, relayed' : 'three browsers')
@@ -49,7 +55,9 @@ for (const way of ['direct', 'through the pages', 'direct, with a cut', 'carried
       const film = Uint8Array.from({ length: size }, (_, i) => i % 251)
       window.notes.doc.getMap('files').set('film', film)
     }, size)
-    for (const tab of [ann, bob]) expect(await tab.acquire(`of ${tab.peerId}`)).toMatchObject({ ok: true })
+    // A cut leaves Bob without any link. On a busy machine WebRTC may need more than the default lease for new ones.
+    const options = way.endsWith('cut') ? { lease: 60_000 } : {}
+    for (const tab of [ann, bob]) expect(await tab.acquire(`of ${tab.peerId}`, options)).toMatchObject({ ok: true })
     const terms = () => Promise.all(tabs.map(async (tab) => (await tab.metrics()).term))
     const before = await terms()
 

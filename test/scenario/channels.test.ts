@@ -181,6 +181,30 @@ describe('a channel', () => {
     expect(bob.heard).toEqual(['hello'])
   })
 
+  it('reaches all pages of a crowd whose learners have no links, also after its voters have changed', async () => {
+    const story = new Story('crowd', { registrar: true })
+    const tabs = await story.open(2, ...Array(9).fill(1))
+    const { voters } = metricsOf(story.leaderOf(tabs))
+    const votes = ({ browser }: SimTab) =>
+      tabs.some((tab) => tab.browser === browser && voters.includes(tab.page.peerId))
+    const learners = tabs.filter((tab) => !votes(tab))
+    expect(learners.length).toBeGreaterThan(1)
+    for (const a of learners)
+      for (const b of learners) if (a !== b) story.sim.ether.estrange(a.browser.id, b.browser.id)
+    // A link that has broken unnoticed loses messages.
+    await story.pass(4_000)
+    const allHear = async (users: readonly User[]) => {
+      const sent = await story.settle(Promise.all(users.map(({ channel }) => channel.send(1))))
+      expect(sent.map(({ delivered }) => delivered.length)).toEqual(users.map(() => users.length - 1))
+    }
+    const users = await meet(story, tabs)
+    await allHear(users)
+    const closed = tabs.filter(votes).slice(-2)
+    for (const tab of closed) tab.close()
+    await story.pass(3_000)
+    await allHear(users.filter(({ tab }) => !closed.includes(tab)))
+  })
+
   it('wakes no idle room, and sends nothing while it is silent', async () => {
     const { story, ann, bob, eve } = await three('idle')
     await story.pass(15_000)

@@ -5,6 +5,7 @@ import * as Y from 'yjs'
 import { type ComityError, LimitExceededError, RoomLeftError } from '../../src/index.js'
 import { messageBytesMax } from '../../src/shared/channel.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { createNetwork } from '../../src/testing/index.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { changed, cut } from '../damage.js'
 import { isThorough } from '../thorough.js'
@@ -192,6 +193,23 @@ describe('a Yjs document', () => {
     expect([provider.synced, awareness.getLocalState()]).toEqual([false, {}])
     expect(() => new ComityProvider(room, 'notes', doc)).toThrow(RoomLeftError)
   })
+})
+
+it('a provider works in a test network, through a partition', async () => {
+  const network = createNetwork({ seed: 'yjs' })
+  onTestFinished(() => network.close())
+  const [ann, bob] = [new Y.Doc(), new Y.Doc()]
+  for (const [browser, doc] of Object.entries({ ann, bob }))
+    await new ComityProvider(await network.page(browser).join('room'), 'notes', doc).loaded
+  network.partition(['ann'], ['bob'])
+  ann.getText().insert(0, 'a')
+  bob.getText().insert(0, 'b')
+  await network.advance(15_000)
+  expect([ann.getText().length, bob.getText().length]).toEqual([1, 1])
+  network.heal()
+  await network.settle()
+  expect([ann.getText().length, bob.getText().length]).toEqual([2, 2])
+  for (const doc of [ann, bob]) doc.destroy()
 })
 
 describe('awareness', () => {

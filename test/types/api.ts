@@ -506,6 +506,17 @@ export async function declaring(plain: Room): Promise<void> {
   clickable.presence.declare({ button: { onclick() {} } })
 }
 
+export async function messaging(room: Room): Promise<void> {
+  const { listen, send } = room.channel<Person>('people')
+  listen((person, from) => same<[typeof person, typeof from], [Person, string]>(true))
+  const { delivered } = await send({ name: 'Ann', since: new Date() }, { to: 'peer' })
+  same<typeof delivered, readonly string[]>(true)
+  // @ts-expect-error half a person
+  await send({ name: 'Ann' })
+  // @ts-expect-error a function is in it
+  await room.channel<Clickable>('buttons').send({ button: { onclick() {} } })
+}
+
 export async function intending({ intents }: Room): Promise<void> {
   using intent = await intents.announce({ resource: 'a', action: 'edits', in: 1_000, duration: 5_000 })
   same<typeof intent, Intent>(true)
