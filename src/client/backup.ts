@@ -3,6 +3,7 @@ import type { ImportCommand } from '../host/backup/backup.js'
 import type { NamedValues } from '../host/backup/format.js'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
 import { checkMembers } from './arguments.js'
+import type { PageDocuments } from './documents/documents.js'
 import { LimitExceededError } from './errors.js'
 import type { Scope } from './scope.js'
 import { checkConsistency } from './store/arguments.js'
@@ -10,32 +11,37 @@ import type { VariableMap } from './variables/map.js'
 
 /** What `room.import()` has done. */
 export interface ImportResult {
-  /** The number of keys, counters and variables that were written. */
+  /** The number of keys, counters, variables and Yjs documents that were written. */
   readonly written: number
   /** The names of those that existed, and were left as they are. */
   readonly skipped: readonly string[]
 }
 
-/** Largest export, bytes: above that of a room at all its limits. Larger data is not sent to the worker. */
+/** Largest export, bytes: above that of a store and variables at all their limits. Larger data is not sent to the worker. */
 const exportBytesMax = 48 * 1024 * 1024
 
 export async function exportRoom(
   scope: Scope,
   all: VariableMap<Value>,
+  yjs: PageDocuments,
   options: unknown,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const consistency = checkConsistency(checkMembers(options, 'options')['consistency'] ?? 'linearizable')
   const isLocal = consistency === 'local'
   const variables = await (isLocal ? valuesOf(all, all.loaded) : currentValues(scope, all))
-  return (await scope.ask(
-    { type: 'export', consistency, variables },
-    isLocal ? 'wait' : undefined,
-  )) as Uint8Array<ArrayBuffer>
+  const documents = await yjs.export(isLocal)
+  const data = await scope.ask({ type: 'export', consistency, variables, documents }, isLocal ? 'wait' : undefined)
+  if (data.length > exportBytesMax) {
+    const message = `an export has at most ${exportBytesMax} bytes, and with its Yjs documents this one has ${data.length}`
+    throw new LimitExceededError(message, 'exportBytes', exportBytesMax)
+  }
+  return data as Uint8Array<ArrayBuffer>
 }
 
 export async function importRoom(
   scope: Scope,
   all: VariableMap<Value>,
+  yjs: PageDocuments,
   given: unknown,
   options: unknown,
 ): Promise<ImportResult> {
@@ -47,6 +53,7 @@ export async function importRoom(
   if (typeof overwrite !== 'boolean') throw new TypeError('options.overwrite: expected a boolean')
   await scope.ask({ type: 'import.check', consistency: 'local', data }, 'wait')
   const plan = await scope.ask({ type: 'import.plan', data, overwrite, variables: await currentValues(scope, all) })
+  const documents = yjs.check(plan.documents)
   const skipped = [...plan.skipped]
   let written = 0
 
@@ -75,7 +82,8 @@ export async function importRoom(
       return all.get(name).set(decodeValue(value))
     }),
   )
-  return { written, skipped }
+  for (const [name, updates] of documents) await yjs.merge(name, updates)
+  return { written: written + documents.size, skipped }
 }
 
 /** The variables, once this page is in touch with the room and has those of its linked peers. */

@@ -12,6 +12,7 @@ import { type Calendar, type CalendarOptions, RoomCalendar } from './calendar.js
 import { type Channel, openChannel } from './channels/channel.js'
 import { type Counter, RoomCounter } from './counter.js'
 import { endWithBlock } from './disposal.js'
+import type { PageDocuments } from './documents/documents.js'
 import { type Election, type ElectionOptions, RoomElection } from './election.js'
 import { errorOf } from './error-of.js'
 import { type ComityError, RoomLeftError } from './errors.js'
@@ -44,6 +45,7 @@ export interface SharedRoom {
   readonly suspended: boolean
   readonly connection: RoomConnection
   readonly variables: PageVariables
+  readonly documents: PageDocuments
   readonly waiting: Pick<WaitWatch, 'listen'>
   readonly unmerged: PageUnmerged
   readonly partition: Settings['partition']
@@ -261,11 +263,11 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   }
 
   export(options?: unknown): Promise<Uint8Array<ArrayBuffer>> {
-    return exportRoom(this.#scope, this.variables(''), options)
+    return exportRoom(this.#scope, this.variables(''), this.#shared.documents, options)
   }
 
   import(data: unknown, options?: unknown): Promise<ImportResult> {
-    return importRoom(this.#scope, this.variables(''), data, options)
+    return importRoom(this.#scope, this.variables(''), this.#shared.documents, data, options)
   }
 
   persist(): Promise<boolean> {

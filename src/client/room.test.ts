@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { HostStatus } from '../host/page/protocol.js'
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
+import { PageDocuments } from './documents/documents.js'
 import { RoomConnection } from './page/connection.js'
 import type { Room } from './room.js'
 import { RoomHandle } from './room-handle.js'
@@ -32,6 +33,7 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },
     unmerged: new PageUnmerged(connection, () => {}),
+    documents: new PageDocuments(() => null),
     recover: async () => {},
     settings,
   } as const

@@ -275,17 +275,19 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    */
   dismiss(ids: readonly string[]): Promise<void>
   /**
-   * Resolves with a backup for `import`: the lasting keys and the counters at one revision, and the
-   * latest value of each variable. It has no identity, and is not encrypted. Waits for a quorum
-   * like a read; `consistency: 'local'` gives what this peer knows at once. Rejects with
-   * `TypeError`, `RoomLeftError` or `NoQuorumError`.
+   * Resolves with a backup for `import`: the lasting keys and the counters at one revision, the
+   * latest value of each variable, and the Yjs documents that this browser has. It has no identity,
+   * and is not encrypted. Waits for a quorum like a read; `consistency: 'local'` gives what this
+   * peer knows at once. Rejects with `TypeError`, `RoomLeftError`, `NoQuorumError`, `StorageError`,
+   * and `LimitExceededError` above 48 MiB.
    */
   export(options?: { consistency?: 'linearizable' | 'local' }): Promise<Uint8Array<ArrayBuffer>>
   /**
    * Writes the content of an export into this room. Skips names that exist unless `overwrite` is
    * true, and deletes nothing. Checks all of it first: after `TypeError`, `InvalidExportError`, or
    * the `LimitExceededError` of an export that does not fit, nothing was written. The writes are
-   * ordinary ones and not atomic. If one rejects, repeat the call.
+   * ordinary ones and not atomic. If one rejects, repeat the call. A Yjs document is merged
+   * with the room's, so text that was deleted since the export stays deleted.
    */
   import(data: Uint8Array | ArrayBuffer, options?: { overwrite?: boolean }): Promise<ImportResult>
   /**

@@ -4,6 +4,7 @@
  */
 
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
+import { PageDocuments } from './documents/documents.js'
 import { RoomConnection } from './page/connection.js'
 import { RoomHandle } from './room-handle.js'
 import { quiet, TestClock, TestPort } from './test-port.js'
@@ -33,6 +34,7 @@ export async function endBlocks(): Promise<unknown[]> {
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },
     unmerged: new PageUnmerged(connection, () => {}),
+    documents: new PageDocuments(() => null),
     recover: async () => {},
     settings,
   } as const

@@ -1,7 +1,8 @@
 import { ObservableV2 } from 'lib0/observable'
 import { Awareness } from 'y-protocols/awareness'
-import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
+import { applyUpdate, Doc, decodeUpdate, encodeStateAsUpdate, encodeStateVector, mergeUpdates } from 'yjs'
 import { checkMembers, checkText } from '../client/arguments.js'
+import type { OpenDocument, Updates } from '../client/documents/documents.js'
 import { type ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
 import type { PagePeer } from '../client/page/peer.js'
@@ -56,6 +57,10 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #name: string
   readonly #copy: StoredCopy | null
   readonly #ownsAwareness: boolean
+  /** What `room.export()` and `room.import()` use. */
+  readonly #forBackup: OpenDocument
+  /** The exports that wait for the answers of other pages. */
+  readonly #exports: (() => void)[] = []
   #connection: { readonly end: () => void; readonly document: DocumentSync; readonly awareness: AwarenessSync } | null =
     null
   #shouldConnect: boolean
@@ -83,11 +88,19 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#ownsAwareness = !options.awareness
     this.#shouldConnect = options.connect !== false
     this.#copy = options.persist !== false && peer.hasDatabases ? this.#openCopy() : null
+    this.#forBackup = {
+      name,
+      read: (isLocal) => this.#read(isLocal),
+      check: decodeUpdate,
+      merge: (updates) => this.#merge(updates),
+    }
+    peer.documents.open.add(this.#forBackup)
     doc.on('update', this.#updated)
     doc.on('destroy', this.#destroy)
     room.addEventListener('statuschange', this.#follow)
     // Connects only then, or the stored document would be sent to pages that have it.
     this.loaded = Promise.resolve(this.#copy?.loaded).then(() => {
+      this.#merge(peer.documents.imported.get(name) ?? [])
       this.#isLoaded = true
       this.#follow()
     })
@@ -122,6 +135,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   override destroy(): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
+    this.#peer.documents.open.delete(this.#forBackup)
     this.#follow()
     this.#copy?.close()
     this.doc.off('update', this.#updated)
@@ -137,6 +151,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
    */
   async clearData(): Promise<void> {
     this.#copy?.close()
+    this.#peer.documents.imported.delete(this.#name)
     if (this.#peer.hasDatabases) await deleteCopy(this.#database)
   }
 
@@ -158,6 +173,20 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       const text = `the Yjs document ${JSON.stringify(this.#name)} goes on in memory only: ${message}`
       this.#fail(new StorageError(text, reason))
     })
+  }
+
+  get #awaitsAnswers(): boolean {
+    return this.#isConnected && this.#connection?.document.isAnswered === false
+  }
+
+  async #read(isLocal: boolean): Promise<Uint8Array> {
+    await this.loaded
+    if (!isLocal && this.#awaitsAnswers) await new Promise<void>((resolve) => this.#exports.push(resolve))
+    return encodeStateAsUpdate(this.doc)
+  }
+
+  #merge(updates: Updates): void {
+    if (updates.length > 0) this.#tell(() => applyUpdate(this.doc, mergeUpdates([...updates])))
   }
 
   readonly #destroy = (): void => this.destroy()
@@ -225,6 +254,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   }
 
   #show(): void {
+    if (!this.#awaitsAnswers) for (const resolve of this.#exports.splice(0)) resolve()
     const isConnected = this.#isConnected
     if (isConnected !== this.#shown.isConnected) {
       this.#shown.isConnected = isConnected

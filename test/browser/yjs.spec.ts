@@ -108,6 +108,16 @@ test('a document outlives a reload, goes on without its database, and forget() d
   await openNotes(tab, 'Ann')
   expect(await storedOf(tab)).toBe('kept')
 
+  // A backup also has a document that is not open, and brings it back.
+  await page.evaluate(async () => {
+    window.notes.provider.destroy()
+    const backup = await window.kit.room.export()
+    await window.notes.provider.clearData()
+    await window.kit.room.import(backup)
+  })
+  await openNotes(tab, 'Ann')
+  expect(await storedOf(tab)).toBe('kept')
+
   const [database = ''] = await databasesOf(tab)
   await page.evaluate((name) => void indexedDB.deleteDatabase(name), database)
   await expect.poll(() => errorsOf(tab)).toEqual(['StorageError cleared'])

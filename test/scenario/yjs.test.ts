@@ -2,8 +2,10 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
-import { type ComityError, LimitExceededError, RoomLeftError } from '../../src/index.js'
+import { encodeBackup } from '../../src/host/backup/format.js'
+import { type ComityError, LimitExceededError, type Room, RoomLeftError } from '../../src/index.js'
 import { messageBytesMax } from '../../src/shared/channel.js'
+import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
@@ -52,6 +54,67 @@ async function threeEditors(seed: string) {
 const areEqual = (editors: readonly Editor[]) => new Set(editors.map(({ text }) => text.toString())).size === 1
 
 afterEach(() => void vi.unstubAllGlobals())
+
+describe('a backup', () => {
+  const withDocument = (value: unknown) =>
+    encodeBackup({
+      revision: 1,
+      keys: [['key', encodeValue(1)]],
+      counters: [],
+      variables: [],
+      documents: [['notes', encodeValue(value)]],
+    })
+
+  it('has the open documents, and is merged into open and later ones', async () => {
+    await using network = createNetwork()
+    const open = (room: Room, name: string) => {
+      const provider = new ComityProvider(room, name, new Y.Doc())
+      onTestFinished(() => provider.doc.destroy())
+      return provider.doc.getText('text')
+    }
+    const [old, next, other] = [
+      await network.page().join('old'),
+      await network.page().join('new'),
+      await network.page().join('new'),
+    ]
+    open(old, 'one').insert(0, 'first')
+    open(old, 'two').insert(0, 'second')
+    const [one, theirs] = [open(next, 'one'), open(other, 'one')]
+    expect(await next.import(await old.export())).toEqual({ written: 2, skipped: [] })
+    expect(one.toString()).toBe('first')
+
+    const third = await network.page().join('third')
+    await third.import(await next.export())
+    const later = open(third, 'two')
+    await network.settle()
+    expect([theirs.toString(), later.toString()]).toEqual(['first', 'second'])
+  })
+
+  it('waits for the document that another page is sending', async () => {
+    await using network = createNetwork({ latency: 20 })
+    const [ann, bob] = [await network.page().join('room'), await network.page().join('room')]
+    const [written, empty, restored] = [new Y.Doc(), new Y.Doc(), new Y.Doc()]
+    for (const doc of [written, empty, restored]) onTestFinished(() => doc.destroy())
+    written.getText('text').insert(0, 'x'.repeat(2_000_000))
+    new ComityProvider(ann, 'notes', written)
+    await network.settle()
+    new ComityProvider(bob, 'notes', empty)
+    const backup = await bob.export()
+    const third = await network.page().join('third')
+    new ComityProvider(third, 'notes', restored)
+    await third.import(backup)
+    expect(restored.getText('text').length).toBe(2_000_000)
+  })
+
+  it.each([[[Uint8Array.of(9, 9)]], [['text']], [7]])('with the document %j is refused whole', async (value) => {
+    await using network = createNetwork()
+    const room = await network.page().join('room')
+    const { doc } = new ComityProvider(room, 'notes', new Y.Doc())
+    onTestFinished(() => doc.destroy())
+    await expect(room.import(withDocument(value))).rejects.toMatchObject({ code: 'invalid-export', reason: 'damaged' })
+    expect(await room.store.entries('')).toEqual([])
+  })
+})
 
 describe('a Yjs document', () => {
   it('merges what was written apart, and tells when it is connected and synced', async () => {

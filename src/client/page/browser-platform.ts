@@ -2,6 +2,7 @@
 
 import { startWorker } from '../../bridge/client.js'
 import { systemClock } from '../../shared/system-clock.js'
+import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
 import { pageTimelines } from '../holds/timeline.js'
 import { type Joining, localNameOf } from '../options.js'
@@ -15,7 +16,7 @@ import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
 
 export const browserPlatform: PagePlatform = {
-  hasDatabases: true,
+  documentCopies: storedCopies,
   clock: systemClock,
   timelines: pageTimelines,
   siteStorage,

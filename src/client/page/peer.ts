@@ -10,6 +10,7 @@ import type { Founding, MemberRecord, Successor } from '../../host/page/protocol
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
 import type { Value } from '../../shared/value.js'
+import { PageDocuments } from '../documents/documents.js'
 import { errorOf } from '../error-of.js'
 import { ComityError, RoomLeftError } from '../errors.js'
 import { type Joining, localNameOf } from '../options.js'
@@ -45,6 +46,7 @@ const lookUpWithin = 2_000
 export class PagePeer implements SharedRoom {
   readonly connection: RoomConnection
   readonly variables: PageVariables
+  readonly documents: PageDocuments
   readonly waiting: WaitWatch
   readonly unmerged: PageUnmerged
   settings: RoomSettings
@@ -77,6 +79,7 @@ export class PagePeer implements SharedRoom {
   constructor(joining: Joining, platform: PagePlatform, onClosed: () => void) {
     this.connection = new RoomConnection(platform.clock, platform.timelines)
     this.variables = new PageVariables(() => Math.floor(platform.clock.now().wall), platform.randomAuthor)
+    this.documents = new PageDocuments(() => (this.hasDatabases && platform.documentCopies?.(this.localName)) || null)
     this.#handles = new Handles(platform.clock, () => this.#leaveOnce())
     this.#platform = platform
     this.#joining = joining
@@ -147,7 +150,7 @@ export class PagePeer implements SharedRoom {
 
   /** True if the page may keep databases of its own beside the room's. */
   get hasDatabases(): boolean {
-    return this.storage === 'indexeddb' && this.#platform.hasDatabases === true
+    return this.storage === 'indexeddb' && this.#platform.documentCopies !== undefined
   }
 
   get isPersisted(): boolean {

@@ -1,8 +1,10 @@
 /** What a `PagePeer` is given: by the browser, or by the simulator. */
+
 import type { WorkerPort } from '../../bridge/client.js'
 import type { Claimed } from '../../bridge/protocol.js'
 import type { Goodbye } from '../../host/page/protocol.js'
 import type { Clock } from '../../shared/instant.js'
+import type { DocumentCopies } from '../documents/documents.js'
 import type { Timelines } from '../holds/metrics.js'
 import type { Joining } from '../options.js'
 import type { VariablesPort } from '../variables/page-variables.js'
@@ -31,8 +33,8 @@ export interface StartedWorker {
 
 export interface PagePlatform {
   readonly clock: Clock
-  /** Set if the worker's disk is the browser's IndexedDB, and no simulated one. */
-  readonly hasDatabases?: true
+  /** The stored Yjs documents of a room, by its local name. Absent if the disk is a simulated one. */
+  documentCopies?(room: string): DocumentCopies
   readonly timelines: Timelines | null
   /** Whether the browser has promised to keep the storage. `check` finds out, `persist` asks. */
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }

@@ -22,19 +22,21 @@ import { type Backup, encodeBackup, type NamedValues } from './format.js'
 export interface ImportPlan {
   readonly commands: readonly ImportCommand[]
   readonly variables: NamedValues
+  readonly documents: NamedValues
   /** The names that exist, and stay as they are. */
   readonly skipped: readonly string[]
 }
 
 export type ImportCommand = Extract<Command, { type: 'store.transact' | 'counter.compareAndSet' }>
 
-export function exportOf(machine: MachineState, variables: NamedValues): Uint8Array {
+export function exportOf(machine: MachineState, variables: NamedValues, documents: NamedValues): Uint8Array {
   const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)
   return encodeBackup({
     revision: machine.appliedIndex,
     keys: lasting.map(({ key, value }) => [key, value]),
     counters: [...counter.in(machine)].sort(([a], [b]) => compareStrings(a, b)),
     variables,
+    ...(documents.length > 0 && { documents }),
   })
 }
 
@@ -97,7 +99,7 @@ export function planImport(
   }))
   for (const [name, next] of counters.chosen)
     commands.push({ type: 'counter.compareAndSet', name, expected: readCounter(machine, name), next })
-  return { commands, variables: variables.chosen, skipped }
+  return { commands, variables: variables.chosen, documents: backup.documents ?? [], skipped }
 }
 
 /** Splits the entries into transactions, in which each key counts twice: compared and set. */

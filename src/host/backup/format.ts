@@ -20,6 +20,8 @@ export interface Backup {
   readonly keys: NamedValues
   readonly counters: readonly (readonly [name: string, value: number])[]
   readonly variables: NamedValues
+  /** Yjs documents, each as an encoded list of updates. Absent if there is none. */
+  readonly documents?: NamedValues | undefined
 }
 
 const mark = 'comity'
@@ -33,6 +35,7 @@ const backupSchema = v.strictObject({
   keys: values,
   counters: v.array(v.strictTuple([v.string(), integer])),
   variables: values,
+  documents: v.optional(values),
 })
 const headSchema = v.looseTuple([v.literal(mark), natural])
 
@@ -52,10 +55,10 @@ export function decodeBackup(data: Uint8Array): Backup {
     refuse('damaged', 'the export was altered, since its checksum does not fit')
   return orDamaged('has malformed content', () => {
     const backup = v.parse(backupSchema, decode(body, itemsMax), { abortEarly: true })
-    const { keys, counters, variables } = backup
+    const { keys, counters, variables, documents = [] } = backup
     // A larger value is never imported: `planImport` names the limit.
     for (const [, value] of [...keys, ...variables]) if (value.length <= valueBytesMax) decodeValue(value)
-    for (const list of [keys, counters, variables])
+    for (const list of [keys, counters, variables, documents])
       if (new Set(list.map(([name]) => name)).size < list.length) throw new TypeError('a name is repeated')
     return backup
   })

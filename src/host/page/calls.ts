@@ -162,7 +162,11 @@ export class PageSide {
         this.#options.recover(answerTo<'recover'>(reply), call.founds)
         break
       case 'export':
-        this.#read(answerTo<'export'>(reply), (machine) => exportOf(machine, call.variables), call.consistency)
+        this.#read(
+          answerTo<'export'>(reply),
+          (machine) => exportOf(machine, call.variables, call.documents),
+          call.consistency,
+        )
         break
       case 'import.check':
         this.#read(answerTo<'import.check'>(reply), () => decodeBackup(call.data) && null, call.consistency)

@@ -70,7 +70,12 @@ export type Call =
   | { readonly type: 'recover'; readonly founds?: Founding }
   /** Removes unmerged writes (N5). The tab answers it, since they belong to the browser. */
   | { readonly type: 'dismiss'; readonly ids: readonly string[] }
-  | { readonly type: 'export'; readonly consistency: 'linearizable' | 'local'; readonly variables: NamedValues }
+  | {
+      readonly type: 'export'
+      readonly consistency: 'linearizable' | 'local'
+      readonly variables: NamedValues
+      readonly documents: NamedValues
+    }
   /** Refuses bytes that are no export, without a quorum. */
   | { readonly type: 'import.check'; readonly consistency: 'local'; readonly data: Uint8Array }
   /** Changes nothing. `variables`: those of the room. */

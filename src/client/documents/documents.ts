@@ -1,0 +1,81 @@
+/** A room's Yjs documents in a backup. A document is a list of updates here, so this file needs no Yjs. */
+import type { NamedValues } from '../../host/backup/format.js'
+import { decodeValue, encodeValue } from '../../shared/value.js'
+import { InvalidExportError } from '../errors.js'
+
+export type Updates = readonly Uint8Array[]
+
+/** A document that a provider of this page has open. */
+export interface OpenDocument {
+  readonly name: string
+  /** Resolves with the whole document: once it has loaded, and unless `isLocal`, once the present pages have answered. */
+  read(isLocal: boolean): Promise<Uint8Array>
+  /** Throws if Yjs cannot read the update. */
+  check(update: Uint8Array): void
+  merge(updates: Updates): void
+}
+
+/** The copies of documents that a browser has, open or not. Each call rejects with `StorageError`. */
+export interface DocumentCopies {
+  names(): Promise<readonly string[]>
+  read(name: string): Promise<Updates>
+  add(name: string, updates: Updates): Promise<void>
+}
+
+export class PageDocuments {
+  /** Each provider adds and removes its own entry. */
+  readonly open = new Set<OpenDocument>()
+  /** What was imported into a room without a disk while no provider had the document open. */
+  readonly imported = new Map<string, Updates>()
+  readonly #copies: () => DocumentCopies | null
+
+  /** `copies` returns null for a room without a disk. */
+  constructor(copies: () => DocumentCopies | null) {
+    this.#copies = copies
+  }
+
+  /** All documents that this page has open or this browser has stored, sorted by name. */
+  async export(isLocal: boolean): Promise<NamedValues> {
+    const copies = this.#copies()
+    const stored = copies ? await copies.names() : this.imported.keys()
+    const names = new Set([...stored, ...[...this.open].map(({ name }) => name)])
+    const read = async (name: string): Promise<Updates> => {
+      const open = this.#named(name)
+      if (open.length > 0) return Promise.all(open.map((one) => one.read(isLocal)))
+      return copies ? copies.read(name) : (this.imported.get(name) ?? [])
+    }
+    return Promise.all([...names].sort().map(async (name) => [name, encodeValue(await read(name))]))
+  }
+
+  /** Throws `InvalidExportError` unless each document is a list of updates that its open provider can read. */
+  check(documents: NamedValues): ReadonlyMap<string, Updates> {
+    const checked = new Map<string, Updates>()
+    for (const [name, bytes] of documents) {
+      try {
+        const updates = decodeValue(bytes) as Uint8Array[]
+        if (!updates.every(ArrayBuffer.isView)) throw new TypeError('expected bytes')
+        for (const update of updates) this.#named(name)[0]?.check(update)
+        checked.set(name, updates)
+      } catch {
+        const message = `the export has a damaged Yjs document ${JSON.stringify(name)}: nothing was imported`
+        throw new InvalidExportError(message, 'damaged')
+      }
+    }
+    return checked
+  }
+
+  /** Merges into the open document, or else into the copy that the next provider loads. */
+  async merge(name: string, updates: Updates): Promise<void> {
+    if (this.#named(name).length === 0) {
+      const copies = this.#copies()
+      if (copies) await copies.add(name, updates)
+      else this.imported.set(name, [...(this.imported.get(name) ?? []), ...updates])
+    }
+    // A provider may have opened it meanwhile.
+    for (const one of this.#named(name)) one.merge(updates)
+  }
+
+  #named(name: string): OpenDocument[] {
+    return [...this.open].filter((one) => one.name === name)
+  }
+}
