@@ -30,6 +30,14 @@ async function three(options: JoinOptions = {}): Promise<{ pages: Three<TestPage
 const rolesIn = (room: Room) => room.members.current.map(({ role }) => role).sort()
 
 describe('settle', () => {
+  it('can be passed on, as `heal` and `close` can', async () => {
+    const { heal, settle, close } = network
+    heal()
+    await settle()
+    await close()
+    expect(() => network.page()).toThrow(/closed/)
+  })
+
   it('waits for voters, and for a leader in the majority', async () => {
     const { rooms } = await three()
     const [a, b, c] = rooms

@@ -97,6 +97,10 @@ class MemoryNetwork implements TestNetwork {
       // The test may be waiting for a call that can no longer settle.
       (error) => console.error('comity: the test network has stopped.', error),
     )
+    // So that they can be passed on, as in `act(network.settle)`.
+    this.settle = this.settle.bind(this)
+    this.heal = this.heal.bind(this)
+    this.close = this.close.bind(this)
     endWithBlock(this, 'asyncDispose', () => this.close())
   }
 
