@@ -6,7 +6,17 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { installed } from '../client/join.js'
 import { createSecret, type JoinOptions, type Lock, type Room } from '../index.js'
 import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
-import { RoomProvider, useChannel, useHold, useLock, useObservable, useRoom, useStatus, useVariable } from './index.js'
+import {
+  RoomProvider,
+  useChannel,
+  useHold,
+  useLock,
+  useObservable,
+  useRoom,
+  useStatus,
+  useVariable,
+  useWaiting,
+} from './index.js'
 import { eventually, render } from './test-render.js'
 
 let network: TestNetwork
@@ -181,6 +191,7 @@ describe('RoomProvider', () => {
 it.each([
   ['useRoom', () => useRoom()],
   ['useStatus', () => useStatus()],
+  ['useWaiting', () => useWaiting()],
   ['useVariable', () => useVariable('v', { initial: 0 })],
   ['useLock', () => useLock('x')],
   ['useChannel', () => useChannel('c')],
@@ -189,6 +200,25 @@ it.each([
 })
 
 describe('reading', () => {
+  it('useWaiting has the reason while the room is not ready, also in a component that mounts later', async () => {
+    const [own] = await rooms()
+    const reason = () => useWaiting()?.reason ?? 'none'
+    const first = render(given(own, reason))
+    expect(first.element.textContent).toBe('none')
+    network.partition(['own'])
+    await network.settle()
+    const second = render(given(own, reason))
+    for (const view of [first, second]) await view.until(/no-quorum|unreachable/)
+    network.heal()
+    await network.settle()
+    await first.until('none')
+    network.partition(['own'])
+    await network.settle()
+    await first.until(/no-quorum|unreachable/)
+    await own.leave()
+    await first.until('none')
+  })
+
   it('useStatus follows a partition', async () => {
     const [own] = await rooms()
     const view = render(given(own, () => `${status()} ${useStatus().missing.length}`))

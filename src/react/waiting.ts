@@ -1,0 +1,27 @@
+import { useEffect, useState } from 'react'
+import type { Waiting } from '../client/page/waiting.js'
+import type { SharedRoom } from '../client/room-handle.js'
+import { useRoomFor } from './context.js'
+import { listen } from './observable.js'
+
+/**
+ * Why the provider's room is not ready, as `onWaiting` of `join` tells it. Null while it is ready,
+ * in the first 2.5 s of a join, and once it has ended. Like `onWaiting`, it replaces the warning in
+ * the console. Throws `MissingProviderError`.
+ */
+export function useWaiting(): Waiting | null {
+  const room = useRoomFor('useWaiting')
+  const [waiting, setWaiting] = useState<Waiting | null>(null)
+  useEffect(() => {
+    const isOver = () => room.status === 'ready' || room.status === 'left' || room.status === 'failed'
+    const peer = (room as unknown as Record<symbol, SharedRoom | undefined>)[Symbol.for('comity.peer')]
+    const stopReasons = peer?.waiting.listen((why) => isOver() || setWaiting(why))
+    const stopStatus = listen(room, ['statuschange'], () => isOver() && setWaiting(null))
+    return () => {
+      stopReasons?.()
+      stopStatus()
+      setWaiting(null)
+    }
+  }, [room])
+  return waiting
+}
