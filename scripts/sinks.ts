@@ -55,7 +55,7 @@ export function checkSinks(files: ReadonlyMap<string, string>): Violation[] {
   const violations: Violation[] = []
   for (const [file, text] of files) {
     for (const { source, start } of scriptsOf(file, text)) {
-      walk(parse(`${file}.ts`, source, returnAtTop), (node, parent) => {
+      walk(parse(file.endsWith('.tsx') ? file : `${file}.ts`, source, returnAtTop), (node, parent) => {
         const sink = sinkOf(node, parent)
         if (sink && !sink.values.every((value) => isHarmless(sink.kind, value))) {
           const sentence = `\`${sink.name}\` ${advice[sink.kind]}`
@@ -87,12 +87,24 @@ function sinkOf(node: Node, parent: Node | null): Sink | null {
       return parent?.type === 'ObjectPattern' || node.computed === true
         ? null
         : propertySink(pathOf(node.key), node.value)
+    case 'JSXAttribute':
+      return jsxSink(node)
     case 'CallExpression':
     case 'NewExpression':
       return calledSink(pathOf(node.callee), Array.isArray(node.arguments) ? node.arguments : [])
     default:
       return null
   }
+}
+
+function jsxSink({ name, value }: Node): Sink | null {
+  const attribute = isNode(name) ? String(name.name) : ''
+  const given = isNode(value) && value.type === 'JSXExpressionContainer' ? value.expression : value
+  if (attribute !== 'style' || !isNode(given) || !Array.isArray(given.properties)) return propertySink(attribute, given)
+  const styles = (given.properties as Node[]).filter(
+    ({ key, computed }) => computed || !harmlessStyles.has(pathOf(key)),
+  )
+  return { name: attribute, kind: 'style', values: styles.map((style) => style.value) }
 }
 
 function assignedSink(path: string, value: unknown): Sink | null {
@@ -125,7 +137,8 @@ function attributeSink(attribute: unknown, value: unknown): Sink | null {
 
 function isHarmless(kind: Kind, value: unknown): boolean {
   if (isFixed(value)) return true
-  return kind === 'address' && (pathOf(value) === 'location.href' || fixedStart.test(startOf(value)))
+  const isBlob = isNode(value) && pathOf(value.callee) === 'URL.createObjectURL'
+  return kind === 'address' && (isBlob || pathOf(value) === 'location.href' || fixedStart.test(startOf(value)))
 }
 
 /** Made of literals and numbers alone. */

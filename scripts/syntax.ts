@@ -11,6 +11,7 @@ export interface Node {
   readonly callee?: unknown
   readonly computed?: unknown
   readonly exportKind?: unknown
+  readonly expression?: unknown
   readonly expressions?: unknown
   readonly importKind?: unknown
   readonly init?: unknown
@@ -19,6 +20,7 @@ export interface Node {
   readonly name?: unknown
   readonly object?: unknown
   readonly operator?: unknown
+  readonly properties?: unknown
   readonly property?: unknown
   readonly quasis?: unknown
   readonly right?: unknown

@@ -13,6 +13,17 @@ describe('text stays text', () => {
     expect(checkSinks(pages)).toEqual([])
   })
 
+  it('in JSX', () => {
+    const refused = [
+      '<a href={value} />',
+      '<p style={{ background: value }} />',
+      '<p style={{ ...value }} />',
+      '<p dangerouslySetInnerHTML={{ __html: value }} />',
+    ]
+    const allowed = ['<a href="./" />', '<p style={{ color: value }} />', '<a href={URL.createObjectURL(blob)} />']
+    expect([...refused, ...allowed].filter((source) => check(source, 'examples/page.tsx').length > 0)).toEqual(refused)
+  })
+
   it.each([
     ['markup', 'box.innerHTML = value'],
     ['markup', 'box.innerHTML += `<b>${value}</b>`'],
