@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { defineConfig } from 'vitest/config'
-import { root } from './scripts/tree.js'
+import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
 import { isThorough } from './test/thorough.js'
 
@@ -47,6 +47,11 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'mocking', include: mocking, testTimeout } },
+      {
+        extends: true,
+        resolve: { alias: entryAliases },
+        test: { name: 'notes', include: ['examples/notes/src/*.test.tsx'], environment: 'jsdom', testTimeout },
+      },
       {
         // What users get: the packed tarball in their bundlers, in a real browser.
         extends: true,

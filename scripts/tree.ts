@@ -5,6 +5,11 @@ import { fileURLToPath } from 'node:url'
 /** The repository's root. Run from a bundle or from its own place, this address is right (see run.mjs). */
 export const root = fileURLToPath(new URL('..', import.meta.url))
 
+/** For Vite: resolves `comity` and its entries to their sources. */
+export const entryAliases = [
+  { find: /^comity(\/\w+)?$/, replacement: `${join(root, 'src').replaceAll('\\', '/')}$1/index.ts` },
+]
+
 /** Every TypeScript source below `src/` (declarations aside), by its path there with `/`. */
 export function readSources(): Map<string, string> {
   const src = join(root, 'src')
@@ -21,6 +26,6 @@ export function readPages(): Map<string, string> {
     ...readdirSync(root).filter((file) => file.endsWith('.md')),
     ...['demo', 'docs', 'examples'].flatMap(filesIn),
   ]
-  const pages = files.filter((file) => /\.(ts|js|html|md)$/.test(file)).sort()
+  const pages = files.filter((file) => /\.(tsx?|js|html|md)$/.test(file)).sort()
   return new Map(pages.map((file) => [file.replaceAll('\\', '/'), readFileSync(join(root, file), 'utf8')]))
 }

@@ -54,6 +54,7 @@ async function failureOf(tool: Tool, { browser, folder, tarball }: Bench): Promi
   const project = new Project(folder)
   try {
     const comity = tool.fromGit ? await commitWorkingTree(folder) : tarball
+    tool.prepare?.(project)
     await project.install(comity, ...tool.packages)
     await tool.check(project, (url) => shareLock(browser, url))
     return null

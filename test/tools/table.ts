@@ -1,5 +1,6 @@
 /** The tools that the package has to work in, each with its version and the few lines of configuration that it needs. */
 
+import { notes } from './notes.js'
 import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
@@ -11,6 +12,8 @@ export interface Tool {
   readonly packages: readonly string[]
   /** Installs Comity from git instead of from the tarball. */
   readonly fromGit?: boolean
+  /** Writes files that the installation reads. */
+  prepare?(project: Project): void
   /** Builds or serves the app of `app/`, in one way after the other, and has two browsers share a lock at each address. */
   check(project: Project, share: (url: string) => Promise<void>): Promise<void>
 }
@@ -128,6 +131,7 @@ export const tools = {
   jest29: jest('29.7.0'),
   jest30: jest('30.5.2'),
   vitest,
+  notes,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),
   'typescript5.7': typescript('5.7.3', 'nodenext', 'bundler'),
   'typescript5.8': typescript('5.8.3', 'nodenext', 'bundler'),

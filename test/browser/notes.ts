@@ -1,0 +1,99 @@
+/** People use examples/notes through its page. `notes.spec.ts` runs this from the sources, and `test/tools` from the tarball. */
+import { readFile } from 'node:fs/promises'
+import { type Browser, type Page, expect as quickly } from '@playwright/test'
+
+const expect = quickly.configure({ timeout: 60_000 })
+
+export const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
+export const shows = (page: Page, text: string) => expect(page.getByText(text).first()).toBeVisible()
+const editorOf = (page: Page) => page.getByRole('textbox', { name: 'Text' })
+const databasesOf = (page: Page) => page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name))
+
+export interface People {
+  /** On a laptop. */
+  readonly ann: Page
+  /** On a phone. */
+  readonly ben: Page
+  /** The uncaught errors of both pages. */
+  readonly errors: readonly string[]
+}
+
+/** Contexts share no storage and no channel, so they are two browsers also if `first` is `second`. */
+export async function openPages(first: Browser, second: Browser): Promise<People> {
+  const ann = await first.newPage({
+    viewport: { width: 1280, height: 760 },
+    permissions: ['clipboard-read', 'clipboard-write'],
+  })
+  const ben = await second.newPage({ viewport: { width: 375, height: 667 }, isMobile: true, hasTouch: true })
+  const errors: string[] = []
+  for (const page of [ann, ben]) {
+    page.setDefaultTimeout(60_000)
+    page.on('pageerror', ({ message }) => errors.push(message))
+    page.on('dialog', (dialog) => dialog.accept())
+  }
+  return { ann, ben, errors }
+}
+
+export async function logIn(page: Page, url: string, name: string): Promise<void> {
+  await page.goto(url)
+  await page.getByLabel('Your name').fill(name)
+  await press(page, 'Continue')
+}
+
+/** Ann makes a note and invites Ben, and they use each feature. Resolves with the link. */
+export async function writeTogether({ ann, ben }: People, url: string): Promise<string> {
+  await logIn(ann, url, 'Ann')
+  await press(ann, 'New note')
+  await editorOf(ann).pressSequentially('Tent and stove\n')
+  await press(ann, 'Invite')
+  await shows(ann, 'The link is copied')
+  await press(ann, 'OK')
+  const link = await ann.evaluate(() => navigator.clipboard.readText())
+
+  await logIn(ben, link.slice(0, -1), 'Ben')
+  await shows(ben, 'This link is incomplete')
+  await ben.goto(link)
+  await expect(editorOf(ben)).toContainText('Tent and stove')
+  await editorOf(ben).press('Control+End')
+  await editorOf(ben).pressSequentially('Maps')
+  await expect(editorOf(ann)).toContainText('Maps')
+  await expect(ann.locator('.cm-ySelectionInfo')).toHaveText(['Ben'])
+  await expect(ben.locator('.cm-ySelectionInfo')).toHaveText(['Ann'])
+
+  await press(ann, 'Rename')
+  await ann.getByLabel('Title').fill('Packing list')
+  await shows(ben, 'Ann is renaming')
+  await press(ben, 'Rename')
+  await shows(ben, 'You are in line')
+  await press(ann, 'Save')
+  await expect(ben.getByLabel('Title')).toHaveValue('Packing list')
+  await press(ben, 'Cancel')
+
+  await Promise.all([shows(ann, '😀 Ben'), press(ben, '😀')])
+  await press(ann, 'Ready')
+  await shows(ben, '1 of 2 ready')
+  await press(ben, 'Ready')
+  for (const page of [ann, ben]) await shows(page, 'All are ready')
+  await expect(ann.locator('[data-comity-inspector]').getByRole('button').first()).toContainText('Ready, 2 members')
+  return link
+}
+
+/** Ben saves a backup and logs out. Then he restores it as a new note. */
+export async function logOutAndRestore({ ann, ben }: People): Promise<void> {
+  const [download] = await Promise.all([ben.waitForEvent('download'), press(ben, 'Back up')])
+  const buffer = await readFile(await download.path())
+  const before = await databasesOf(ben)
+  expect(before.join()).toContain('yjs')
+  await press(ben, 'Log out')
+  await ben.getByLabel('Your name').fill('Ben')
+  // These two databases belong to all rooms.
+  expect(await databasesOf(ben)).toEqual(['comity', 'comity-leftovers'])
+  await expect(ann.getByRole('list', { name: 'People here' })).toHaveText('Ann (you)')
+
+  await press(ben, 'Continue')
+  await ben
+    .getByLabel('Restore a backup')
+    .setInputFiles({ name: 'note.comity', mimeType: 'application/octet-stream', buffer })
+  await expect(ben.getByRole('heading')).toHaveText('Packing list')
+  await expect(editorOf(ben).locator('.cm-line')).toHaveText(['Tent and stove', 'Maps'])
+}
