@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { defineConfig } from 'vitest/config'
-import { root } from './scripts/tree.js'
+import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
 import { isThorough } from './test/thorough.js'
 
@@ -17,8 +17,10 @@ if (process.env['COMITY_SEED'] === undefined) {
 
 /** Tests that replace modules or globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
 function findMocking(): string[] {
-  const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
-  const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => `src/${file.replaceAll('\\', '/')}`)
+  const files = ['src', 'test/recipes'].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+  )
+  const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))
   return tests.filter((file) =>
     /\bvi\.(mock|stubGlobal)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
   )
@@ -45,6 +47,11 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'mocking', include: mocking, testTimeout } },
+      {
+        extends: true,
+        resolve: { alias: entryAliases },
+        test: { name: 'notes', include: ['examples/notes/src/*.test.tsx'], environment: 'jsdom', testTimeout },
+      },
       {
         // What users get: the packed tarball in their bundlers, in a real browser.
         extends: true,

@@ -1,5 +1,6 @@
 /** The package as users get it: packed, installed, and bundled by tools that know nothing of it, in a real browser. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium } from '@playwright/test'
@@ -14,18 +15,21 @@ import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
 import { compilePage, compileServer, resolutions } from '../tools/types.js'
+import { followTutorial } from './tutorial.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 
 const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
+let tarball: string
 let files: readonly string[] = []
 let consumer: Project
 let browser: Browser
 
 beforeAll(async () => {
-  const { tarball, files: packedFiles } = await pack(folder)
-  files = packedFiles
+  const packed = await pack(folder)
+  tarball = packed.tarball
+  files = packed.files
   consumer = new Project()
   await consumer.install(tarball, ...tools.vite5.packages)
   browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
@@ -94,9 +98,39 @@ describe('the tarball', () => {
     for (const range of Object.values(dependencies)) expect(range).toMatch(/^\^/)
   })
 
-  it('installs no package of Yjs, and no native code', () => {
-    for (const name of ['lmdb', 'node-datachannel', 'yjs', 'y-protocols', 'y-indexeddb'])
+  it('installs no React, no package of Yjs and no native code', () => {
+    for (const name of ['lmdb', 'node-datachannel', 'react', 'yjs', 'y-protocols', 'y-indexeddb'])
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
+  })
+
+  it('has a source map for each script, with its sources and without a path of this machine', () => {
+    const scripts = files.filter((file) => file.endsWith('.js') && file !== 'dist/bridge/worker-source.js')
+    for (const script of scripts) {
+      const { sources, sourcesContent } = JSON.parse(consumer.read(`node_modules/comity/${script}.map`))
+      for (const source of sources) expect(source, script).toMatch(/^(\.\.\/)+(src|node_modules)\//)
+      expect(sourcesContent, script).toEqual(sources.map(() => expect.any(String)))
+    }
+  })
+
+  it.each([
+    ['worker.js', 'begin without a claim', 'src/tabs/tab-peer.ts'],
+    ['client/options.js', 'expected well-formed Unicode', 'src/client/options.ts'],
+  ])('maps a text in %s to its line in the sources', (script, text, source) => {
+    const lineOf = (lines: readonly string[]) => lines.findIndex((line) => line.includes(text))
+    const built = consumer.read(`node_modules/comity/dist/${script}`).split('\n')
+    const map = new SourceMap(JSON.parse(consumer.read(`node_modules/comity/dist/${script}.map`)))
+    expect(map.findEntry(lineOf(built), built[lineOf(built)]?.indexOf(text) ?? 0)).toMatchObject({
+      originalSource: expect.stringContaining(source),
+      originalLine: lineOf(readFileSync(join(root, source), 'utf8').split('\n')),
+    })
+  })
+
+  it('has the text of the worker at the places that its map knows', async () => {
+    const { stdout } = await consumer.node(
+      `import text from './node_modules/comity/dist/bridge/worker-source.js'; process.stdout.write(text)`,
+    )
+    expect(stdout).not.toContain('sourceMappingURL')
+    expect(stdout.length > 0 && consumer.read('node_modules/comity/dist/worker.js').startsWith(stdout)).toBe(true)
   })
 
   it('is made from a lock file that names no registry', () => {
@@ -174,6 +208,8 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
     await context.close()
   }
 })
+
+it('the tutorial leads from an empty folder to two tabs and two browsers', () => followTutorial(tarball, browser), busy)
 
 describe('in Node', () => {
   it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing', 'comity/node'])(

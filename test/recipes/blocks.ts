@@ -7,6 +7,7 @@ export interface Block {
   /** File and line, such as `docs/locks.md:14`. */
   readonly at: string
   readonly text: string
+  readonly extension: 'ts' | 'tsx'
 }
 
 /** The README and the pages of `docs/`, as paths from the root. */
@@ -17,9 +18,10 @@ export function docPages(): string[] {
 
 export function blocksOf(page: string): Block[] {
   const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
-  return [...text.matchAll(/^ *```(?:ts|typescript)\n(.*?)^ *```/gms)].map((match) => ({
+  return [...text.matchAll(/^ *```(tsx?|typescript)\n(.*?)^ *```/gms)].map((match) => ({
     at: `${page}:${text.slice(0, match.index).split('\n').length}`,
-    text: match[1] ?? '',
+    text: match[2] ?? '',
+    extension: match[1] === 'tsx' ? 'tsx' : 'ts',
   }))
 }
 
@@ -29,4 +31,23 @@ export function blockOf(page: string, quote: string): Block {
   if (!block) throw new Error(`no block of ${page} contains ${JSON.stringify(quote)}`)
   if (more.length > 0) throw new Error(`${more.length + 1} blocks of ${page} contain ${JSON.stringify(quote)}`)
   return block
+}
+
+/** The rows of the first table below a heading, as cells, without the head. Throws if there is none. */
+export function tableOf(page: string, heading: string): string[][] {
+  const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
+  const [table] = /(^\|.*\n)+/m.exec(text.split(`# ${heading}\n`)[1] ?? '') ?? []
+  if (!table) throw new Error(`${page} has no table below the heading ${JSON.stringify(heading)}`)
+  const rows = table.trim().split('\n').slice(2)
+  return rows.map((row) =>
+    row
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  )
+}
+
+/** What a cell has between backticks. */
+export function codeIn(cell = ''): string[] {
+  return [...cell.matchAll(/`([^`]+)`/g)].map(([, code]) => code ?? '')
 }

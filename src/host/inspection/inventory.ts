@@ -17,7 +17,13 @@ import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } fr
 /** The most holders or waiters listed for one item, and the most waits of the page: what fits a table's cell. */
 const claimsShown = 8
 
-export function takeInventory(machine: MachineState, metrics: HostMetrics, query: InventoryQuery): Inventory {
+/** `waitingMax`: how many commands of the page may wait to be sent, unless the room allows more. */
+export function takeInventory(
+  machine: MachineState,
+  metrics: HostMetrics,
+  waitingMax: number,
+  query: InventoryQuery,
+): Inventory {
   const items = listItems(machine, metrics.clusterTime)
   const counters = matching([...counter.in(machine)], ([name]) => name, query)
   return {
@@ -28,7 +34,7 @@ export function takeInventory(machine: MachineState, metrics: HostMetrics, query
       counters.map(([name, value]) => ({ name, value })),
       query.rows,
     ),
-    limits: listLimits(machine, items, metrics),
+    limits: listLimits(machine, items, metrics, waitingMax),
     metrics,
   }
 }
@@ -68,7 +74,12 @@ function listKeys({ store }: MachineState, query: InventoryQuery): Listing<KeyRe
   return { rows, total: found.length }
 }
 
-function listLimits(machine: MachineState, items: readonly WholeItem[], metrics: HostMetrics): LimitUse[] {
+function listLimits(
+  machine: MachineState,
+  items: readonly WholeItem[],
+  metrics: HostMetrics,
+  waitingMax: number,
+): LimitUse[] {
   const { limits } = settingsOf(machine)
   const queues = [...machine.locks.resources.values()].map(({ queue }) => queue.length)
   return [
@@ -81,6 +92,6 @@ function listLimits(machine: MachineState, items: readonly WholeItem[], metrics:
     { limit: 'counters', used: counter.in(machine).size, max: countersMax },
     { limit: 'storeKeys', used: machine.store.items.size, max: storeKeysMax },
     { limit: 'storeBytes', used: machine.store.size, max: storeBytesMax },
-    { limit: 'pendingProposals', used: metrics.pendingCommands, max: limits.pendingProposals },
+    { limit: 'pendingProposals', used: metrics.pendingCommands, max: Math.max(waitingMax, limits.pendingProposals) },
   ]
 }

@@ -33,7 +33,7 @@ import { OwnLease } from './lease.js'
 import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from './protocol.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
-import { OwnSession } from './session.js'
+import { OwnSession, waitingMax } from './session.js'
 import { RoomStatus } from './status.js'
 import { StoreWatches } from './store-watches.js'
 import { lockRecord, Watches } from './watches.js'
@@ -162,7 +162,11 @@ export class PageSide {
         this.#options.recover(answerTo<'recover'>(reply), call.founds)
         break
       case 'export':
-        this.#read(answerTo<'export'>(reply), (machine) => exportOf(machine, call.variables), call.consistency)
+        this.#read(
+          answerTo<'export'>(reply),
+          (machine) => exportOf(machine, call.variables, call.documents),
+          call.consistency,
+        )
         break
       case 'import.check':
         this.#read(answerTo<'import.check'>(reply), () => decodeBackup(call.data) && null, call.consistency)
@@ -334,7 +338,7 @@ export class PageSide {
   }
 
   #sendInventory(id: WatchId, query: InventoryQuery): void {
-    const inventory = takeInventory(this.#context.machine, this.#metrics(), query)
+    const inventory = takeInventory(this.#context.machine, this.#metrics(), waitingMax, query)
     this.#context.emit({ type: 'watched', id, value: { type: 'inventory', inventory } })
   }
 
