@@ -263,6 +263,16 @@ describe('limits', () => {
     expect(await alice.take('peer-left')).toMatchObject({ peerId: 'frozen' })
   })
 
+  it('pings every one of more connections than a batch has', async () => {
+    const pinging = await bench.server({ limits: { pingMs: 200, enterMs: 1e6, connectionsPerAddress: 100 } })
+    for (let count = 0; count < 100; count++) {
+      // The first ones answer and stay, so the last ones are never in the first batch.
+      const { socket } = await bench.raw(pinging.url)
+      if (count >= 64) socket.pause()
+    }
+    await expect.poll(() => pinging.metrics().connections, { timeout: 20_000 }).toBeLessThanOrEqual(64)
+  })
+
   it.each([
     [{ rooms: 0 }, RangeError],
     [{ rooms: Number.NaN }, RangeError],

@@ -23,6 +23,9 @@ import { RelayQuotas } from './relay-quotas.js'
 export const closeTimeoutMs = 1_000
 /** How often a paused sender checks whether the backend is still congested, ms: several round trips to Redis. */
 const congestionPauseMs = 10
+/** Connections that are pinged together, and the pause after them, ms. A batch takes about 1 ms. */
+const pingBatchMin = 32
+const pingPauseMs = 10
 
 /** Why a connection is closed at once, before it has sent anything. */
 export interface TurningAway {
@@ -290,7 +293,16 @@ export class SignalingService implements ConnectionListener {
   #onPingTimer(): void {
     this.#quotas?.sweep(performance.now())
     this.#backend.sweep()
-    for (const connection of this.#connections) connection.ping()
+    const connections = [...this.#connections]
+    // All are pinged within a quarter of the interval, so each has at least three quarters of it for its pong.
+    const batches = Math.max(1, Math.floor(this.#limits.pingMs / 4 / pingPauseMs))
+    this.#pingInBatches(connections, Math.max(pingBatchMin, Math.ceil(connections.length / batches)))
+  }
+
+  /** Thousands of pings at once would hold up all signals meanwhile. */
+  #pingInBatches(connections: Connection[], size: number): void {
+    for (const connection of connections.splice(0, size)) if (this.#connections.has(connection)) connection.ping()
+    if (connections.length > 0) setTimeout(() => this.#pingInBatches(connections, size), pingPauseMs).unref()
   }
 }
 
