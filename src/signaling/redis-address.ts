@@ -1,4 +1,5 @@
 /** Checks the option `redis`, and words what goes wrong with that Redis. No text from here has the password. */
+import { isIP } from 'node:net'
 import { expiredReply } from './redis-script.js'
 
 /** The longest text of Redis that an error repeats, in characters: enough for its own sentences. */
@@ -36,6 +37,12 @@ export class RedisAddress {
   /** With the password: for the client alone. */
   get url(): string {
     return this.#url.href
+  }
+
+  /** The name for TLS, by which a proxy in front of several hosts chooses one. Undefined for an IP address. */
+  get serverName(): string | undefined {
+    const { hostname } = this.#url
+    return hostname.startsWith('[') || isIP(hostname) ? undefined : hostname
   }
 
   /** An error that names this Redis, followed by `predicate`. */

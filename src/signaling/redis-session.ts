@@ -122,10 +122,10 @@ export class RedisSession {
   }
 
   async #connect(previous: string | undefined): Promise<void> {
-    const create = await loadClient()
+    const create = await loadClient(this.#options.address)
     if (this.#hasEnded) return
     this.#expectAnswer()
-    const [commands, events] = [create(this.#options.address.url), create(this.#options.address.url)]
+    const [commands, events] = [create(), create()]
     this.#commands = commands
     this.#events = events
     for (const client of [commands, events]) client.on('error', this.#fail)
@@ -202,12 +202,13 @@ export class RedisSession {
   }
 }
 
-/** Loads the optional package. Resolves with a function that makes a client for a URL. */
-async function loadClient(): Promise<(url: string) => Client> {
+/** Loads the optional package. Resolves with a function that makes a client. */
+async function loadClient({ url, serverName }: RedisAddress): Promise<() => Client> {
   try {
     const { createClient } = await import('@redis/client')
     // The client must neither dial again nor give up a single command: both would lose events unnoticed.
-    return (url) => createClient({ url, RESP: 2, socket: { reconnectStrategy: false }, commandOptions: { timeout: 0 } })
+    const socket = { reconnectStrategy: false, ...(serverName && { servername: serverName }) } as const
+    return () => createClient({ url, RESP: 2, socket: { ...socket }, commandOptions: { timeout: 0 } })
   } catch (error) {
     if (!/MODULE_NOT_FOUND/.test((error as NodeJS.ErrnoException).code ?? '')) throw error
     throw new RedisError('signaling on Redis needs the package @redis/client: run npm install @redis/client')

@@ -1,4 +1,7 @@
 /** Servers on one Redis, and what happens when a part of them fails. `backend.test.ts` has the rules of rooms. */
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import { createServer } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { findRedis, LocalRedis, noRedis } from '../../scripts/redis.js'
 import { writePacket } from './packet.js'
@@ -200,6 +203,21 @@ describe('the option redis', () => {
       expect(String(error)).toMatch(/^TypeError: redis: expected a URL(?!.*sesame)/)
     },
   )
+
+  it('names the host in the handshake of TLS', async ({ onTestFinished }) => {
+    const names: string[] = []
+    const tls = createServer({
+      SNICallback: (name, answer) => {
+        names.push(name)
+        answer(new Error('no certificate'))
+      },
+    })
+    onTestFinished(() => void tls.close())
+    await once(tls.listen(0, 'localhost'), 'listening')
+    const url = `rediss://localhost:${(tls.address() as AddressInfo).port}`
+    await expect(bench.server({ redis: { url } })).rejects.toThrow('Redis at localhost')
+    expect(names).toContain('localhost')
+  })
 
   it('refuses a bad prefix, and a state file', async () => {
     const url = 'redis://127.0.0.1:1'
