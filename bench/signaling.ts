@@ -10,6 +10,7 @@ import { root } from '../scripts/tree.js'
 import { pingMs } from '../src/signaling/dial-times.js'
 import { type ClientMessage, signalingVersion } from '../src/signaling/protocol.js'
 import type { Part, Row } from './result.js'
+import { percentile } from './samples.js'
 import type { Usage } from './signaling-process.js'
 import { reasonOf } from './waiting.js'
 
@@ -143,7 +144,9 @@ async function timeSignals(peers: readonly Peer[], count: number): Promise<numbe
   return samples
 }
 
-async function measure(load: Load, sockets: number, signals: number, idleSeconds: number) {
+async function measure(load: Load, sockets: number, seconds: number, watchesIdle: boolean) {
+  const signals = seconds * signalsPerSecond
+  const idleSeconds = watchesIdle ? seconds : 0
   await load.start()
   const empty = await load.usage('collect')
   for (let first = 0; first < sockets; first += dialsAtOnce) {
@@ -175,8 +178,8 @@ async function measure(load: Load, sockets: number, signals: number, idleSeconds
   return { samples, cells }
 }
 
-/** `seconds`: how long the idle sockets are watched. */
-export async function benchSignaling(rounds: number, seconds: number): Promise<Part> {
+/** `seconds`: how long signals are timed, and how long the idle sockets are watched. 20 s cover one round of pings. */
+export async function benchSignaling(seconds: number): Promise<Part> {
   const hasRedis = findRedis() !== null
   const rows: Row[] = []
   const costs: string[][] = []
@@ -186,9 +189,9 @@ export async function benchSignaling(rounds: number, seconds: number): Promise<P
       const label = `${sockets.toLocaleString('en')} sockets, ${setups[setup]}`
       const load = new Load(setup)
       try {
-        const { samples, cells } = await measure(load, sockets, rounds * 500, setup === 'bare' ? 0 : seconds)
+        const { samples, cells } = await measure(load, sockets, seconds, setup !== 'bare')
         rows.push({ id: `signal-${setup}-${sockets}`, label: `a signal: ${label}`, samples })
-        costs.push([label, ...cells])
+        costs.push([label, percentile(samples, 0.99).toFixed(1), ...cells])
       } catch (error) {
         problems.push(`${label}: ${reasonOf(error)}`)
       } finally {
@@ -196,7 +199,7 @@ export async function benchSignaling(rounds: number, seconds: number): Promise<P
       }
     }
   }
-  const head = ['server + Redis', 'KiB a socket', 'CPU ms an entry', 'CPU ms a signal', 'idle, % of a core']
+  const head = ['server + Redis', 'p99 ms', 'KiB a socket', 'CPU ms an entry', 'CPU ms a signal', 'idle, % of a core']
   const notes = [
     `rooms of ${peersPerRoom}; ${signalsPerSecond} signals of ${signalBytes} B a second, on Redis each between two processes`,
     ...(hasRedis ? [] : ['two processes are left out, since there is no Redis: npm run browsers installs it']),
