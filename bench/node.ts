@@ -40,7 +40,8 @@ export async function benchNode(folder: string, rounds: number): Promise<Part> {
     const [leader, follower] = [peers[leads.indexOf(true)], peers[leads.indexOf(false)]]
     if (!leader || !follower) throw new Error('the Node peers have no leader')
     await connectBare(leader, follower)
-    return partOf(await measure(leader, follower, rounds))
+    const part = partOf(await measure(leader, follower, rounds))
+    return (await leader.ask({ type: 'settle' })) ? part : { ...part, problems: ['the leader changed during the run'] }
   } finally {
     for (const { child } of peers) child.kill()
     await server.close()

@@ -197,7 +197,16 @@ export const layers: readonly Layer[] = [
   {
     name: 'command',
     files: ['command/**'],
-    may: ['node/**', 'simulation/**', 'signaling/**', 'host/wire/**', 'raft/**', 'machine/**', 'shared/**'],
+    may: [
+      'node/**',
+      'simulation/**',
+      'signaling/**',
+      'host/wire/**',
+      'host/backup/format.ts',
+      'raft/**',
+      'machine/**',
+      'shared/**',
+    ],
     mayTypes: ['client/**'],
     packages: ['node:'],
   },

@@ -2,7 +2,9 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { decodeBackup, encodeBackup } from '../host/backup/format.js'
 import { createSecret, join, roomAddress } from '../node/index.js'
+import { encodeValue } from '../shared/value.js'
 import { createSignalingServer, createToken, requireToken } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { buildProgram, type Program } from './test-program.js'
@@ -45,6 +47,11 @@ it('copies a private room into an open one, at a server with tokens', async () =
   await next.variable('v').loaded
   expect(next.variable('v').current).toBe(3)
   expect((await next.store.entries('')).map(({ value }) => value)).toEqual([1, 0])
+
+  writeFileSync(file, encodeBackup({ ...decodeBackup(readFileSync(file)), documents: [['text', encodeValue([])]] }))
+  const again = await run(['import', 'new', ...rest, '--overwrite'], { COMITY_TOKEN_KEY: key })
+  expect(again).toEqual({ code: 1, stdout: 'imported 3\n', stderr: expect.stringContaining('left out 1 Yjs') })
+  expect((await next.store.get('b'))?.value).toBe(2)
 })
 
 it('founds no room, and leaves the earlier file when no member is online', async () => {
@@ -72,6 +79,7 @@ it('answers each mistake with one line', async () => {
     ['--secret-file: expected one line', run([...args, '--secret-file', empty])],
     ['not a secret of this room', run(args, { COMITY_SECRET: 'abc' })],
     ['signaling: expected a ws:', run([...args, '--signaling', 'nowhere'])],
+    ['the export is cut off', run(['import', 'room', empty, ...args.slice(3)])],
     ['cannot be used: ENOENT', run(['import', ...args.slice(1)])],
   ] as const
   for (const [text, running] of mistakes)

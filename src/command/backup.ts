@@ -4,12 +4,14 @@ import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import process from 'node:process'
 import type { Room } from '../client/room.js'
+import { decodeBackup } from '../host/backup/format.js'
 import { readArguments, UsageError } from './mistake.js'
 import { visit, visitFlags, visitHelp } from './visit.js'
 
 const exportHelp = `comity export ROOM FILE --signaling URL [options]
 
 Writes the lasting keys, the counters and the variables of a room to a file, which is not encrypted.
+It has no Yjs documents, which only pages store.
 A member has to be online. An existing file is replaced only by a whole export.
 
 ${visitHelp}
@@ -36,20 +38,25 @@ export async function exportRoom(args: readonly string[]): Promise<void> {
   process.stdout.write(`exported ${data.length} bytes\n`)
 }
 
-/** Throws `UsageError` as `exportRoom` does, and `InvalidExportError` for a file that is no whole export. */
+/** Throws `UsageError` as `exportRoom` does, for a file that is no whole export, and at its end for Yjs documents. */
 export async function importRoom(args: readonly string[]): Promise<void> {
   const flags = { ...visitFlags, overwrite: { type: 'boolean', default: false } } as const
   const { values, positionals } = readArguments('import', args, flags, true)
   if (values.help) return void process.stdout.write(importHelp)
   const [name, file] = roomAndFile(positionals)
-  const data = await withFile(file, () => readFileSync(requireFile(file)))
+  const data = await withFile(file, () => new Uint8Array(readFileSync(requireFile(file))))
+  const { documents = [] } = await withFile(file, () => decodeBackup(data))
   const { written, skipped } = await visit(name, values, async (room, timeout) => {
-    const result = await room.import(new Uint8Array(data), { overwrite: values.overwrite })
+    const result = await room.import(data, { overwrite: values.overwrite })
     await passVariablesOn(room, timeout)
     return result
   })
   const hint = skipped.length > 0 ? `, skipped ${skipped.length} that exist (--overwrite replaces them)` : ''
-  process.stdout.write(`imported ${written}${hint}\n`)
+  process.stdout.write(`imported ${written - documents.length}${hint}\n`)
+  if (documents.length > 0)
+    throw new UsageError(
+      `left out ${documents.length} Yjs documents, which only pages store: call room.import() in a page`,
+    )
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */
