@@ -1,4 +1,5 @@
 import type { MemberRecord } from '../host/page/protocol.js'
+import { isKeeperId } from '../shared/keeper.js'
 import { decodeValue } from '../shared/value.js'
 import type { Member } from './room.js'
 import { memoize } from './unchanged.js'
@@ -25,5 +26,9 @@ export function memberLister<P>(): (records: readonly MemberRecord[], self: stri
 
 function memberMaker<P>(): (record: OwnRecord) => Member<P> {
   const stateOf = memoize((bytes: Uint8Array | null) => (bytes ? (decodeValue(bytes) as P) : undefined))
-  return memoize((record) => ({ ...record, state: stateOf(record.state) }))
+  return memoize((record) => ({
+    ...record,
+    ...(isKeeperId(record.browserId) && { keeper: true }),
+    state: stateOf(record.state),
+  }))
 }

@@ -42,6 +42,8 @@ export interface Member<P = Value> {
   readonly self: boolean
   /** The same for all tabs of one browser. */
   readonly browserId: string
+  /** True for a keeper: a process that has the room while no browser does. Absent for other members. */
+  readonly keeper?: true
   /**
    * A voter counts for the quorum. A learner only receives the log. The room changes roles by
    * itself.

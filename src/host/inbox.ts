@@ -76,6 +76,10 @@ export class Inbox implements PeersListener {
       case 'admit':
         timing.idle.noteActivity()
         if (isActingLeader) leadership.admit(peer, item.learnerOnly)
+        this.#parts.lastState.asked(peer)
+        break
+      case 'lastState':
+        this.#parts.lastState.received(peer, item)
         break
       case 'goodbye': {
         const { isBetweenHistories } = this.#parts.history
@@ -182,6 +186,7 @@ export class Inbox implements PeersListener {
     conditions.met(peer.peerId)
     options.listener?.met?.(peer)
     relay.met(peer.peerId)
+    this.#parts.lastState.forget(peer.peerId)
     options.variables?.met(peer.peerId)
     presence.met(pageLifeOf(peer))
     this.#parts.channels.met(peer.peerId)
@@ -193,6 +198,7 @@ export class Inbox implements PeersListener {
     const { peerId } = peer
     const { relay, page, timing, raft } = this.#parts
     relay.unreachable(peerId)
+    this.#parts.lastState.forget(peerId)
     page.membersChanged()
     timing.idle.noteActivity()
     timing.trips.forget(peerId)

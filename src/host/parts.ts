@@ -20,6 +20,7 @@ import { HistoryActions } from './history-actions.js'
 import { Housekeeping } from './housekeeping.js'
 import { Inbox } from './inbox.js'
 import { EventLog } from './inspection/event-log.js'
+import { LastState } from './last-state.js'
 import { Leadership } from './leader/leadership.js'
 import { LifeProof } from './log/life-proof.js'
 import { foundedRoom, refuseLogOfOther } from './log/room-check.js'
@@ -62,6 +63,7 @@ export class HostParts {
   readonly outputs: Outputs
   readonly housekeeping: Housekeeping
   readonly admission: Admission
+  readonly lastState: LastState
   readonly shutdown: Shutdown
   readonly historyActions: HistoryActions
 
@@ -95,6 +97,7 @@ export class HostParts {
     this.outputs = new Outputs(this)
     this.housekeeping = new Housekeeping(this)
     this.admission = new Admission(this)
+    this.lastState = new LastState(this)
     this.shutdown = new Shutdown(this)
     this.historyActions = new HistoryActions(this)
 

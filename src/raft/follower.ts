@@ -234,6 +234,19 @@ export function onSnapshot(state: RaftState, message: MessageOf<'snapshot'>): vo
 }
 
 /**
+ * Takes a snapshot from a peer that does not lead. What it covers is committed, and so is in the
+ * log of every later leader. A peer that has a leader gets its entries from that one.
+ */
+export function adoptSnapshot(state: RaftState, snapshot: Snapshot): void {
+  const { log } = state
+  const { meta } = snapshot
+  if (state.leader !== null || meta.index <= log.commit || meta.index > indexMax || meta.term < 1) return
+  becomeFollower(state, meta.term, null)
+  if (termAt(log, meta.index) === meta.term) log.commit = meta.index
+  else installSnapshot(log, snapshot)
+}
+
+/**
  * Takes one chunk. Returns the snapshot once it is complete. Until then it tells the leader how
  * much has arrived.
  */

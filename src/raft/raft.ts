@@ -3,7 +3,7 @@ import { campaign, campaignAsHeir, takePromisedVote } from './candidate.js'
 import { requestNotice } from './commit-notices.js'
 import { hasReady, onApplied, onPersisted, takeReady } from './durability.js'
 import type { Configuration, Entry, EntryId, Incarnation, PeerId } from './entry.js'
-import { doubtLeader, forgetLeader, retime } from './follower.js'
+import { adoptSnapshot, doubtLeader, forgetLeader, retime } from './follower.js'
 import { fork, found, joinFork } from './fork.js'
 import { stepDown } from './leader.js'
 import { compactLog, configurationOf, entriesBetween, lastIndex, lastTime, termAt } from './log.js'
@@ -19,7 +19,7 @@ import { reportUnreachable } from './reply.js'
 import { laggardsAtRest, laggardsWhenIdle, nudge, offerRest, rest, stepQuiet, wake } from './rest.js'
 import { createState, hasCommittedInTerm, type RaftState } from './state.js'
 import { statusOf } from './status.js'
-import { step } from './step.js'
+import { step, termLeapMax } from './step.js'
 import { stall, tick, ticksUntilDue } from './tick.js'
 import { type TransferResult, transferLeadership } from './transfer.js'
 
@@ -246,6 +246,14 @@ export class Raft {
    */
   compact(snapshot: Snapshot, keepFrom: number): void {
     compactLog(this.#state.log, snapshot, keepFrom)
+  }
+
+  /**
+   * Takes a snapshot of committed entries that another peer of this group has made, so that a peer
+   * without a leader has a recent state. Ignored if this peer has a leader, or has committed as much.
+   */
+  adoptSnapshot(snapshot: Snapshot): void {
+    if (snapshot.meta.term <= this.#state.term + termLeapMax) adoptSnapshot(this.#state, snapshot)
   }
 
   /**

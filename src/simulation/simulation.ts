@@ -8,6 +8,7 @@ import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import { defaultSettings } from '../machine/settings.js'
 import type { Entry, PeerId } from '../raft/entry.js'
+import { keeperIdOf } from '../shared/keeper.js'
 import type { StoredState, WriteBatch } from '../storage/storage.js'
 import { coverFrame, coverWrite } from './branches.js'
 import { SimBrowser } from './browser.js'
@@ -117,7 +118,21 @@ export class Simulation implements Stage {
   }
 
   createBrowser(clock: Partial<DeviceClockOptions> = {}): SimBrowser {
-    const id = 'abcdefgh'[this.browsers.length] ?? `z${this.browsers.length}`
+    return this.#createDevice(this.#nextId, clock)
+  }
+
+  /** The machine of a keeper (M7). Its one tab is the keeper's process. */
+  createKeeper(clock: Partial<DeviceClockOptions> = {}): SimBrowser {
+    const keeper = this.#createDevice(keeperIdOf(this.#nextId), clock)
+    keeper.joinOptions = { create: false }
+    return keeper
+  }
+
+  get #nextId(): string {
+    return 'abcdefgh'[this.browsers.length] ?? `z${this.browsers.length}`
+  }
+
+  #createDevice(id: string, clock: Partial<DeviceClockOptions>): SimBrowser {
     const options = { rate: 1, wallOffset: 0, countsSleep: true, ...clock }
     const browser = new SimBrowser(this.world, id, options, (peerId, batch, before) =>
       this.#written(peerId, batch, before),

@@ -8,6 +8,7 @@ import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
 import type { SignalSeal } from '../../network/signal-seal.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client.js'
 import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
@@ -131,13 +132,14 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle'> {
+  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers'> {
     const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     // A peer behind a silent connection counts as absent, until new attempts show that it is there.
     const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
     const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
-    return { shown: this.#shown(), dialing, obstacle }
+    const shown = this.#shown()
+    return { shown, dialing, obstacle, keepers: shown.filter((peerId) => isKeeperId(this.#visible.get(peerId))) }
   }
 
   /**

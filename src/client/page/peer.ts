@@ -166,6 +166,12 @@ export class PagePeer implements SharedRoom {
     return this.#life?.registrar?.isNeeded ?? false
   }
 
+  /** True while this peer leads, and signaling shows a keeper that will take over (M7). */
+  get awaitsKeeper(): boolean {
+    const leads = this.connection.status?.role === 'leader'
+    return leads && this.settings.limits.voters > 1 && Boolean(this.#life?.links?.peers.keepers?.length)
+  }
+
   /** True if logs of other tabs may give this peer a quorum (L4). */
   get hasOtherLogs(): boolean {
     return this.#claimed?.hasOtherLogs ?? false

@@ -16,6 +16,9 @@ const otherLogsWithin = 12_000
  */
 const memberWithin = 5_000
 
+/** How long `join` waits for a keeper to take the room over, ms. A link through the server is up by then. */
+const keeperWithin = 5_000
+
 const onDiskOnly =
   "this browser has the room on its disk, and no member is online that could pass it to a tab in memory: join without storage: 'memory', or forget() the room first"
 
@@ -57,6 +60,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   })
   try {
     await Promise.race([room.ready, failed])
+    if (peer.awaitsKeeper) await untilKept(peer)
   } finally {
     stop()
     timer?.cancel()
@@ -64,6 +68,14 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   }
   // In a later task, so that the caller of `join` can add its listener.
   for (const detail of survived) clock.after(0, () => room.dispatchEvent(new CustomEvent('error', { detail })))
+}
+
+/** M7: a page that writes and closes at once would else take a new room away with it. */
+async function untilKept(peer: PagePeer): Promise<void> {
+  const { clock } = peer.connection
+  const end = clock.now().monotonic + keeperWithin
+  while (peer.awaitsKeeper && clock.now().monotonic < end)
+    await new Promise<void>((resolve) => clock.after(lookEvery, resolve))
 }
 
 function isStuck(peer: PagePeer, triedFor: number): boolean {

@@ -35,6 +35,8 @@ export interface Surroundings {
   readonly shown: readonly string[]
   readonly dialing: readonly string[]
   readonly obstacle?: Obstacle | undefined
+  /** Those of `shown` that are keepers. */
+  readonly keepers?: readonly string[]
 }
 
 export interface WaitWatchOptions {
@@ -61,7 +63,7 @@ const beyondLease = 5_000
 const slowAfter = 10_000
 
 const remedies: Readonly<Record<Waiting['reason'], string>> = {
-  'no-quorum': `too few of its members are online. until: 'local' reads the last known state, and partition: 'continue' works on alone`,
+  'no-quorum': `too few of its members are online. until: 'local' reads the last known state, partition: 'continue' works on alone, and a keeper (comity signal --keep) is always online`,
   'no-member': 'no member that has it is online, or no signaling server answers',
   unreachable: 'no connection to a member comes up',
   loading: 'the disk or the link to its leader is slow',

@@ -4,6 +4,7 @@ import { membersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { ProgressStatus } from '../../raft/ready.js'
 import { elapsedAtLeast, type Instant, postponed } from '../../shared/instant.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import type { HostContext } from '../context.js'
 import type { Departures } from '../members/departures.js'
 import { type Condition, isUnfit, type PageConditions } from '../members/page-condition.js'
@@ -17,6 +18,11 @@ import type { Candidate } from './voters.js'
 const muteAfterRounds = 20
 /** A member that has been fit for this long, ms, is counted on (M4). */
 const settledAfter = 5_000
+/**
+ * For a keeper a member's silence begins this long after its last frame, ms (M7): the time between
+ * two reviews of an idle room. Other leaders wait until the link counts as dead.
+ */
+const keeperHearsWithin = 1_000
 
 interface Admission {
   readonly learnerOnly: boolean
@@ -100,6 +106,7 @@ export class Candidates {
       silent: false,
       learnerOnly: resident || own.learnerOnly,
       caughtUp: true,
+      keeper: isKeeperId(browserId),
       ...fitness,
       // A peer that should not vote leads only because it founded the room. It hands over as soon
       // as another peer can lead.
@@ -108,11 +115,12 @@ export class Candidates {
   }
 
   #candidate(peerId: PeerId, progress: ProgressStatus | undefined): Candidate {
-    const { peers, now, raft, machine } = this.#context
+    const { peers, now, raft, machine, self } = this.#context
     const condition = this.#conditions.of(peerId)
     const peer = peers.peer(peerId)
     const isReachable = peers.isReachable(peerId)
-    if (isReachable || !this.#seenAt.has(peerId)) this.#seenAt.set(peerId, now)
+    const isHeard = isKeeperId(self.browserId) ? peers.isReachable(peerId, keeperHearsWithin) : isReachable
+    if (isHeard || !this.#seenAt.has(peerId)) this.#seenAt.set(peerId, now)
     const silence = elapsedAtLeast(this.#seenAt.get(peerId) ?? now, now)
     const resident = peer?.resident === true
     return {
@@ -126,6 +134,7 @@ export class Candidates {
       // peer knew the room.
       learnerOnly: resident || (condition ?? this.#admissions.get(peerId))?.learnerOnly === true,
       caughtUp: this.#catchUp.keepsUp(peerId, progress, raft.commitIndex, this.#conditions.isFrozen),
+      keeper: isKeeperId(peer?.browserId),
       ...fitnessOf(condition),
     }
   }

@@ -20,11 +20,13 @@ export interface PossibleLeader {
   readonly ready: boolean
   /** It was never unfit in this life, or has been fit again for long enough (M4). */
   readonly steady: boolean
+  /** It never goes home (M7). */
+  readonly keeper?: boolean
 }
 
 /**
  * - `now`: this leader's page stops with this turn.
- * - `soon`: this leader's page may stop at any moment.
+ * - `soon`: this leader's page may stop at any moment, or a keeper can lead.
  * - `in time`: the other peer would be better, but the room works well meanwhile.
  */
 export type Urgency = 'now' | 'soon' | 'in time'
@@ -75,6 +77,9 @@ export function betterLeader(
   }
   const fit = others.filter(({ unfit, steady }) => !unfit && steady)
   if (leader.unfit) return moveTo(fit[0], 'soon')
+  // M7: only a leader can go on when the other one of two voters ends without a goodbye.
+  if (leader.keeper) return null
+  if (fit[0]?.keeper) return moveTo(fit[0], 'soon')
   return moveTo(
     fit.find((other) => isClearlyBetter(leader, other)),
     'in time',
@@ -108,10 +113,11 @@ function isClearlyBetter(leader: PossibleLeader, other: PossibleLeader): boolean
   return leader.rtt >= rttFactor * other.rtt && leader.rtt - other.rtt >= rttDifference
 }
 
-/** Sorts the best peer first: fit, on a desktop, visible, near, longest in the room. */
+/** Sorts the best peer first: fit, a keeper, on a desktop, visible, near, longest in the room. */
 export function byFitness(a: Fitness, b: Fitness): number {
   return (
     Number(a.unfit) - Number(b.unfit) ||
+    Number(b.keeper === true) - Number(a.keeper === true) ||
     Number(b.visible) - Number(a.visible) ||
     Number(a.phone) - Number(b.phone) ||
     distanceOf(a) - distanceOf(b) ||
@@ -120,7 +126,7 @@ export function byFitness(a: Fitness, b: Fitness): number {
   )
 }
 
-type Fitness = Pick<PossibleLeader, 'peerId' | 'unfit' | 'visible' | 'phone' | 'rtt' | 'stayed'>
+type Fitness = Pick<PossibleLeader, 'peerId' | 'unfit' | 'visible' | 'phone' | 'rtt' | 'stayed' | 'keeper'>
 
 /** Round trips within the same step of 100 ms count as equal. */
 function distanceOf({ rtt }: Fitness): number {

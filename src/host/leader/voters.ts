@@ -38,6 +38,8 @@ export interface Candidate {
   readonly rtt: number | null
   /** How long this life has been in the room, ms. */
   readonly stayed: number
+  /** It never goes home (M7). */
+  readonly keeper?: boolean
 }
 
 export interface Situation {
@@ -63,6 +65,8 @@ export interface Situation {
  * - A peer that asks is admitted as a learner.
  * - Learners that have caught up and settled vote, one for each browser. Voters that are unfit or
  *   too many become learners, but only while no voter is away (M4).
+ *
+ * A keeper takes a seat before any browser, and as the leader removes every silent voter (M7).
  *
  * A voter is replaced only for these reasons, never because another peer is a little better, so
  * that the set stays stable.
@@ -113,7 +117,7 @@ function votersLeft(situation: Situation): Configuration[] {
   const isAway = (peerId: PeerId) => candidates.get(peerId)?.live !== true
   const silent = others.filter((peerId) => !gone.includes(peerId) && isSilent(situation, peerId))
   // M3: one at a time, or a leader whose own links are bad would remove all others at once.
-  const oneSilent = situation.mayRemoveSilent ? silent.slice(0, 1) : []
+  const oneSilent = situation.mayRemoveSilent || isKeeper(situation, leader) ? silent.slice(0, 1) : []
   const leaving = [...new Set([...gone.filter(isAway), ...gone, ...oneSilent])]
   return leaving.length > 0 ? exchanges(situation, leaving) : []
 }
@@ -201,7 +205,8 @@ function isAllowed(situation: Situation, exchange: Exchange): boolean {
   const before = configuration.voters.length
   const after = sizeAfter(situation, exchange)
   if (after < 1 || after > Math.max(before, votersMax)) return false
-  const isOfSilence = leaving.some((peerId) => candidates.get(peerId)?.gone !== true)
+  // M7: a keeper treats a silent voter as gone, or the next lid that closes would cost the quorum.
+  const isOfSilence = !isKeeper(situation, leader) && leaving.some((peerId) => candidates.get(peerId)?.gone !== true)
   // M3: one of two goes on alone only by the rule for two (M2). With three voters, the silence
   // could be caused by this leader's own links.
   if (isOfSilence && after < 3 && !isPairOf(configuration, leader)) return false
@@ -288,7 +293,7 @@ export function votersWanted(peers: number, browsers: number, max: number, isLea
 }
 
 /**
- * Prefers the leader, then present voters, then the best peers (`byFitness`), so that the set
+ * Prefers the leader, then keepers, then present voters, then the best peers (`byFitness`), so that the set
  * changes only for a reason.
  */
 function chooseVoters(situation: Situation, from: readonly PeerId[]): PeerId[] {
@@ -296,8 +301,9 @@ function chooseVoters(situation: Situation, from: readonly PeerId[]): PeerId[] {
   const browserOf = (peerId: PeerId) => candidates.get(peerId)?.browserId ?? peerId
   const rank = (peerId: PeerId) => {
     if (peerId === leader) return 0
-    if (configuration.voters.includes(peerId)) return 1
-    return isReady(situation, peerId) ? 2 : 3
+    const votes = configuration.voters.includes(peerId)
+    if (!votes && !isReady(situation, peerId)) return 5
+    return (isKeeper(situation, peerId) ? 1 : 3) + Number(!votes)
   }
   const prefer = preferring(situation)
   const ranked = [...from].sort((a, b) => rank(a) - rank(b) || prefer(a, b))
@@ -334,7 +340,7 @@ function mayVote(situation: Situation, peerId: PeerId): boolean {
 function isReady(situation: Situation, peerId: PeerId): boolean {
   const candidate = situation.candidates.get(peerId)
   if (!candidate?.caughtUp || candidate.unfit || !mayVote(situation, peerId)) return false
-  return candidate.settled || (!candidate.returned && !isRedundant(situation))
+  return candidate.settled || isKeeper(situation, peerId) || (!candidate.returned && !isRedundant(situation))
 }
 
 /** It runs and has the log. That is enough for a leader that is about to stop. */
@@ -352,6 +358,10 @@ function isRedundant(situation: Situation): boolean {
 
 function isFit({ candidates }: Situation, peerId: PeerId): boolean {
   return candidates.get(peerId)?.unfit !== true
+}
+
+function isKeeper({ candidates }: Situation, peerId: PeerId): boolean {
+  return candidates.get(peerId)?.keeper === true
 }
 
 function isFrozen({ candidates }: Situation, peerId: PeerId): boolean {

@@ -85,12 +85,17 @@ export class StateMachine {
    */
   compact(stableIndex: number): { readonly snapshot: Snapshot; readonly keepFrom: number } | null {
     const { limits } = this.#machine.settings ?? defaultSettings
-    const { appliedIndex: index, appliedTerm: term, clusterTime: time } = this.#machine
+    const { appliedIndex: index } = this.#machine
     if (index - this.#snapshotIndex < Math.min(limits.snapshotEvery, limits.logEntries) || index > stableIndex)
       return null
     this.#snapshotIndex = index
-    const meta = { term, index, time, configuration: this.#configuration }
     const keepFrom = Math.max(1, index - this.#tailEntries + 1)
-    return { snapshot: { meta, data: encodeMachine(this.#machine) }, keepFrom }
+    return { snapshot: this.snapshot(), keepFrom }
+  }
+
+  /** Everything that is applied. */
+  snapshot(): Snapshot {
+    const { appliedIndex: index, appliedTerm: term, clusterTime: time } = this.#machine
+    return { meta: { term, index, time, configuration: this.#configuration }, data: encodeMachine(this.#machine) }
   }
 }

@@ -4,7 +4,7 @@
  * Raft core never sees a frame that is malformed or meant for another life.
  */
 import type { EntryId, Incarnation, PeerId } from '../../raft/entry.js'
-import type { Message } from '../../raft/message.js'
+import type { Message, Snapshot } from '../../raft/message.js'
 import {
   assertEnd,
   type ByteReader,
@@ -129,6 +129,8 @@ export type Item =
   | Part
   | PartReply
   | Backlog
+  /** From a keeper without a quorum: all that it has applied (M7). */
+  | ({ readonly type: 'lastState' } & Snapshot)
   | ChannelItem
 
 /** A packet of channels. It belongs to no history of the room, and is the only item of its frame. */

@@ -171,6 +171,10 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
   }),
   partReply: fc.record({ flow: fc.constantFrom(...flows), frame: fc.nat(), end: fc.nat() }),
   backlog: fc.record({ bytes: fc.nat(), index: fc.nat() }),
+  lastState: fc.record({
+    meta: fc.record({ term: index, index, configuration, time }),
+    data: fc.uint8Array({ maxLength: 100 }),
+  }),
   channel: fc.record({ from: fc.option(peerId), to: fc.option(peerId), packet }),
   wake: fc.record({}),
 }

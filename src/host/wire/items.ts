@@ -24,7 +24,7 @@ import { readPacket, writePacket } from './channel-packet.js'
 import { type Flow, flows } from './flows.js'
 import type { Item, Part } from './frame.js'
 import { readEntryId, readIncarnation, readPeerId, readShortText, writeEntryId, writeIncarnation } from './ids.js'
-import { readMessage, writeMessage } from './messages.js'
+import { readMessage, readSnapshotMeta, writeMessage, writeSnapshotMeta } from './messages.js'
 
 /**
  * The codes in released frames. A code is never used again for another item, even after its item is
@@ -56,6 +56,7 @@ const codeOf = {
   partReply: 25,
   backlog: 26,
   channel: 27,
+  lastState: 28,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 const instructionsMax = 1_024
@@ -168,6 +169,10 @@ export function writeItem(writer: ByteWriter, item: Item): void {
     case 'partReply':
       for (const count of [flows.indexOf(item.flow), item.frame, item.end]) writeCount(writer, count)
       break
+    case 'lastState':
+      writeSnapshotMeta(writer, item.meta)
+      writeBytes(writer, item.data)
+      break
     case 'backlog':
       writeCount(writer, item.bytes)
       writeCount(writer, item.index)
@@ -274,6 +279,8 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return readPart(reader)
     case codeOf.partReply:
       return { type: 'partReply', flow: readFlow(reader), frame: readCount(reader), end: readCount(reader) }
+    case codeOf.lastState:
+      return { type: 'lastState', meta: readSnapshotMeta(reader), data: readBytes(reader) }
     case codeOf.backlog:
       return { type: 'backlog', bytes: readCount(reader), index: readCount(reader) }
     case codeOf.channel: {

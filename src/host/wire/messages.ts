@@ -6,7 +6,7 @@
  */
 import * as v from 'valibot'
 import type { Configuration, Entry, PeerId } from '../../raft/entry.js'
-import type { Message, MessageOf } from '../../raft/message.js'
+import type { Message, MessageOf, Snapshot } from '../../raft/message.js'
 import {
   type ByteReader,
   type ByteWriter,
@@ -181,9 +181,7 @@ function readHeartbeat(reader: ByteReader, from: PeerId, to: PeerId, term: numbe
 
 function writeSnapshot(writer: ByteWriter, message: MessageOf<'snapshot'>): void {
   const { meta, size, checksum, offset, data } = message
-  writeEntryId(writer, meta)
-  writeTime(writer, meta.time)
-  writeConfiguration(writer, meta.configuration)
+  writeSnapshotMeta(writer, meta)
   writeCount(writer, size)
   writeCount(writer, checksum)
   writeCount(writer, offset)
@@ -191,9 +189,7 @@ function writeSnapshot(writer: ByteWriter, message: MessageOf<'snapshot'>): void
 }
 
 function readSnapshot(reader: ByteReader, from: PeerId, to: PeerId, term: number): MessageOf<'snapshot'> {
-  const id = readEntryId(reader)
-  const time = readTime(reader)
-  const meta = { ...id, configuration: readConfiguration(reader), time }
+  const meta = readSnapshotMeta(reader)
   const size = readCount(reader)
   const checksum = readCount(reader)
   const offset = readCount(reader)
@@ -201,6 +197,18 @@ function readSnapshot(reader: ByteReader, from: PeerId, to: PeerId, term: number
   if (checksum >= 2 ** 32) refuse('the checksum has more than 32 bits')
   if (offset + data.byteLength > size) refuse('the chunk ends after its snapshot')
   return { type: 'snapshot', from, to, term, meta, size, checksum, offset, data }
+}
+
+export function writeSnapshotMeta(writer: ByteWriter, meta: Snapshot['meta']): void {
+  writeEntryId(writer, meta)
+  writeTime(writer, meta.time)
+  writeConfiguration(writer, meta.configuration)
+}
+
+export function readSnapshotMeta(reader: ByteReader): Snapshot['meta'] {
+  const id = readEntryId(reader)
+  const time = readTime(reader)
+  return { ...id, configuration: readConfiguration(reader), time }
 }
 
 /** Most CBOR items of a configuration: twice those of one whose four lists have 256 peers each. */

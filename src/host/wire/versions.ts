@@ -34,14 +34,14 @@ export const partsVersion = 5
 export const channelsVersion = 5
 
 function isInVersion4({ type }: Item): boolean {
-  return type !== 'part' && type !== 'partReply' && type !== 'backlog' && type !== 'channel'
+  return type !== 'part' && type !== 'partReply' && type !== 'backlog' && type !== 'channel' && type !== 'lastState'
 }
 
 export const protocol: Protocol = [
   { version: 3, knows: (item) => isInVersion4(item) && item.type !== 'replica', writeItem, readItem },
   /** Adds variables and presence. */
   { version: 4, knows: isInVersion4, writeItem, readItem },
-  /** Adds parts, backlogs and channels. */
+  /** Adds parts, backlogs, channels and a keeper's last state. */
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 

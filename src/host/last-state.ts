@@ -1,0 +1,44 @@
+/**
+ * A keeper without a quorum gives what it has applied to visitors, so that they can read it (M7).
+ * All of it is committed, so it is as good as a leader's snapshot.
+ */
+import { frameBytesMax } from '../network/link.js'
+import { isVoter } from '../raft/configuration.js'
+import type { Snapshot } from '../raft/message.js'
+import { isKeeperId } from '../shared/keeper.js'
+import type { HostParts } from './parts.js'
+import type { Peer } from './wire/peers.js'
+
+/** The largest state that is sent, bytes. The rest of a frame is for its head and the configuration. */
+const stateBytesMax = frameBytesMax - 256 * 1024
+
+export class LastState {
+  readonly #parts: HostParts
+  /** The applied index that each linked peer has got. */
+  readonly #sent = new Map<string, number>()
+
+  constructor(parts: HostParts) {
+    this.#parts = parts
+  }
+
+  /** That peer has asked to be admitted. A voter gets nothing, since it may bring the quorum back. */
+  asked({ peerId }: Peer): void {
+    const { options, raft, machine, peers, stateMachine, history } = this.#parts
+    if (!isKeeperId(options.self.browserId) || raft.hasQuorum || history.isBetweenHistories) return
+    if (machine.roomId === null || isVoter(raft.configuration, peerId)) return
+    if (this.#sent.get(peerId) === machine.appliedIndex) return
+    this.#sent.set(peerId, machine.appliedIndex)
+    const snapshot = stateMachine.snapshot()
+    if (snapshot.data.length <= stateBytesMax) peers.send(peerId, { type: 'lastState', ...snapshot }, 'bulk')
+  }
+
+  /** A link to that peer has come or gone, so what was sent may be lost. */
+  forget(peerId: string): void {
+    this.#sent.delete(peerId)
+  }
+
+  received({ browserId }: Peer, { meta, data }: Snapshot): void {
+    const { raft, history } = this.#parts
+    if (isKeeperId(browserId) && !history.isBetweenHistories) raft.adoptSnapshot({ meta, data })
+  }
+}
