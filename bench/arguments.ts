@@ -23,7 +23,7 @@ export const sectionNames = [
 export type SectionName = (typeof sectionNames)[number]
 
 /** Parts that run in Node, without a browser. */
-const coreNames = ['raft', 'replica', 'testing', 'signaling', 'node'] as const
+const coreNames = ['raft', 'replica', 'testing', 'signaling', 'node', 'keeper'] as const
 export type CoreName = (typeof coreNames)[number]
 
 const names = [...coreNames, ...placeNames, ...sectionNames] as const

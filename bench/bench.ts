@@ -17,6 +17,7 @@ import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
 import { benchJoining } from './joining.js'
 import { benchNode } from './node.js'
+import { benchKeeper } from './keeper.js'
 import { openPlace, type Place } from './place.js'
 import { benchPouring } from './pouring.js'
 import { benchRaft } from './raft.js'
@@ -65,6 +66,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
     if (args.cores.includes('signaling')) add(await benchSignaling(args.seconds))
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
+    if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (browser) {
       site = await openSite(join(folder, 'site'))
       const surroundings = { folder, executablePath: browser.path, url: site.url }

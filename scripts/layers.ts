@@ -38,6 +38,7 @@ const signalingServer = [
   'connection',
   'ice',
   'index',
+  'keeping',
   'limits',
   'memory-backend',
   'origins',
@@ -117,7 +118,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'signaling, server side',
     files: signalingServer,
-    may: ['signaling/**', 'shared/**'],
+    may: ['signaling/**', 'node/keep-server.ts', 'shared/**'],
     mayTypes: [],
     packages: ['ws', 'valibot', '@redis/client', 'node:'],
   },

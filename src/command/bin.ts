@@ -13,6 +13,10 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'run a signaling server, which introduces browsers to each other',
     load: async () => (await import('./signal.js')).signal,
   },
+  keep: {
+    summary: 'stay in rooms and store them, for pages that are not online together',
+    load: async () => (await import('./keep.js')).keep,
+  },
   token: {
     summary: 'print a token for a signaling server that requires one',
     load: async () => (await import('./token.js')).token,

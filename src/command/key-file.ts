@@ -55,7 +55,7 @@ function readBounded(path: string): Buffer {
 }
 
 /** Windows PowerShell writes UTF-16 with a BOM. */
-function decode(bytes: Buffer): string {
+export function decode(bytes: Buffer): string {
   const bom = bytes.toString('hex', 0, 2)
   const encoding = bom === 'fffe' ? 'utf-16le' : bom === 'feff' ? 'utf-16be' : 'utf-8'
   const text = new TextDecoder(encoding).decode(bytes)

@@ -9,6 +9,7 @@ import type { IceServer, RedisOptions, StunOptions } from '../signaling/public.j
 import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server.js'
 import { requireToken } from '../signaling/token.js'
 import { prepareDefaultState } from './default-state.js'
+import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
 import { readFlags, UsageError } from './mistake.js'
 
@@ -31,6 +32,7 @@ const flags = {
   'ice-server': { type: 'string', multiple: true },
   'turn-secret-file': { type: 'string' },
   'no-relay': { type: 'boolean' },
+  ...keepFlags,
   limit: { type: 'string', multiple: true },
   help: { type: 'boolean', short: 'h' },
 } as const
@@ -38,7 +40,7 @@ const flags = {
 const help = `comity signal [options]
 
 Runs a signaling server: it introduces browsers to each other, relays between those
-that cannot connect, and holds no data.
+that cannot connect, and holds no data unless it has --keep.
 Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
 
   --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
@@ -66,6 +68,7 @@ Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
                        has coturn's static-auth-secret: pages get short-lived
                        credentials for the TURN servers           TURN_SECRET_FILE
   --no-relay           relays nothing between browsers
+${keepHelp}
   --limit NAME=NUMBER  repeatable; names and defaults:
 ${Object.entries(defaultSignalingLimits)
   .map(([name, value]) => `                         ${name}=${value}`)
@@ -86,6 +89,7 @@ export async function signal(args: readonly string[]): Promise<void> {
   const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(options.port, warn)))
   const server = await createSignalingServer({
     ...options,
+    ...(await readKeep(given, options, warn)),
     ...(stateFile ? { stateFile } : {}),
     onRefusedOrigin: createReporter(),
   }).catch((error: unknown) => {

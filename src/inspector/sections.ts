@@ -51,8 +51,8 @@ function filtered<T>({ filter }: RoomReader, all: readonly T[], nameOf: (one: T)
 }
 
 function members({ room }: RoomReader): Table {
-  const rows = room.members.current.map(({ peerId, self, role, link, rtt, state }) => [
-    self ? `${shortId(peerId)} (this page)` : shortId(peerId),
+  const rows = room.members.current.map(({ peerId, self, role, link, rtt, state, keeper }) => [
+    self ? `${shortId(peerId)} (this page)` : keeper ? `${shortId(peerId)} (keeper)` : shortId(peerId),
     peerId === room.leader ? 'leader' : role,
     self ? '' : linkOf({ link, rtt }, room.missing.includes(peerId)),
     state === undefined ? '' : preview(state),

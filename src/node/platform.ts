@@ -44,6 +44,8 @@ export interface NodeSettings {
   readonly directory: string | null
   /** Undefined: if `node-datachannel` is installed. */
   readonly webrtc: boolean | undefined
+  /** Set for a keeper (M7). `createSocket` reaches a server in its own process. */
+  readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>>
 }
 
 export class NodePlatform implements PagePlatform {
@@ -75,12 +77,13 @@ export class NodePlatform implements PagePlatform {
   async startWorker(joining: Joining): Promise<StartedWorker> {
     const rtc = joining.urls.length > 0 ? await this.#loadWebRtc(joining) : null
     this.#place = await this.#openPlace(localNameOf(joining))
-    const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`))
+    const { keeper } = this.#settings
+    const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`), Boolean(keeper))
     this.#worker = port
     if (joining.urls.length === 0) return { port, links: null }
     const seal = joining.keys && new SignalSeal(joining.keys.signalKey)
     const open: OpenLinks = (present, claimed, connection, events) =>
-      new PageNetwork(present, claimed, port, connection, events, seal, networkWith(rtc))
+      new PageNetwork(present, claimed, port, connection, events, seal, { ...networkWith(rtc), ...keeper })
     return { port, links: Promise.resolve(open) }
   }
 

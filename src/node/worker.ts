@@ -20,6 +20,7 @@ import { productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import type { Failure } from '../shared/failure.js'
+import { keeperIdOf } from '../shared/keeper.js'
 import { randomText } from '../storage/new-identity.js'
 import { claimIdentity } from '../tabs/identity.js'
 import type { HostWiring, TabStorage } from '../tabs/platform.js'
@@ -36,6 +37,7 @@ export class NodeWorker implements PeerPort, LinksPort {
   /** After `close`: resolves when the last writes have ended. */
   closed: Promise<void> = Promise.resolve()
   readonly #place: Place
+  readonly #isKeeper: boolean
   readonly #report: (error: unknown) => void
   readonly #tasks = new Tasks()
   readonly #locks = new LocalLocks()
@@ -51,11 +53,13 @@ export class NodeWorker implements PeerPort, LinksPort {
   #onlost: (failure: Failure | null) => void = () => {}
 
   /** Closes `place` when it ends. `report` gets the errors of background work. */
-  constructor(place: Place, hasWebRtc: boolean, report: (error: unknown) => void) {
+  constructor(place: Place, hasWebRtc: boolean, report: (error: unknown) => void, isKeeper = false) {
     const post = (message: WorkerMessage): void => this.#tasks.soon(() => this.#receive(message))
     this.#place = place
     this.#report = (error) => this.#tasks.isOver || report(error)
-    this.#serverRelay = new WorkerServerRelay(post, !hasWebRtc)
+    this.#isKeeper = isKeeper
+    // A visitor waits for its keeper, so that link begins at the server and becomes direct later.
+    this.#serverRelay = new WorkerServerRelay(post, !hasWebRtc || isKeeper)
     this.#channels = new DataChannelNetwork({
       timers: this.#tasks,
       onEnded: (connectionId) => post({ comity: 'ended', connectionId }),
@@ -158,7 +162,8 @@ export class NodeWorker implements PeerPort, LinksPort {
 
   async #claim({ room }: ClaimRequest): Promise<TabStorage> {
     const { identities, storage, cleanupStore, merges } = this.#place
-    const browserId = await identities.browserId()
+    const ofDisk = await identities.browserId()
+    const browserId = this.#isKeeper ? keeperIdOf(ofDisk) : ofDisk
     const claim = await claimIdentity({ room, locks: this.#locks, identities, clock: this.#tasks }, null)
     return { claim, identities, browserId, storage, cleanupStore, merges }
   }

@@ -35,6 +35,8 @@ export interface Handshake {
   readonly url: string
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly address: string
+  /** Set for the server's own keeper, which needs no token. */
+  readonly isKeeper?: true
 }
 
 export type SeatedMessage = Exclude<ClientMessage, { type: 'enter' | 'leave' | 'ping' }>

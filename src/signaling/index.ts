@@ -1,4 +1,5 @@
 /** `comity/signaling`: the signaling server, for Node. */
+export type { KeepLimits, KeepMetrics, KeepOptions } from './keeping.js'
 export { defaultSignalingLimits, type SignalingLimits } from './limits.js'
 export type {
   Authorize,

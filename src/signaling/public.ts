@@ -2,6 +2,7 @@
  * The service's types that users of the server see. They are in their own file, so that these types
  * need no others than Node's own.
  */
+import type { KeepMetrics } from './keeping.js'
 import type { Refusal } from './protocol.js'
 
 /**
@@ -26,9 +27,9 @@ export interface TokenOptions {
 
 /**
  * Plain counters. `connections`, `rooms` and `peers` are present numbers, the others count since
- * the start.
+ * the start. A server with `keep` adds those of its keeper.
  */
-export interface SignalingMetrics {
+export interface SignalingMetrics extends Partial<KeepMetrics> {
   readonly connections: number
   readonly rooms: number
   readonly peers: number

@@ -7,10 +7,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Server as HttpsServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { WebSocketServer } from 'ws'
+import { type WebSocket, WebSocketServer } from 'ws'
 import { addressKey } from './address.js'
 import type { Member } from './connection.js'
 import { IceOffer } from './ice.js'
+import type { KeepOptions } from './keeping.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
 import { MemoryBackend } from './memory-backend.js'
 import { allowOrigins, nameOrigin } from './origins.js'
@@ -88,6 +89,11 @@ export interface SignalingServerOptions {
   turnSecret?: string
   /** False: passes on no frames between peers that cannot connect. Default: true, within `limits`. */
   relay?: boolean
+  /**
+   * Stores every room that the server lets in, as a member of it, so that a page finds what was
+   * written while it was closed. Without `authorize`, every client can fill the directory.
+   */
+  keep?: KeepOptions
 }
 
 export interface SignalingServer {
@@ -113,7 +119,14 @@ const httpSocketsMax = 256
 /** Pending sockets that one address may have however low its limit is, so that its pages hear why they are refused. */
 const pendingPerAddressMin = 16
 /** The metrics that are present numbers. All others count since the start. */
-const gauges: readonly string[] = ['connections', 'rooms', 'peers'] satisfies (keyof SignalingMetrics)[]
+const gauges: readonly string[] = [
+  'connections',
+  'rooms',
+  'peers',
+  'keptRooms',
+  'keptOpenRooms',
+  'keptBytes',
+] satisfies (keyof SignalingMetrics)[]
 
 /**
  * Starts a signaling server. Resolves when it listens. Rejects with Node's own error (`EADDRINUSE`,
@@ -125,8 +138,12 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
   if (options.redis !== undefined && stateFile !== undefined) {
     throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
   }
+  if (options.redis !== undefined && options.keep !== undefined) {
+    throw new TypeError('keep: expected no redis, since each process would keep the same rooms: run comity keep instead')
+  }
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
   const server = new WebSocketSignalingServer(options, ids)
+  if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
 }
@@ -225,6 +242,20 @@ class WebSocketSignalingServer implements SignalingServer {
 
   get stunPort(): number | null {
     return this.#stun?.port ?? null
+  }
+
+  /** Only a server that keeps rooms loads the code of a peer. */
+  async keep(options: KeepOptions): Promise<void> {
+    try {
+      const { startKeeper } = await import('../node/keep-server.js')
+      this.#service.keeper = await startKeeper(options, (socket, room) => {
+        const handshake = { url: '/', headers: {}, address: `keeper of ${room}`, isKeeper: true } as const
+        this.#service.accept(socket as unknown as WebSocket, handshake)
+      })
+    } catch (error) {
+      await this.#service.close()
+      throw error
+    }
   }
 
   async listen(stun: StunOptions | undefined): Promise<void> {

@@ -5,6 +5,7 @@
 import type { WebSocket } from 'ws'
 import type { BackendListener, Entered, RoomBackend } from './backend.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
+import type { RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
 import type { Packet } from './packet.js'
 import {
@@ -44,6 +45,8 @@ export interface ServiceOptions {
 }
 
 export class SignalingService implements ConnectionListener {
+  /** Set before the first connection, if the server keeps rooms. */
+  keeper: RoomKeeper | null = null
   readonly #limits: SignalingLimits
   readonly #authorize: Authorize | undefined
   readonly #backend: RoomBackend<Member>
@@ -128,6 +131,7 @@ export class SignalingService implements ConnectionListener {
     return {
       connections: this.#connections.size,
       ...this.#backend.count(),
+      ...this.keeper?.metrics(),
       messages: this.#messages,
       signals: this.#signals,
       undeliverable: this.#undeliverable,
@@ -144,6 +148,8 @@ export class SignalingService implements ConnectionListener {
    * time is cut.
    */
   async close(): Promise<void> {
+    // The keeper's goodbyes need the connections.
+    if (this.keeper) await this.keeper.close()
     this.#closing = true
     clearInterval(this.#pingTimer)
     for (const connection of this.#connections) connection.close(closeCodes.shutdown, 'the server is closing')
@@ -170,7 +176,8 @@ export class SignalingService implements ConnectionListener {
   enter(connection: Connection, message: Enter): void {
     // Without a hook there is no await here, so peers enter the room in the order in which they
     // arrived.
-    if (this.#authorize) void this.#authorizeThenSeat(connection, message, this.#authorize)
+    const authorize = this.#authorize ?? (this.keeper && (() => true))
+    if (authorize && !connection.handshake.isKeeper) void this.#authorizeThenSeat(connection, message, authorize)
     else this.#seat(connection, message)
   }
 
@@ -206,6 +213,7 @@ export class SignalingService implements ConnectionListener {
 
   closed(connection: Connection): void {
     if (!this.#connections.delete(connection)) return
+    this.keeper?.leave(connection)
     clearInterval(this.#iceTimers.get(connection))
     this.#iceTimers.delete(connection)
     const { address } = connection.handshake
@@ -241,13 +249,24 @@ export class SignalingService implements ConnectionListener {
     try {
       const granted = await authorize({ url, headers, token: message.token }, message.room)
       // Only `true` lets the client in: a hook without a return value must not open the room.
-      if (granted === true) this.#seat(connection, message)
+      if (granted === true) await this.#keepThenSeat(connection, message)
       else connection.refuse('unauthorized', 'the server refused this token for this room')
     } catch {
       // An error in the hook is not a refusal, so the client may try again. The text of the error
       // stays on the server.
       connection.refuse('server-error', 'the server could not check the token')
     }
+  }
+
+  /** A kept room is open before its first page is answered, so that the page does not found it again (M7). */
+  async #keepThenSeat(connection: Connection, message: Enter): Promise<void> {
+    try {
+      const obstacle = this.keeper && connection.open ? await this.keeper.enter(connection, message.room) : null
+      if (obstacle !== null) connection.refuse('server-full', obstacle)
+    } catch {
+      connection.refuse('server-error', 'the keeper could not open the room')
+    }
+    this.#seat(connection, message)
   }
 
   #seat(connection: Connection, message: Enter): void {

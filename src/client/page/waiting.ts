@@ -167,16 +167,18 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing, obstacle }: Surroundings): Waiting {
+  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [] }: Surroundings): Waiting {
     const { status, clock } = this.#options.connection
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
     if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
-    const isAdmitting = status?.phase === 'joining' && others.length === 0 && shown.length > 0
+    // A keeper is shown also for a room that it does not have.
+    const pagesShown = shown.length - keepers.length
+    const isAdmitting = status?.phase === 'joining' && others.length === 0 && pagesShown > 0
     if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
-    if (others.length + shown.length > 0) return { reason: 'no-quorum', missing }
+    if (others.length + pagesShown > 0) return { reason: 'no-quorum', missing }
     return { reason: clock.now().monotonic < this.#workerAt + showWithin ? 'loading' : 'no-member', missing }
   }
 

@@ -10,6 +10,7 @@ import { isPairWith, membersOf } from '../../raft/configuration.js'
 import type { Configuration, Entry, PeerId } from '../../raft/entry.js'
 import type { Status } from '../../raft/ready.js'
 import { elapsedAtLeast, elapsedAtMost, type Instant, postponed } from '../../shared/instant.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import type { HostContext } from '../context.js'
 import { readEnding } from '../history/merge.js'
 import type { Departures } from '../members/departures.js'
@@ -232,8 +233,11 @@ export class Leadership {
 
   /** Raises the machine's version once all members support it (F5). */
   #raiseVersion(): void {
-    const { raft } = this.#context
-    const version = this.#upgrade.next([...membersOf(raft.configuration), ...this.#candidates.asking])
+    const { raft, self, peers } = this.#context
+    const members = [...membersOf(raft.configuration), ...this.#candidates.asking]
+    // M7: keepers alone would lock out an app whose pages are all of an earlier release.
+    const isKeeper = (peerId: PeerId) => isKeeperId((peerId === self.peerId ? self : peers.peer(peerId))?.browserId)
+    const version = members.every(isKeeper) ? null : this.#upgrade.next(members)
     if (version !== null && this.propose([encodeInstruction({ type: 'raise', version })])) this.#upgrade.raised(version)
   }
 

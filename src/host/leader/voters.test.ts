@@ -10,7 +10,7 @@ const life = (counter: number): Incarnation => ({ counter, nonce: `n${counter}` 
  * A peer in short notation: its letter, then flags: `-` away, `g` gone, `s` silent, `l` never
  * votes, `b` behind, `1` to `9` its browser (by default one of its own), `h` hidden, `p` a phone,
  * `f` frozen, `u` not settled, `r` unfit before and not settled again, `y` younger than the others,
- * `w` far away.
+ * `w` far away, `k` a keeper.
  */
 function candidate(text: string): Candidate {
   const [peerId = '', ...flags] = text
@@ -30,6 +30,7 @@ function candidate(text: string): Candidate {
     returned: flags.includes('r'),
     visible: !flags.includes('h'),
     phone: flags.includes('p'),
+    keeper: flags.includes('k'),
     rtt: flags.includes('w') ? 400 : 4,
     stayed: flags.includes('y') ? 6_000 : 60_000,
   }
@@ -59,6 +60,18 @@ function next(text: string, votersMax = 7): string | null {
   const result = nextConfiguration(situation(text, votersMax))
   return result && `${result.voters.join('')}|${result.learners.join('')}`
 }
+
+it.each([
+  ['takes the seat of a browser, without settling', 'A B C | Kku', 'ABK|C'],
+  ['waits for its log', 'A B C | Kkb', null],
+  ['keeps its seat when voters are too many', 'A B C Kky', 'ABK|C'],
+  ['removes a silent voter of three', 'Kk A B-s', 'AK|'],
+  ['removes a silent voter of five, right after another', 'Kk A B C D-s !', 'ABCK|'],
+  ['removes none without a quorum', 'Kk A-s B-s', null],
+  ['changes nothing as a follower', 'A Kk B-s', null],
+])('[M7] a keeper %s', (_title, text, expected) => {
+  expect(next(text)).toBe(expected)
+})
 
 describe('how many vote', () => {
   it.each([

@@ -1,0 +1,103 @@
+/** The command `comity keep`: a keeper of named rooms, on any machine. It prints one line to stdout when it runs. */
+import process from 'node:process'
+import { KeeperDirectory } from '../node/keep-directory.js'
+import { KeptRoom } from '../node/keep-room.js'
+import { roomNameMax } from '../shared/secret.js'
+import { createToken } from '../signaling/token.js'
+import { parseSignalingUrls } from '../signaling/urls.js'
+import { readTokenKey } from './key-file.js'
+import { readArguments, UsageError } from './mistake.js'
+import { readSecrets } from './secrets-file.js'
+
+/** How long the token of one connection is valid, ms: enough for clocks that differ. */
+const tokenTtl = 3_600_000
+
+const flags = {
+  signaling: { type: 'string', multiple: true },
+  room: { type: 'string', multiple: true },
+  secrets: { type: 'string' },
+  'token-key-file': { type: 'string' },
+  help: { type: 'boolean', short: 'h' },
+} as const
+
+const help = `comity keep DIRECTORY --signaling URL --room NAME... [options]
+
+Stays in these rooms as a member, and stores them in DIRECTORY. So a page finds what
+was written while it was closed. Needs the packages lmdb and node-datachannel.
+
+  --signaling URL      the server that the pages use; repeatable
+  --room NAME...       the rooms to keep; repeatable              default all of --secrets
+  --secrets FILE       has a line SECRET NAME for each private room.
+                       A name that it lacks is an open room
+  --token-key-file FILE
+                       the key of a server that requires tokens   COMITY_TOKEN_KEY (the key itself)
+  --help
+`
+
+interface Wanted {
+  readonly name: string
+  /** The name by which servers know the room. */
+  readonly address: string
+  readonly secret?: string
+}
+
+/** Runs until the process gets SIGINT or SIGTERM. Resolves once all rooms are open. */
+export async function keep(args: readonly string[]): Promise<void> {
+  const { values: given, positionals } = readArguments('keep', args, flags, true)
+  if (given.help) {
+    process.stdout.write(help)
+    return
+  }
+  const [path, ...moreRooms] = positionals
+  const isFirst = moreRooms.length === 0 || (given.room !== undefined && args[0] === path)
+  if (!path || !isFirst) throw new UsageError('expected one directory, before the options. See comity keep --help')
+  const signaling = readUrls(given.signaling)
+  const wanted = await readRooms([...(given.room ?? []), ...moreRooms], given.secrets)
+  const key = readTokenKey(given['token-key-file'], process.env)
+  // The keeper outlives the reader of its log.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
+  const directory = await KeeperDirectory.open(path)
+  const rooms = wanted.map(({ name, address, secret }) => {
+    const token = key === undefined ? {} : { token: () => createToken({ key, room: address, ttl: tokenTtl }) }
+    return new KeptRoom({
+      directory: directory.path,
+      name,
+      join: { signaling, ...token, ...(secret !== undefined && { secret }) },
+      log: (text) => process.stderr.write(`comity keep: the room ${JSON.stringify(name)} ${text}\n`),
+      onStored: () => void directory.add(address),
+    })
+  })
+  const stop = async (): Promise<void> => {
+    // A second signal ends the process at once, by its default action.
+    process.removeAllListeners('SIGINT')
+    process.removeAllListeners('SIGTERM')
+    await Promise.allSettled(rooms.map((room) => room.close()))
+    await directory.close()
+  }
+  process.once('SIGINT', stop)
+  process.once('SIGTERM', stop)
+  // A room that fails says so itself, and stops alone.
+  await Promise.allSettled(rooms.map((room) => room.start()))
+  process.stdout.write(`keeping ${rooms.length} ${rooms.length === 1 ? 'room' : 'rooms'} in ${directory.path}\n`)
+}
+
+function readUrls(given: readonly string[] | undefined): string[] {
+  if (!given) throw new UsageError('--signaling: expected the URL of the signaling server that the pages use')
+  try {
+    return parseSignalingUrls(given)
+  } catch (error) {
+    throw new UsageError(`--${(error as Error).message}`)
+  }
+}
+
+async function readRooms(names: readonly string[], secretsFile: string | undefined): Promise<Wanted[]> {
+  if (names.some(({ length }) => length === 0 || length > roomNameMax))
+    throw new UsageError(`--room: expected a name of 1 to ${roomNameMax} characters`)
+  const secrets = secretsFile === undefined ? [] : [...(await readSecrets(secretsFile))]
+  const closed = secrets
+    .map(([address, room]) => ({ address, ...room }))
+    .filter(({ name }) => names.length === 0 || names.includes(name))
+  const open = [...new Set(names)].filter((name) => !closed.some((room) => room.name === name))
+  if (open.length + closed.length === 0) throw new UsageError('--room: expected the name of a room to keep')
+  return [...closed, ...open.map((name) => ({ name, address: name }))]
+}

@@ -1,0 +1,64 @@
+/** The file of `--secrets`: a line `SECRET NAME` for each private room. No message repeats its content. */
+import { readFile, stat } from 'node:fs/promises'
+import { roomKeysOf } from '../shared/secret.js'
+import { decode } from './key-file.js'
+import { UsageError } from './mistake.js'
+
+/** The largest file, bytes: several times what 10,000 rooms need. */
+const fileBytesMax = 16 * 1024 * 1024
+
+export interface PrivateRoom {
+  readonly name: string
+  readonly secret: string
+}
+
+/** The rooms by their addresses. Blank lines and those that begin with `#` do not count. Throws `UsageError`. */
+export async function readSecrets(path: string): Promise<Map<string, PrivateRoom>> {
+  try {
+    const found = await stat(path)
+    if (!found.isFile() || found.size > fileBytesMax)
+      throw new Error(`expected a file of at most ${fileBytesMax} bytes`)
+    const rooms = new Map<string, PrivateRoom>()
+    for (const [i, line] of decode(await readFile(path))
+      .split(/\r\n|[\r\n]/)
+      .entries()) {
+      if (/^\s*(#|$)/.test(line)) continue
+      const [, secret = '', name = ''] = /^(\S+)\s+(.+)$/.exec(line.trim()) ?? []
+      const keys = await roomKeysOf(name, secret)
+      if (!keys) throw new Error(`line ${i + 1}: expected a secret, a space, and the name that the secret was made for`)
+      rooms.set(keys.address, { name, secret })
+    }
+    return rooms
+  } catch (error) {
+    throw new UsageError(`--secrets: ${(error as Error).message}`)
+  }
+}
+
+/**
+ * Reads the file, and returns a `secretOf` that reads it again when it has changed. A change that
+ * cannot be read is reported once, and the earlier rooms stay.
+ */
+export async function followSecrets(
+  path: string,
+  warn: (line: string) => void,
+): Promise<(address: string) => Promise<PrivateRoom | null>> {
+  const versionOf = () =>
+    stat(path).then(
+      ({ mtimeMs, size }) => `${mtimeMs} ${size}`,
+      () => '',
+    )
+  let version = await versionOf()
+  let rooms = Promise.resolve(await readSecrets(path))
+  return async (address) => {
+    const present = await versionOf()
+    if (present !== version) {
+      version = present
+      const before = rooms
+      rooms = readSecrets(path).catch((error: Error) => {
+        warn(`${error.message}; the earlier secrets stay in use`)
+        return before
+      })
+    }
+    return (await rooms).get(address) ?? null
+  }
+}

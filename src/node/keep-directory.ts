@@ -1,0 +1,80 @@
+/** A keeper's directory: which rooms it has, and how large it is. It is open for as long as the keeper runs. */
+import { readdirSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { errorOf } from '../client/error-of.js'
+import { UnsupportedError } from '../client/errors.js'
+import { storageFailure } from '../shared/storage-fault.js'
+import { Directory } from '../storage/lmdb/directory.js'
+import { keyPartOf } from '../storage/lmdb/records.js'
+import { placeInDirectory } from './place.js'
+import { loadWebRtc } from './webrtc.js'
+
+export class KeeperDirectory {
+  readonly #directory: Directory
+  /** The hashes of the names by which the server knows the rooms. */
+  readonly #stored: Set<string>
+
+  private constructor(directory: Directory) {
+    this.#directory = directory
+    this.#stored = new Set(directory.read((records) => records.list(['kept'])).map(({ key }) => String(key[1])))
+  }
+
+  /**
+   * Rejects with a `StorageError` if the directory is in use, read-only, full or damaged, or `lmdb`
+   * is missing, and with an `UnsupportedError` without `node-datachannel`.
+   */
+  static async open(path: string): Promise<KeeperDirectory> {
+    // Without direct links pages of 0.2.0 could not reach it, and a lone page would need the server for each write.
+    if (!(await loadWebRtc()))
+      throw new UnsupportedError('webrtc', 'a keeper needs two more packages: run `npm install lmdb node-datachannel`')
+    let directory: Directory | undefined
+    try {
+      directory = await Directory.open(resolve(path))
+      return new KeeperDirectory(directory)
+    } catch (error) {
+      await directory?.close()
+      throw errorOf(storageFailure(error, 'the keeper could not begin'))
+    }
+  }
+
+  get path(): string {
+    return this.#directory.path
+  }
+
+  get rooms(): number {
+    return this.#stored.size
+  }
+
+  /** The size of its files. 0 if they were moved away. */
+  get bytes(): number {
+    try {
+      return readdirSync(this.path).reduce((sum, name) => sum + statSync(join(this.path, name)).size, 0)
+    } catch {
+      return 0
+    }
+  }
+
+  has(address: string): boolean {
+    return this.#stored.has(keyPartOf(address))
+  }
+
+  /** Never rejects: a disk that fails this write fails the room too, and the next run writes it again. */
+  async add(address: string): Promise<void> {
+    if (this.has(address)) return
+    const hash = keyPartOf(address)
+    const key = ['kept', hash]
+    this.#stored.add(hash)
+    await this.#directory.transact(key, (records) => records.put(key, true)).catch(() => {})
+  }
+
+  /** Deletes the identity of a peer that never got its room. Rejects with a `StorageFault`. */
+  async discard(localName: string): Promise<void> {
+    const place = await placeInDirectory(this.path, localName)
+    const isUnused = (await place.identities.roomId()) === null
+    await (isUnused ? place.forget() : Promise.resolve()).finally(place.close)
+  }
+
+  close(): Promise<void> {
+    return this.#directory.close()
+  }
+}

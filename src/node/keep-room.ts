@@ -1,0 +1,136 @@
+/** A keeper's peer in one room (M7). It founds nothing, and starts again after a failure. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { JoinOptions } from '../client/options.js'
+import type { PagePeer } from '../client/page/peer.js'
+import { createRooms } from '../client/page-rooms.js'
+import type { Room } from '../client/room.js'
+import { keysOf } from '../client/secret.js'
+import { NodePeer } from './peer.js'
+import { NodePlatform, type NodeSettings } from './platform.js'
+
+/** The pause before a room that has failed starts again, ms: a full disk then fills no log. */
+const restartAfter = 10_000
+/** How long a closing keeper lets members that are leaving go first, ms: a few round trips and writes. */
+const partWithin = 250
+/** A silent voter is removed at most this long after its lease, ms: two reviews of an idle room, and a write. */
+const removedWithin = 3_000
+
+export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
+  /** An absolute path. */
+  readonly directory: string
+  readonly name: string
+  readonly join: Pick<JoinOptions, 'signaling' | 'secret' | 'token'>
+  /** Gets a sentence about this room, without its name. */
+  readonly log: (text: string) => void
+  /** Called when the peer first has the room, from its disk or from a member. */
+  readonly onStored?: () => void
+}
+
+export class KeptRoom {
+  readonly #options: KeptRoomOptions
+  #room: Room | null = null
+  #starting: Promise<void> = Promise.resolve()
+  #restart: NodeJS.Timeout | undefined
+  #isStored = false
+  #isClosed = false
+
+  constructor(options: KeptRoomOptions) {
+    this.#options = options
+  }
+
+  /** True once the peer has had the room. */
+  get isStored(): boolean {
+    return this.#isStored
+  }
+
+  /** True while the room has a leader and other members. Leaving now could leave the quorum with a silent one. */
+  get hasCompany(): boolean {
+    const room = this.#room
+    if (!room || room.error || room.leader === null) return false
+    return room.members.current.length > 1
+  }
+
+  /** Resolves when the peer has read its disk. Rejects as `join` does, and then tries again until `close`. */
+  start(): Promise<void> {
+    const started = this.#join()
+    this.#starting = started.catch((error: Error) => this.#failed(error))
+    return started
+  }
+
+  /** Says goodbye, after a lease if a voter is silent. Resolves when the last writes have ended. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    clearTimeout(this.#restart)
+    await this.#starting
+    if (this.#room && this.hasCompany) await this.#outwait(this.#room)
+    await this.#room?.leave()
+  }
+
+  /**
+   * Waits until the other voters answer or are removed. A keeper that left the room to a voter that is
+   * gone would need that voter after its restart.
+   */
+  async #outwait(room: Room): Promise<void> {
+    await sleep(partWithin)
+    const waited = new AbortController()
+    const late = sleep(room.settings.timing.lease + removedWithin, null, { signal: waited.signal })
+    // A linearizable read needs the quorum.
+    await Promise.race([room.store.get('keeper'), late]).catch(() => {})
+    waited.abort()
+  }
+
+  async #join(): Promise<void> {
+    const { directory, createSocket, name, join, log } = this.#options
+    const settings: NodeSettings = { directory, webrtc: true, keeper: createSocket ? { createSocket } : {} }
+    let read: Promise<void> | undefined
+    const rooms = createRooms({
+      require: () => {},
+      keysOf,
+      createPeer: (joining, onClosed) => {
+        const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
+        read = this.#follow(peer)
+        return peer
+      },
+      forgetRoom: async () => {},
+    })
+    await this.#room?.leave()
+    const room: Room = await rooms.join(name, {
+      ...join,
+      create: false,
+      until: 'local',
+      linger: 0,
+      onWaiting: ({ reason, missing, message }) => {
+        if (reason === 'no-quorum' && missing.length > 0) log(`has no quorum, and waits for ${missing.join(', ')}`)
+        else if (message) log(`cannot reach a member: ${message}`)
+      },
+    })
+    this.#room = room
+    room.addEventListener('error', ({ detail }) => detail === room.error || log(`reports: ${detail.message}`))
+    await read
+    if (room.error) throw room.error
+    room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
+  }
+
+  /** Resolves when the peer has told what its disk has, or has ended. */
+  #follow({ connection }: PagePeer): Promise<void> {
+    return new Promise((resolve) => {
+      connection.listen({
+        members: (members) => {
+          if (members.length > 0 && !this.#isStored) {
+            this.#isStored = true
+            this.#options.onStored?.()
+          }
+          resolve()
+        },
+        ended: () => resolve(),
+      })
+    })
+  }
+
+  #failed({ message }: Error): void {
+    if (this.#isClosed) return
+    this.#options.log(`has stopped, and starts again in ${restartAfter / 1_000} s: ${message}`)
+    clearTimeout(this.#restart)
+    this.#restart = setTimeout(() => void this.start().catch(() => {}), restartAfter)
+  }
+}

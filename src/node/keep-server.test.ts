@@ -1,0 +1,164 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join as joinPath } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import {
+  createSignalingServer,
+  createToken,
+  type KeepOptions,
+  requireToken,
+  type SignalingServerOptions,
+} from '../signaling/index.js'
+import { createSecret, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
+
+let directory: string
+let lines: string[]
+let endings: (() => Promise<unknown>)[]
+const patiently = { timeout: 60_000 }
+
+beforeEach(() => {
+  directory = mkdtempSync(joinPath(tmpdir(), 'comity-kept-'))
+  lines = []
+  endings = []
+})
+
+afterEach(async () => {
+  for (const end of endings.reverse()) await end()
+  rmSync(directory, { recursive: true })
+})
+
+async function serve(keep: Partial<KeepOptions> = {}, options: SignalingServerOptions = {}) {
+  const log = (line: string) => void lines.push(line)
+  const server = await createSignalingServer({
+    port: 0,
+    host: '127.0.0.1',
+    ...options,
+    keep: { directory, log, ...keep },
+  })
+  endings.push(() => server.close())
+  /** A new peer in memory, which takes the room with it when it leaves. */
+  const visit = async (name: string, more: NodeJoinOptions = {}): Promise<Room> => {
+    const room = await join(name, { signaling: server.url, webrtc: false, ...more })
+    endings.push(() => room.leave())
+    return room
+  }
+  const write = async (name: string, more: NodeJoinOptions = {}) => {
+    const room = await visit(name, more)
+    await room.store.set('title', `of ${name}`)
+    await room.leave()
+  }
+  const read = async (name: string, more: NodeJoinOptions = {}) => {
+    const room = await visit(name, more)
+    const found = await room.store.get('title')
+    await room.leave()
+    return found?.value
+  }
+  const allClosed = () => vi.waitFor(() => expect(server.metrics().keptOpenRooms).toBe(0), patiently)
+  return { server, visit, write, read, allClosed }
+}
+
+describe('[M7] a server that keeps rooms', () => {
+  it("keeps the founder's settings and writes over a closing and a restart, and never founds twice", async () => {
+    const first = await serve({ limits: { lingerMs: 1 } }, { limits: { roomLeftMs: 1, roomIdleMs: 1 } })
+    await first.write('minutes', { timing: { lease: 7_000 } })
+    await first.allClosed()
+    expect(await first.read('minutes')).toBe('of minutes')
+    await first.allClosed()
+    await first.server.close()
+    const second = await serve()
+    expect(second.server.metrics()).toMatchObject({ keptRooms: 1, keptOpenRooms: 0 })
+    const room = await second.visit('minutes')
+    expect([(await room.store.get('title'))?.value, room.settings.timing.lease]).toEqual(['of minutes', 7_000])
+    expect(room.members.current.find(({ keeper }) => keeper)?.peerId).toBe(room.leader)
+    const text = await (await fetch(`${second.server.url.replace('ws', 'http')}/metrics`)).text()
+    expect(text).toContain('comity_signaling_kept_open_rooms gauge\ncomity_signaling_kept_open_rooms 1\n')
+    expect(lines).toEqual([])
+  })
+
+  it('opens a room whose id the server still has', async () => {
+    const { write, read, allClosed } = await serve({ limits: { lingerMs: 1 } }, { limits: { roomLeftMs: 600_000 } })
+    await write('minutes')
+    await allClosed()
+    expect([await read('minutes'), lines]).toEqual(['of minutes', []])
+  })
+
+  it('founds and stores nothing for a page with create: false', async () => {
+    const { server, visit, allClosed } = await serve({ limits: { lingerMs: 1 } })
+    const heard = vi.fn()
+    const room = await visit('minutes', { create: false, until: 'local', onWaiting: heard })
+    await vi.waitFor(() => expect(heard).toHaveBeenCalledWith({ reason: 'no-member', missing: [] }), patiently)
+    await room.leave()
+    await allClosed()
+    expect(server.metrics()).toMatchObject({ keptRooms: 0, registrations: 0 })
+  })
+
+  it('keeps a private room only with its secret', async () => {
+    const [secret, other] = [await createSecret('minutes'), await createSecret('minutes')]
+    const address = await roomAddress('minutes', secret)
+    const secretOf = async (asked: string) => (asked === address ? { name: 'minutes', secret } : null)
+    const { server, write, read } = await serve({ secretOf })
+    await write('minutes', { secret })
+    await write('minutes', { secret: other })
+    expect(await read('minutes', { secret })).toBe('of minutes')
+    expect(server.metrics()).toMatchObject({ keptRooms: 1, keptOpenRooms: 1, keptDeclined: 1 })
+    expect(lines).toEqual([expect.stringContaining('has no secret')])
+  })
+
+  it('lets no page in while secretOf fails, since the room may be stored', async () => {
+    const { visit } = await serve({ secretOf: () => Promise.reject(new Error('the database is down')) })
+    await expect(visit('minutes', { secret: await createSecret('minutes') })).rejects.toMatchObject({
+      name: 'SignalingError',
+    })
+    expect(lines).toEqual([expect.stringContaining('the database is down')])
+  })
+
+  it('opens no room for a page without a token, and needs none itself', async () => {
+    const key = 'k'.repeat(32)
+    const { server, write, read } = await serve({}, { authorize: requireToken(key) })
+    await expect(write('minutes')).rejects.toMatchObject({ name: 'RoomAuthError' })
+    expect(server.metrics().keptOpenRooms).toBe(0)
+    const token = () => createToken({ key, room: 'minutes', ttl: 600_000 })
+    await write('minutes', { token })
+    expect(await read('minutes', { token })).toBe('of minutes')
+  })
+
+  it('keeps no further room at its limit of rooms or bytes, and evicts none', async () => {
+    for (const limits of [{ rooms: 1 }, { bytes: 1 }]) {
+      const { server, write, read, allClosed } = await serve({ limits: { ...limits, lingerMs: 1 } })
+      if (limits.rooms) await write('first')
+      await write('second')
+      expect(lines.pop()).toBe(
+        `the room "second" is not kept: the keeper has reached its limit ${Object.keys(limits)}=1`,
+      )
+      expect(await read('first')).toBe('of first')
+      expect(server.metrics()).toMatchObject({ keptRooms: 1, keptDeclined: 1 })
+      await allClosed()
+      await server.close()
+    }
+  })
+
+  it('at its limit of open rooms closes an unused one, or else refuses the page of a stored room', async () => {
+    const first = await serve({ limits: { lingerMs: 1 } })
+    await Promise.all([first.write('first'), first.write('second')])
+    await first.allClosed()
+    await first.server.close()
+    const { visit, read } = await serve({ limits: { openRooms: 1 } })
+    const room = await visit('second')
+    await expect(visit('first')).rejects.toMatchObject({ message: expect.stringContaining('openRooms=1') })
+    await room.leave()
+    expect(await vi.waitFor(() => read('first'), patiently)).toBe('of first')
+  })
+
+  it('refuses Redis', async () => {
+    await expect(serve({}, { redis: { url: 'redis://127.0.0.1:1' } })).rejects.toThrow('run comity keep')
+  })
+
+  it.each<[object, string]>([
+    [{ directory: '' }, 'keep.directory'],
+    [{ limits: { rooms: 0 } }, 'keep.limits.rooms'],
+    [{ limits: { room: 1 } }, 'keep.limits.room:'],
+    [{ secretOf: 'file' }, 'keep.secretOf'],
+  ])('refuses %j', async (keep, message) => {
+    await expect(serve(keep)).rejects.toThrow(message)
+  })
+})

@@ -1,0 +1,239 @@
+/** The keeper of a signaling server: it opens a room for its first page, and closes it after the last. */
+import { keysOf } from '../client/secret.js'
+import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/keeping.js'
+import { KeeperDirectory } from './keep-directory.js'
+import { KeptRoom } from './keep-room.js'
+import { LocalSocket, type ServerEnd } from './keep-socket.js'
+
+const defaultLimits: KeepLimits = { rooms: 10_000, openRooms: 500, bytes: 10 * 2 ** 30, lingerMs: 30_000 }
+/** The longest delay of a timer, ms. */
+const timerMax = 2 ** 31 - 1
+/** How long a page waits for its room to open, ms: half of the time that it has for entering. */
+const openWithin = 5_000
+/** A line is logged again after this long, ms, and at most so many lines within that time. Pages choose the names. */
+const repeatAfter = 60_000
+const linesMax = 100
+/** What the address of a private room looks like (K5). */
+const addressPattern = /^[0-9a-f]{32}$/
+
+interface Identified {
+  readonly name: string
+  readonly localName: string
+  readonly secret?: string
+}
+
+interface OpenRoom {
+  readonly address: string
+  readonly localName: string
+  readonly room: KeptRoom
+  readonly pages: Set<object>
+  /** Resolves when the server has the keeper as a peer, and its id of the room. */
+  readonly seated: Promise<void>
+  timer?: NodeJS.Timeout
+}
+
+/**
+ * `accept` hands a connection of the keeper to the server. Rejects with `TypeError` or `RangeError`
+ * for wrong options, and with `StorageError`.
+ */
+export async function startKeeper(
+  options: KeepOptions,
+  accept: (socket: ServerEnd, room: string) => void,
+): Promise<RoomKeeper> {
+  if (typeof options?.directory !== 'string' || options.directory === '')
+    throw new TypeError('keep.directory: expected a path')
+  for (const name of ['secretOf', 'log'] as const)
+    if (options[name] !== undefined && typeof options[name] !== 'function')
+      throw new TypeError(`keep.${name}: expected a function`)
+  const limits = limitsOf(options.limits)
+  return new ServerKeeper(await KeeperDirectory.open(options.directory), options, limits, accept)
+}
+
+function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
+  const limits = { ...defaultLimits }
+  for (const [name, value] of Object.entries(given)) {
+    if (!Object.hasOwn(limits, name))
+      throw new TypeError(`keep.limits.${name}: expected one of ${Object.keys(limits).join(', ')}`)
+    if (value === undefined) continue
+    if (!Number.isSafeInteger(value) || value < 1 || (name === 'lingerMs' && value > timerMax))
+      throw new RangeError(`keep.limits.${name}: expected a positive whole number, got ${value}`)
+    limits[name as keyof KeepLimits] = value
+  }
+  return limits
+}
+
+class ServerKeeper implements RoomKeeper {
+  readonly #directory: KeeperDirectory
+  readonly #options: KeepOptions
+  readonly #limits: KeepLimits
+  readonly #accept: (socket: ServerEnd, room: string) => void
+  /** By address. */
+  readonly #open = new Map<string, OpenRoom>()
+  readonly #closing = new Map<string, Promise<void>>()
+  /** Null while the page's room is not open. */
+  readonly #roomOf = new Map<object, OpenRoom | null>()
+  readonly #logged = new Set<string>()
+  #loggedSince = 0
+  #declined = 0
+  #isClosed = false
+
+  constructor(
+    directory: KeeperDirectory,
+    options: KeepOptions,
+    limits: KeepLimits,
+    accept: (socket: ServerEnd, room: string) => void,
+  ) {
+    this.#directory = directory
+    this.#options = options
+    this.#limits = limits
+    this.#accept = accept
+  }
+
+  async enter(page: object, address: string): Promise<string | null> {
+    this.#roomOf.set(page, null)
+    const identified = this.#open.has(address) ? null : await this.#identify(address)
+    if (this.#closing.has(address)) await this.#closing.get(address)
+    if (this.#isClosed) return 'the server is closing'
+    if (!this.#roomOf.has(page)) return null
+    let open = this.#open.get(address)
+    if (!open) {
+      const obstacle = identified
+        ? this.#limitFor(address)
+        : 'it looks like a private room, and the keeper has no secret for it'
+      if (obstacle !== null || !identified) return this.#decline(address, obstacle, identified !== null)
+      open = this.#openRoom(address, identified)
+    }
+    clearTimeout(open.timer)
+    open.pages.add(page)
+    this.#roomOf.set(page, open)
+    await open.seated
+    return null
+  }
+
+  leave(page: object): void {
+    const open = this.#roomOf.get(page)
+    this.#roomOf.delete(page)
+    if (open?.pages.delete(page) && open.pages.size === 0) this.#closeLater(open)
+  }
+
+  metrics(): KeepMetrics {
+    const { rooms, bytes } = this.#directory
+    return { keptRooms: rooms, keptOpenRooms: this.#open.size, keptBytes: bytes, keptDeclined: this.#declined }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    for (const open of [...this.#open.values()]) this.#closeRoom(open)
+    await Promise.all(this.#closing.values())
+    await this.#directory.close()
+  }
+
+  /** Null for an address without a secret. Rejects if `secretOf` does, or gives the secret of another room. */
+  async #identify(address: string): Promise<Identified | null> {
+    if (!addressPattern.test(address)) return { name: address, localName: address }
+    try {
+      const found = await this.#options.secretOf?.(address)
+      if (!found) return null
+      const keys = await keysOf(found.name, found.secret)
+      if (keys.address !== address) throw new Error('it gave the secret of another room')
+      return { name: found.name, secret: found.secret, localName: keys.localName }
+    } catch (error) {
+      this.#log(address, `lets no page in, since its secret could not be looked up: ${(error as Error)?.message}`)
+      throw error
+    }
+  }
+
+  /** The limit that keeps this room from opening, or null. A room without pages gives up its place. */
+  #limitFor(address: string): string | null {
+    const [directory, limits] = [this.#directory, this.#limits]
+    if (!directory.has(address)) {
+      const coming = [...this.#open.values()].filter(({ room }) => !room.isStored).length
+      if (directory.rooms + coming >= limits.rooms) return `the keeper has reached its limit rooms=${limits.rooms}`
+      if (directory.bytes >= limits.bytes) return `the keeper has reached its limit bytes=${limits.bytes}`
+    }
+    if (this.#open.size < limits.openRooms) return null
+    const unused = [...this.#open.values()].find(({ pages, room }) => pages.size === 0 && !room.hasCompany)
+    if (!unused) return `the keeper has reached its limit openRooms=${limits.openRooms}`
+    this.#closeRoom(unused)
+    return null
+  }
+
+  /** A page must not enter a stored room without its keeper, or it would found that room again. */
+  #decline(address: string, obstacle: string | null, isOfLimit: boolean): string | null {
+    this.#declined += 1
+    const refuses = isOfLimit && this.#directory.has(address)
+    this.#log(address, `${refuses ? 'lets no page in' : 'is not kept'}: ${obstacle}`)
+    return refuses ? obstacle : null
+  }
+
+  #openRoom(address: string, { name, secret, localName }: Identified): OpenRoom {
+    const server = { hasPeer: false, hasId: false }
+    let look = (): void => {}
+    const room = new KeptRoom({
+      directory: this.#directory.path,
+      name,
+      join: { signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
+      createSocket: () => {
+        const socket = new LocalSocket()
+        socket.on('message', ({ data }) => {
+          if (typeof data !== 'string') return
+          server.hasPeer = true
+          // `entered` and `registered` name the id.
+          server.hasId ||= Boolean(JSON.parse(data).roomId)
+          look()
+        })
+        this.#accept(socket.serverEnd, address)
+        return socket
+      },
+      log: (text) => this.#log(address, text),
+      onStored: () => void this.#directory.add(address),
+    })
+    const seated = new Promise<void>((resolve) => {
+      const timer = setTimeout(() => {
+        this.#log(address, `did not open within ${openWithin} ms, so its pages go ahead`)
+        resolve()
+      }, openWithin).unref()
+      const end = (): void => {
+        look = () => {}
+        clearTimeout(timer)
+        resolve()
+      }
+      room.start().then(() => {
+        look = () => (room.isStored ? server.hasId : server.hasPeer) && end()
+        look()
+      }, end)
+    })
+    const open = { address, localName, room, pages: new Set<object>(), seated }
+    this.#open.set(address, open)
+    return open
+  }
+
+  #closeLater(open: OpenRoom): void {
+    if (this.#isClosed) return
+    const close = () => (open.room.hasCompany ? this.#closeLater(open) : this.#closeRoom(open))
+    open.timer = setTimeout(close, this.#limits.lingerMs)
+  }
+
+  #closeRoom({ address, localName, room, timer }: OpenRoom): void {
+    clearTimeout(timer)
+    this.#open.delete(address)
+    const closed = room
+      .close()
+      .then(() => (this.#directory.has(address) ? undefined : this.#directory.discard(localName)))
+      .catch((error: Error) => this.#log(address, `could not be closed: ${error.message}`))
+      .finally(() => this.#closing.delete(address))
+    this.#closing.set(address, closed)
+  }
+
+  #log(address: string, text: string): void {
+    if (performance.now() - this.#loggedSince > repeatAfter) {
+      this.#logged.clear()
+      this.#loggedSince = performance.now()
+    }
+    const line = `the room ${JSON.stringify(address)} ${text}`
+    if (this.#logged.has(line) || this.#logged.size >= linesMax) return
+    this.#logged.add(line)
+    const { log = (text) => console.warn(`comity keeper: ${text}`) } = this.#options
+    log(line)
+  }
+}

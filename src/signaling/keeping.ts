@@ -1,0 +1,44 @@
+/** The server's option `keep`, and what the service needs of a keeper. `src/node/keep-server.ts` has the keeper. */
+
+export interface KeepLimits {
+  /** Rooms in the directory. Default 10,000. */
+  rooms: number
+  /** Rooms that are open at once. Default 500. */
+  openRooms: number
+  /** No further room is kept once the directory has so many bytes. Kept rooms still grow. Default 10 GiB. */
+  bytes: number
+  /** How long a room stays open after its last page, ms. Default 30,000. */
+  lingerMs: number
+}
+
+export interface KeepOptions {
+  /** A path on a local disk, created if it is missing. Needs the packages `lmdb` and `node-datachannel`. */
+  directory: string
+  /**
+   * The name and the secret of the private room with this address, or null if it is not to be kept.
+   * The keeper reads all of such a room. If the hook throws, the page tries again later.
+   */
+  secretOf?(address: string): Promise<{ name: string; secret: string } | null> | { name: string; secret: string } | null
+  limits?: Partial<KeepLimits>
+  /** Gets a line for each room that is not kept, waits or fails. Default: `console.warn`. */
+  log?(line: string): void
+}
+
+export interface KeepMetrics {
+  /** Rooms in the directory, those that are open, and the size of the directory in bytes. */
+  readonly keptRooms: number
+  readonly keptOpenRooms: number
+  readonly keptBytes: number
+  /** Pages whose room was not kept, for a limit or for lack of its secret. */
+  readonly keptDeclined: number
+}
+
+export interface RoomKeeper {
+  /** Resolves with null when the page may be answered, or with the reason why it has to be refused. */
+  enter(page: object, room: string): Promise<string | null>
+  /** The page's connection has ended. */
+  leave(page: object): void
+  metrics(): KeepMetrics
+  /** Says goodbye in all rooms, and frees the directory. */
+  close(): Promise<void>
+}
