@@ -65,23 +65,29 @@ it('[M7] keeps an open and a private room behind tokens, and ends at SIGTERM', a
   for (const room of await visitBoth()) expect((await room.store.get('title'))?.value).toBe(room.name)
 })
 
-it.runIf(isThorough)('[M7] lets a silent voter go before it stops, so that it needs none after its restart', async () => {
-  const signaling = await serve()
-  const start = () => keepers.run('keep', keepers.directory, '--signaling', signaling, '--room', 'minutes')
-  const keeper = await start()
-  const room = await visit('minutes', { signaling, timing: { lease: 2_000 } })
-  await isKept(room)
-  await room.store.set('title', 'kept')
-  await room.leave()
-  const voter = await keepers.run('keep', `${keepers.directory} 2`, '--signaling', signaling, '--room', 'minutes')
-  const watcher = await visit('minutes', { signaling, role: 'learner' })
-  await vi.waitFor(() => expect(watcher.members.current.filter(({ role }) => role === 'voter')).toHaveLength(2), 60_000)
-  await watcher.leave()
-  await voter.stop('SIGKILL')
-  expect(await keeper.stop('SIGTERM')).toBe(0)
-  await start()
-  expect((await (await visit('minutes', { signaling })).store.get('title'))?.value).toBe('kept')
-})
+it.runIf(isThorough)(
+  '[M7] lets a silent voter go before it stops, so that it needs none after its restart',
+  async () => {
+    const signaling = await serve()
+    const start = () => keepers.run('keep', keepers.directory, '--signaling', signaling, '--room', 'minutes')
+    const keeper = await start()
+    const room = await visit('minutes', { signaling, timing: { lease: 2_000 } })
+    await isKept(room)
+    await room.store.set('title', 'kept')
+    await room.leave()
+    const voter = await keepers.run('keep', `${keepers.directory} 2`, '--signaling', signaling, '--room', 'minutes')
+    const watcher = await visit('minutes', { signaling, role: 'learner' })
+    await vi.waitFor(
+      () => expect(watcher.members.current.filter(({ role }) => role === 'voter')).toHaveLength(2),
+      60_000,
+    )
+    await watcher.leave()
+    await voter.stop('SIGKILL')
+    expect(await keeper.stop('SIGTERM')).toBe(0)
+    await start()
+    expect((await (await visit('minutes', { signaling })).store.get('title'))?.value).toBe('kept')
+  },
+)
 
 const kills = isThorough ? 100 : 3
 

@@ -15,11 +15,17 @@ let loading: Promise<RtcClasses | null> | undefined
 
 /** Null if the package is not installed, or has no binary for this machine. Sets no globals. */
 export function loadWebRtc(): Promise<RtcClasses | null> {
-  loading ??= Promise.all([import('node-datachannel'), import('node-datachannel/polyfill')]).then(
-    ([native, polyfill]) => adapt(native, polyfill),
-    () => null,
-  )
+  loading ??= load()
   return loading
+}
+
+async function load(): Promise<RtcClasses | null> {
+  // Within `try` a bundler accepts that the package is missing. `comity/signaling` leads here too.
+  try {
+    return adapt(await import('node-datachannel'), await import('node-datachannel/polyfill'))
+  } catch {
+    return null
+  }
 }
 
 function adapt(native: Native, polyfill: Polyfill): RtcClasses {

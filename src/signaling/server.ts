@@ -139,7 +139,9 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
     throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
   }
   if (options.redis !== undefined && options.keep !== undefined) {
-    throw new TypeError('keep: expected no redis, since each process would keep the same rooms: run comity keep instead')
+    throw new TypeError(
+      'keep: expected no redis, since each process would keep the same rooms: run comity keep instead',
+    )
   }
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
   const server = new WebSocketSignalingServer(options, ids)

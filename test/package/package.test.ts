@@ -240,6 +240,15 @@ describe('in Node', () => {
     expect(text).toContain('--port')
   })
 
+  it('bundles a signaling server without the packages of a keeper, and names them for one', async () => {
+    const stdin = { contents: "export { createSignalingServer } from 'comity/signaling'", resolveDir: consumer.folder }
+    await build({ stdin, bundle: true, platform: 'node', format: 'esm', write: false, logLevel: 'silent' })
+    const args = ['signal', '--port', '0', '--public', '--keep', 'rooms']
+    const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', ...args)
+    expect(status).toBe(1)
+    expect(text).toContain('run `npm install lmdb node-datachannel`\n')
+  })
+
   it('installs no client of Redis, and names the command for it', async () => {
     const args = ['signal', '--port', '0', '--redis', 'redis://127.0.0.1:1']
     const { status, text } = await consumer.try('npm', 'exec', '--no', '--', 'comity', ...args)

@@ -5,7 +5,13 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
 import { createSecret, join, type NodeJoinOptions, type Room, roomAddress } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
-import { createSignalingServer, createToken, requireToken, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
+import {
+  createSignalingServer,
+  createToken,
+  requireToken,
+  type SignalingServer,
+  type SignalingServerOptions,
+} from '../../src/signaling/index.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 

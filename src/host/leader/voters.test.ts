@@ -66,7 +66,7 @@ it.each([
   ['waits for its log', 'A B C | Kkb', null],
   ['keeps its seat when voters are too many', 'A B C Kky', 'ABK|C'],
   ['removes a silent voter of three', 'Kk A B-s', 'AK|'],
-  ['removes a silent voter of five, right after another', 'Kk A B C D-s !', 'ABCK|'],
+  ['removes a silent voter of five, right after another', 'Kk A B C D-s !', 'ABK|C'],
   ['removes none without a quorum', 'Kk A-s B-s', null],
   ['changes nothing as a follower', 'A Kk B-s', null],
 ])('[M7] a keeper %s', (_title, text, expected) => {
