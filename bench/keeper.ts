@@ -3,22 +3,30 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join as joinPath } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import WebSocket from 'ws'
 import { root } from '../scripts/tree.js'
 import { join } from '../src/node/index.js'
+import { signalingVersion } from '../src/signaling/protocol.js'
 import type { Usage } from './keeper-server.js'
 import type { Part } from './result.js'
 
 const counts = [50, 500]
-/** Rooms that are founded before the first look, so that code and libraries are not counted. */
+/** Rooms that are opened before the first look, so that code and libraries are not counted. */
 const warmUp = 10
-/** Rooms that are founded at once. */
+/** Rooms that are opened at once. */
 const batch = 10
+/** Rooms that are founded at once, before the keeper starts. They share their flushes. */
+const foundedAtOnce = 50
 /** The wait before idle rooms are watched, ms: a room slows down after 5 s. */
 const calmAfter = 8_000
 
 /** `folder` takes the keeper's directory. `seconds`: how long idle rooms are watched. */
 export async function benchKeeper(folder: string, seconds: number): Promise<Part> {
-  const args = [joinPath(root, 'bench/keeper-server.ts'), joinPath(folder, 'kept')]
+  const directory = joinPath(folder, 'kept')
+  const found = async (i: number) => (await join(`room ${i}`, { directory, onWaiting: () => {} })).leave()
+  for (let first = 0; first < Math.max(...counts); first += foundedAtOnce)
+    await Promise.all(Array.from({ length: foundedAtOnce }, (_, i) => found(first + i)))
+  const args = [joinPath(root, 'bench/keeper-server.ts'), directory]
   const child = fork(joinPath(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
   const exited = once(child, 'exit')
   const next = async (): Promise<Usage> => {
@@ -33,15 +41,14 @@ export async function benchKeeper(folder: string, seconds: number): Promise<Part
   const rows: string[][] = []
   try {
     const { url } = await next()
-    let founded = 0
-    const foundUpTo = async (count: number): Promise<void> => {
-      const found = async () => (await join(`room ${founded++}`, { signaling: url, webrtc: false })).leave()
-      while (founded < count) await Promise.all(Array.from({ length: batch }, found))
+    let opened = 0
+    const openUpTo = async (count: number): Promise<void> => {
+      while (opened < count) await Promise.all(Array.from({ length: batch }, () => knock(url, `room ${opened++}`)))
     }
-    await foundUpTo(warmUp)
+    await openUpTo(warmUp)
     const base = await ask('collect')
     for (const count of counts) {
-      await foundUpTo(count)
+      await openUpTo(count)
       await sleep(calmAfter)
       const full = await ask('collect')
       await sleep(seconds * 1_000)
@@ -62,4 +69,15 @@ export async function benchKeeper(folder: string, seconds: number): Promise<Part
     notes: ['aims: 0.5 MiB for each room, and 500 idle rooms under 10 % of a core'],
     problems: [],
   }
+}
+
+/** Enters the room as a page would, which opens it, and goes away. */
+async function knock(url: string, room: string): Promise<void> {
+  const socket = new WebSocket(url)
+  await once(socket, 'open')
+  socket.send(
+    JSON.stringify({ type: 'enter', version: signalingVersion, room, peerId: 'visitor', browserId: 'visitor' }),
+  )
+  await once(socket, 'message')
+  socket.close(1000)
 }
