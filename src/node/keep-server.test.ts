@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(async () => {
   for (const end of endings.reverse()) await end()
   rmSync(directory, { recursive: true })
-})
+}, 60_000)
 
 async function serve(keep: Partial<KeepOptions> = {}, options: SignalingServerOptions = {}) {
   const log = (line: string) => void lines.push(line)
@@ -72,6 +72,14 @@ describe('[M7] a server that keeps rooms', () => {
     expect(room.members.current.find(({ keeper }) => keeper)?.peerId).toBe(room.leader)
     const text = await (await fetch(`${second.server.url.replace('ws', 'http')}/metrics`)).text()
     expect(text).toContain('comity_signaling_kept_open_rooms gauge\ncomity_signaling_kept_open_rooms 1\n')
+    expect(lines).toEqual([])
+  })
+
+  it('has the rooms of founders that leave as soon as they have joined', async () => {
+    const { visit, write } = await serve()
+    const names = ['a', 'b', 'c', 'd']
+    await Promise.all(names.map(async (name) => (await visit(name)).leave()))
+    await Promise.all(names.map((name) => write(name)))
     expect(lines).toEqual([])
   })
 

@@ -26,7 +26,7 @@ function makeFolder(): string {
 
 async function serve(options: SignalingServerOptions): Promise<SignalingServer> {
   const server = await createSignalingServer({ ...options, port: 0, host: '127.0.0.1' })
-  onTestFinished(() => server.close())
+  onTestFinished(() => server.close(), 60_000)
   return server
 }
 

@@ -18,6 +18,8 @@ const memberWithin = 5_000
 
 /** How long `join` waits for a keeper to take the room over, ms. A link through the server is up by then. */
 const keeperWithin = 5_000
+/** Time between two looks meanwhile, ms: a fraction of a hand-over. */
+const keeperLookEvery = 20
 
 const onDiskOnly =
   "this browser has the room on its disk, and no member is online that could pass it to a tab in memory: join without storage: 'memory', or forget() the room first"
@@ -26,7 +28,7 @@ const onDiskOnly =
  * Resolves when the room is ready. Rejects with a failure of the network only once it is clear
  * that this browser cannot go on without it.
  */
-export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dispatchEvent'>): Promise<void> {
+export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dispatchEvent' | 'locks'>): Promise<void> {
   const { clock } = peer.connection
   const survived: ComityError[] = []
   let timer: Timer | undefined
@@ -60,7 +62,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   })
   try {
     await Promise.race([room.ready, failed])
-    if (peer.awaitsKeeper) await untilKept(peer)
+    if (peer.awaitsKeeper) await untilKept(peer, room)
   } finally {
     stop()
     timer?.cancel()
@@ -71,11 +73,20 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
 }
 
 /** M7: a page that writes and closes at once would else take a new room away with it. */
-async function untilKept(peer: PagePeer): Promise<void> {
+async function untilKept(peer: PagePeer, { locks }: Pick<Room, 'locks'>): Promise<void> {
   const { clock } = peer.connection
   const end = clock.now().monotonic + keeperWithin
-  while (peer.awaitsKeeper && clock.now().monotonic < end)
-    await new Promise<void>((resolve) => clock.after(lookEvery, resolve))
+  const left = () => Math.max(0, end - clock.now().monotonic)
+  while (peer.awaitsKeeper && left() > 0) await new Promise<void>((resolve) => clock.after(keeperLookEvery, resolve))
+  // A read is answered after the keeper's first commit. Until then it cannot go on without this page.
+  await new Promise<void>((resolve) => {
+    const timer = clock.after(left(), resolve)
+    const done = (): void => {
+      timer.cancel()
+      resolve()
+    }
+    locks.query().then(done, done)
+  })
 }
 
 function isStuck(peer: PagePeer, triedFor: number): boolean {
