@@ -24,7 +24,7 @@ describe('comity signal --redis', () => {
     const redis = await LocalRedis.start('sesame')
     context.onTestFinished(() => redis.remove())
     const one = run(['--redis', redis.url, '--redis-prefix', 'app'])
-    const two = run(['--redis-prefix', 'app'], { REDIS_URL: redis.url })
+    const two = run(['--redis-prefix', 'app'], { COMITY_REDIS_URL: redis.url })
     for (const { output } of [one, two]) await expect.poll(() => output.stdout, slowly).toContain('\n')
     await bench.entered(one.output.stdout.trim(), 'room', 'alice')
     const bob = await bench.entered(two.output.stdout.trim(), 'room', 'bob')

@@ -55,7 +55,7 @@ Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
                        a restart of this server                   STATE_FILE, default in ${tmpdir()}
   --redis URL          keeps the rooms in Redis or Valkey, so that several
                        processes are one server; instead of --state
-                                                                  REDIS_URL, default none
+                                                                  COMITY_REDIS_URL
   --redis-prefix NAME  begins all keys and channels there         default comity
   --trust-proxy NUMBER behind this many proxies of your own: clients are told
                        apart by what they add to X-Forwarded-For  TRUST_PROXY, default 0
@@ -150,19 +150,19 @@ function readOptions(
   }
 }
 
-/** An empty `--redis` turns `REDIS_URL` off. The server checks the URL. */
+/** An empty `--redis` turns `COMITY_REDIS_URL` off. The server checks the URL. */
 function readRedis(
   given: ReturnType<typeof readFlags<typeof flags>>,
-  { REDIS_URL, STATE_FILE }: NodeJS.ProcessEnv,
+  { COMITY_REDIS_URL, STATE_FILE }: NodeJS.ProcessEnv,
 ): RedisOptions | undefined {
-  const url = given.redis ?? REDIS_URL
+  const url = given.redis ?? COMITY_REDIS_URL
   const prefix = given['redis-prefix']
   if (!url) {
-    if (prefix !== undefined) throw new UsageError('--redis-prefix needs a Redis: give --redis URL or REDIS_URL')
+    if (prefix !== undefined) throw new UsageError('--redis-prefix needs a Redis: give --redis URL or COMITY_REDIS_URL')
     return undefined
   }
   if (given.state ?? STATE_FILE) {
-    const names = `${given.redis ? '--redis' : 'REDIS_URL'} and ${given.state ? '--state' : 'STATE_FILE'}`
+    const names = `${given.redis ? '--redis' : 'COMITY_REDIS_URL'} and ${given.state ? '--state' : 'STATE_FILE'}`
     throw new UsageError(`${names} exclude each other: remove one, or turn it off by --redis '' or --state ''`)
   }
   const onStatus = (problem: string | null): void => warn(problem ?? 'Redis is back')
