@@ -1,26 +1,44 @@
 /** How this peer becomes a member of its room, and what its page hears if it cannot. */
 import { membersOf } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
+import type { Raft } from '../raft/raft.js'
+import type { OwnHistory } from './history/history.js'
 import { housekeepingEvery } from './housekeeping.js'
-import type { HostParts } from './parts.js'
-import type { Peer } from './wire/peers.js'
+import type { StateMachine } from './log/state-machine.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { Shutdown } from './shutdown.js'
+import type { Turns } from './turns.js'
+import type { Peer, Peers } from './wire/peers.js'
 import { inTurn, pingEvery } from './wire/pings.js'
-import type { Refusal } from './wire/refusals.js'
+import type { Refusal, Refusals } from './wire/refusals.js'
+
+export interface AdmissionParts {
+  readonly options: Pick<HostOptions, 'inMemory' | 'learnerOnly' | 'self'>
+  readonly turns: Pick<Turns, 'now'>
+  readonly shutdown: Pick<Shutdown, 'fail'>
+  readonly raft: Pick<Raft, 'configuration' | 'leader'>
+  readonly stateMachine: Pick<StateMachine, 'machine'>
+  readonly peers: Pick<Peers, 'all' | 'joined' | 'send'>
+  readonly refusals: Pick<Refusals, 'count' | 'joinFailure' | 'report'>
+  readonly history: Pick<OwnHistory, 'lineage'>
+  readonly page: Pick<PageSide, 'refused'>
+}
 
 export class Admission {
-  readonly #parts: HostParts
+  readonly #parts: AdmissionParts
   #askedAt = Number.NEGATIVE_INFINITY
   #round = 0
 
-  constructor(parts: HostParts) {
+  constructor(parts: AdmissionParts) {
     this.#parts = parts
   }
 
   /** True if this peer may not vote. */
   get isLearnerOnly(): boolean {
-    const { options, machine } = this.#parts
+    const { options, stateMachine } = this.#parts
     const { learnerOnly, inMemory = false } = options
-    return learnerOnly || (inMemory && machine.settings?.storage !== 'memory')
+    return learnerOnly || (inMemory && stateMachine.machine.settings?.storage !== 'memory')
   }
 
   tick(): void {

@@ -5,19 +5,48 @@
 
 import type { MachineState } from '../machine/machine.js'
 import { storedSince } from '../machine/store/view.js'
+import type { Raft } from '../raft/raft.js'
 import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import { endedStoreOf } from './carry/ended-store.js'
+import type { ClusterClock } from './clock.js'
 import { countersSince } from './history/counter-losses.js'
-import type { Ending, OwnHistoryActions } from './history/history.js'
+import type { Ending, OwnHistory, OwnHistoryActions } from './history/history.js'
+import type { InheritedLosses } from './history/losses.js'
 import { type Losses, sharedWith } from './history/losses.js'
+import type { EventLog } from './inspection/event-log.js'
 import type { StateMachine } from './log/state-machine.js'
-import type { HostParts } from './parts.js'
+import type { WriteQueue } from './log/write-queue.js'
+import type { PageConditions } from './members/page-condition.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { Shutdown } from './shutdown.js'
+import type { Turns } from './turns.js'
+import type { Peers } from './wire/peers.js'
+
+export interface HistoryActionsParts {
+  readonly options: Pick<HostOptions, 'emit' | 'listener' | 'self' | 'tokenFloor'>
+  readonly log: Pick<EventLog, 'history'>
+  readonly turns: Pick<Turns, 'now'>
+  readonly shutdown: Pick<Shutdown, 'end' | 'sayGoodbye'>
+  readonly raft: Pick<Raft, 'entriesAfter' | 'status'>
+  readonly stateMachine: Pick<StateMachine, 'ahead' | 'machine'>
+  readonly clusterClock: Pick<ClusterClock, 'stored'>
+  readonly writeQueue: Pick<WriteQueue, 'addExtra' | 'addToNext'>
+  readonly peers: Pick<Peers, 'flush'>
+  readonly conditions: Pick<PageConditions, 'entered'>
+  readonly inherited: Pick<InheritedLosses, 'entered' | 'with'>
+  readonly page: Pick<PageSide, 'enteredNewHistory' | 'open'>
+  /** A function, since the history is created with these actions. */
+  history(): Pick<OwnHistory, 'left' | 'lineage'>
+  /** Asks all linked peers to admit this one. */
+  askToBeAdmitted(): void
+}
 
 export class HistoryActions implements OwnHistoryActions {
-  readonly #parts: HostParts
+  readonly #parts: HistoryActionsParts
 
-  constructor(parts: HostParts) {
+  constructor(parts: HistoryActionsParts) {
     this.#parts = parts
   }
 
@@ -61,7 +90,7 @@ export class HistoryActions implements OwnHistoryActions {
   }
 
   askToBeAdmitted(): void {
-    this.#parts.admission.ask(this.#parts.peers.all())
+    this.#parts.askToBeAdmitted()
   }
 
   /**
@@ -69,7 +98,8 @@ export class HistoryActions implements OwnHistoryActions {
    * back as a new peer, which has promised nothing to anyone.
    */
   leave({ successor, partsAt }: Ending): void {
-    const { options, raft, history, inherited, machine, peers, shutdown } = this.#parts
+    const { options, raft, inherited, stateMachine, peers, shutdown } = this.#parts
+    const history = this.#parts.history()
     const { machine: logged, deletions } = this.#afterLog()
     const { tokenBase, appliedIndex } = logged
     const tokenFloor = Math.max(options.tokenFloor, tokenBase + appliedIndex)
@@ -85,7 +115,7 @@ export class HistoryActions implements OwnHistoryActions {
     const shared = sharedWith(successor, history.left, partsAt, lostSince(1))
     // If the log does not contain the end of the history, other peers may go on in it. A goodbye
     // would free this page's locks there before the page knows that they are lost.
-    if (machine.successor) shutdown.sayGoodbye()
+    if (stateMachine.machine.successor) shutdown.sayGoodbye()
     peers.flush()
     this.#parts.log.history('this history ends, and merges into', successor)
     options.emit({

@@ -33,7 +33,7 @@ export class Host {
     const { options, networks, shutdown, turns } = this.#parts
     options.storage.whenLost((fault) => this.fail(storageFailure(fault, 'the log cannot be reached')))
     if (shutdown.isStopped) return
-    options.variables?.attach(neighboursForVariables(this.#parts))
+    options.variables?.attach(neighboursForVariables(this.#parts.neighbours))
     for (const network of networks) this.#listen(network)
     turns.run(() => this.#enterStoredRoom())
   }

@@ -1,8 +1,23 @@
 /** What a host does regularly: retries, leases, members, and pings. */
+
+import type { FallbackNetwork } from '../network/carried.js'
 import { votersOf } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
-import { reachOf } from './members/reach.js'
-import type { HostParts } from './parts.js'
+import type { Raft } from '../raft/raft.js'
+import type { Admission } from './admission.js'
+import type { Channels } from './channels/channels.js'
+import type { OwnHistory } from './history/history.js'
+import type { Leadership } from './leader/leadership.js'
+import type { Departures } from './members/departures.js'
+import type { PageConditions } from './members/page-condition.js'
+import type { Relay } from './members/relay.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { Loading } from './page/loading.js'
+import type { Presence } from './presence/presence.js'
+import type { HostTiming } from './timing/timing.js'
+import type { Turns } from './turns.js'
+import type { Peers } from './wire/peers.js'
 import { Pings } from './wire/pings.js'
 
 /** Housekeeping runs this often, ms. */
@@ -10,12 +25,34 @@ export const housekeepingEvery = 50
 /** The same in an idle room, where no request waits for it (M6). */
 const housekeepingEveryIdle = 1_000
 
+export interface HousekeepingParts {
+  readonly options: Pick<HostOptions, 'fallback' | 'self'>
+  readonly turns: Pick<Turns, 'now'>
+  readonly admission: Pick<Admission, 'tick'>
+  readonly raft: Pick<Raft, 'configuration' | 'leader'>
+  readonly peers: Pick<Peers, 'all' | 'pingSilent' | 'send'>
+  readonly departures: Pick<Departures, 'tick'>
+  readonly conditions: Pick<PageConditions, 'tick'>
+  readonly relay: Pick<Relay, 'tick'>
+  readonly leadership: Pick<Leadership, 'leading' | 'tick'>
+  readonly history: Pick<OwnHistory, 'tick'>
+  readonly presence: Pick<Presence, 'tick'>
+  readonly channels: Pick<Channels, 'tick'>
+  readonly page: Pick<PageSide, 'beat' | 'tick'>
+  readonly loading: Pick<Loading, 'tick'>
+  readonly timing: Pick<HostTiming, 'idle' | 'trips'>
+  /** True if this peer leads and may append to its log. */
+  isActingLeader(): boolean
+  /** How that peer can be reached without the signaling servers. */
+  readonly reachOf: Parameters<FallbackNetwork['tick']>[0]
+}
+
 export class Housekeeping {
-  readonly #parts: HostParts
+  readonly #parts: HousekeepingParts
   readonly #pings = new Pings()
   #doneAt: number
 
-  constructor(parts: HostParts) {
+  constructor(parts: HousekeepingParts) {
     this.#parts = parts
     this.#doneAt = parts.turns.now.monotonic
   }
@@ -42,12 +79,12 @@ export class Housekeeping {
     this.#doneAt = monotonic
     admission.tick()
     departures.tick()
-    if (this.#parts.isActingLeader) leadership.tick()
+    if (this.#parts.isActingLeader()) leadership.tick()
     history.tick()
     page.tick()
     this.#parts.loading.tick()
     relay.tick()
-    this.#parts.options.fallback?.tick((peerId) => reachOf(peerId, this.#parts.peers, relay))
+    this.#parts.options.fallback?.tick(this.#parts.reachOf)
     presence.tick()
     this.#parts.channels.tick()
     if (!timing.idle.isCalm) this.#pingNeighbours()

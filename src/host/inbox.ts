@@ -3,23 +3,63 @@
 import type { DownReason, Lane, Link } from '../network/link.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
+import type { Raft } from '../raft/raft.js'
 import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
+import type { Admission } from './admission.js'
+import type { Channels } from './channels/channels.js'
 import { roomGroup } from './context.js'
 import type { HistoryClaim } from './history/compare.js'
-import type { PeerLife } from './members/departures.js'
-import type { HostParts } from './parts.js'
+import type { OwnHistory } from './history/history.js'
+import type { Housekeeping } from './housekeeping.js'
+import type { EventLog } from './inspection/event-log.js'
+import type { LastState } from './last-state.js'
+import type { Leadership } from './leader/leadership.js'
+import type { Departures, PeerLife } from './members/departures.js'
+import type { PageConditions } from './members/page-condition.js'
+import type { Relay } from './members/relay.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { Loading } from './page/loading.js'
 import { isOfPresence, type PageLife } from './presence/message.js'
+import type { Presence } from './presence/presence.js'
+import type { HostTiming } from './timing/timing.js'
+import type { Turns } from './turns.js'
 import type { ChannelItem, Item } from './wire/frame.js'
-import type { Peer, PeersListener, Stranger } from './wire/peers.js'
-import type { DropReason, Refusal } from './wire/refusals.js'
+import type { Peer, Peers, PeersListener, Stranger } from './wire/peers.js'
+import type { DropReason, Refusal, Refusals } from './wire/refusals.js'
 
-/** One life of a peer. */
+export interface InboxParts {
+  readonly options: Pick<HostOptions, 'listener' | 'self' | 'variables'>
+  readonly log: Pick<EventLog, 'history' | 'note'>
+  readonly turns: Pick<Turns, 'now'>
+  readonly housekeeping: Pick<Housekeeping, 'ping'>
+  readonly admission: Pick<Admission, 'ask' | 'refused'>
+  readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
+  readonly raft: Pick<
+    Raft,
+    'doubtLeader' | 'forgetLeader' | 'leader' | 'reportUnderWay' | 'reportUnreachable' | 'step' | 'takePromisedVote'
+  >
+  readonly peers: Pick<Peers, 'all' | 'isSending' | 'noteRtt' | 'peer' | 'receive' | 'receiveFromPage' | 'send'>
+  readonly refusals: Pick<Refusals, 'count'>
+  readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'tick'>
+  readonly conditions: Pick<PageConditions, 'met' | 'told'>
+  readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'unreachable'>
+  readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick'>
+  readonly history: Pick<OwnHistory, 'claimed' | 'found' | 'isBetweenHistories' | 'metStranger' | 'recovery'>
+  readonly presence: Pick<Presence, 'ended' | 'linksChanged' | 'met' | 'receive'>
+  readonly channels: Pick<Channels, 'departed' | 'met' | 'receive'>
+  readonly page: Pick<PageSide, 'beat' | 'echoed' | 'membersChanged'>
+  readonly loading: Pick<Loading, 'told'>
+  readonly timing: Pick<HostTiming, 'idle' | 'replied' | 'trips'>
+  /** True if this peer leads and may append to its log. */
+  isActingLeader(): boolean
+}
 
 export class Inbox implements PeersListener {
-  readonly #parts: HostParts
+  readonly #parts: InboxParts
 
-  constructor(parts: HostParts) {
+  constructor(parts: InboxParts) {
     this.#parts = parts
   }
 
@@ -42,7 +82,8 @@ export class Inbox implements PeersListener {
   }
 
   item(peer: Peer, item: Item): void {
-    const { timing, leadership, refusals, isActingLeader } = this.#parts
+    const { timing, leadership, refusals } = this.#parts
+    const isActingLeader = this.#parts.isActingLeader()
     switch (item.type) {
       case 'links':
         this.#parts.presence.linksChanged()
@@ -162,7 +203,7 @@ export class Inbox implements PeersListener {
       this.#reportLeader({ type: 'departed', peerId, incarnation, proof, lastNumber })
     }
     departures.tick()
-    if (this.#parts.isActingLeader) leadership.tick()
+    if (this.#parts.isActingLeader()) leadership.tick()
   }
 
   /**

@@ -5,25 +5,37 @@
 import { frameBytesMax } from '../network/link.js'
 import { isVoter } from '../raft/configuration.js'
 import type { Snapshot } from '../raft/message.js'
+import type { Raft } from '../raft/raft.js'
 import { isKeeperId } from '../shared/keeper.js'
-import type { HostParts } from './parts.js'
-import type { Peer } from './wire/peers.js'
+import type { OwnHistory } from './history/history.js'
+import type { StateMachine } from './log/state-machine.js'
+import type { HostOptions } from './options.js'
+import type { Peer, Peers } from './wire/peers.js'
 
 /** The largest state that is sent, bytes. The rest of a frame is for its head and the configuration. */
 const stateBytesMax = frameBytesMax - 256 * 1024
 
+export interface LastStateParts {
+  readonly options: Pick<HostOptions, 'self'>
+  readonly raft: Pick<Raft, 'adoptSnapshot' | 'configuration' | 'hasQuorum'>
+  readonly stateMachine: Pick<StateMachine, 'machine' | 'snapshot'>
+  readonly peers: Pick<Peers, 'send'>
+  readonly history: Pick<OwnHistory, 'isBetweenHistories'>
+}
+
 export class LastState {
-  readonly #parts: HostParts
+  readonly #parts: LastStateParts
   /** The applied index that each linked peer has got. */
   readonly #sent = new Map<string, number>()
 
-  constructor(parts: HostParts) {
+  constructor(parts: LastStateParts) {
     this.#parts = parts
   }
 
   /** That peer has asked to be admitted. A voter gets nothing, since it may bring the quorum back. */
   asked({ peerId }: Peer): void {
-    const { options, raft, machine, peers, stateMachine, history } = this.#parts
+    const { options, raft, peers, stateMachine, history } = this.#parts
+    const { machine } = stateMachine
     if (!isKeeperId(options.self.browserId) || raft.hasQuorum || history.isBetweenHistories) return
     if (machine.roomId === null || isVoter(raft.configuration, peerId)) return
     if (this.#sent.get(peerId) === machine.appliedIndex) return

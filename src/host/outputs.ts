@@ -7,13 +7,65 @@ import type { MachineEvent } from '../machine/outcome.js'
 import type { Lane } from '../network/link.js'
 import type { Entry, PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
+import type { Raft } from '../raft/raft.js'
 import type { Ready } from '../raft/ready.js'
+import type { ClusterClock } from './clock.js'
 import { roomGroup } from './context.js'
+import type { OwnHistory } from './history/history.js'
+import type { InheritedLosses } from './history/losses.js'
+import type { Leadership } from './leader/leadership.js'
 import { refuseLogOfOther } from './log/room-check.js'
-import type { HostParts } from './parts.js'
+import type { StateMachine } from './log/state-machine.js'
+import type { WriteQueue } from './log/write-queue.js'
+import type { Departures } from './members/departures.js'
+import type { PageConditions } from './members/page-condition.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { HostTiming } from './timing/timing.js'
+import type { Turns } from './turns.js'
+import type { Peers } from './wire/peers.js'
+
+export interface OutputsParts {
+  readonly options: Pick<HostOptions, 'inMemory' | 'listener' | 'storage'>
+  readonly turns: Pick<Turns, 'now'>
+  readonly raft: Pick<
+    Raft,
+    | 'applied'
+    | 'committedInTerm'
+    | 'compact'
+    | 'configuration'
+    | 'currentRound'
+    | 'hasReady'
+    | 'leader'
+    | 'offerRest'
+    | 'persisted'
+    | 'ready'
+    | 'reportUnreachable'
+    | 'role'
+    | 'stableIndex'
+    | 'tell'
+    | 'term'
+  >
+  readonly stateMachine: Pick<StateMachine, 'apply' | 'compact' | 'install' | 'machine'>
+  readonly clusterClock: Pick<ClusterClock, 'stored'>
+  readonly writeQueue: Pick<WriteQueue, 'add' | 'addExtra'>
+  readonly peers: Pick<Peers, 'configured' | 'flush' | 'peer' | 'rest' | 'send' | 'setJoined' | 'setRoomVersion'>
+  readonly departures: Pick<Departures, 'leaderChanged' | 'tick'>
+  readonly conditions: Pick<PageConditions, 'roleKnown'>
+  readonly leadership: Pick<
+    Leadership,
+    'answered' | 'begin' | 'end' | 'fireDue' | 'leading' | 'leases' | 'takeDecoded' | 'tick'
+  >
+  readonly inherited: Pick<InheritedLosses, 'applied'>
+  readonly history: Pick<OwnHistory, 'lineage' | 'merge' | 'noticeSuccessor' | 'persisted'>
+  readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
+  readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
+  /** True if this peer leads and may append to its log. */
+  isActingLeader(): boolean
+}
 
 export class Outputs {
-  readonly #parts: HostParts
+  readonly #parts: OutputsParts
   #settings: RoomSettings | null = null
   /** What this host knew of the leader after the last turn. */
   #known: { readonly term: number; readonly leader: PeerId | null; readonly leading: boolean } = {
@@ -30,7 +82,7 @@ export class Outputs {
   /** The leader's last heartbeat round with which confirmations were sent. */
   #confirmedRound = 0
 
-  constructor(parts: HostParts) {
+  constructor(parts: OutputsParts) {
     this.#parts = parts
   }
 
@@ -45,7 +97,7 @@ export class Outputs {
       this.#noticeLeader()
       page.serve()
       history.merge.serve()
-      if (this.#parts.isActingLeader) this.#lead()
+      if (this.#parts.isActingLeader()) this.#lead()
       timing.settle()
     } while (raft.hasReady())
     page.settle()
@@ -105,14 +157,15 @@ export class Outputs {
    */
   #tellConcerned(event: MachineEvent): void {
     if (!('session' in event)) return
-    const { machine, raft } = this.#parts
-    const peerId = 'peerId' in event ? event.peerId : machine.sessions.get(event.session)?.peerId
+    const { stateMachine, raft } = this.#parts
+    const peerId = 'peerId' in event ? event.peerId : stateMachine.machine.sessions.get(event.session)?.peerId
     if (peerId !== undefined) raft.tell(peerId)
   }
 
   /** Checks that the log is that of this room, and tells the links the machine's version (F5). */
   #checkRoom(): void {
-    const { machine, history, peers } = this.#parts
+    const { stateMachine, history, peers } = this.#parts
+    const { machine } = stateMachine
     refuseLogOfOther(machine.roomId, history.lineage)
     if (machine.roomId !== null) peers.setRoomVersion(machine.version)
   }
@@ -127,8 +180,8 @@ export class Outputs {
 
   /** The room's settings are known or have changed. `timing/timing.ts` reads its part by itself. */
   #useSettings(): void {
-    const { machine, options, conditions } = this.#parts
-    const { settings } = machine
+    const { stateMachine, options, conditions } = this.#parts
+    const { settings } = stateMachine.machine
     if (!settings || settings === this.#settings) return
     this.#settings = settings
     options.storage.setDurability(settings.durability)

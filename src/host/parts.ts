@@ -1,6 +1,6 @@
 /**
- * Creates the parts of a host and connects them. Some of them need each other, so they find each
- * other here when they run. While they are created they may only use those that are created before.
+ * Creates the parts of a host and connects them. A part gets the parts that are created before it.
+ * What it needs of a later one, it gets as a function, which it may not call while it is created.
  */
 
 import type { MachineState } from '../machine/machine.js'
@@ -29,6 +29,7 @@ import { type GroupRole, WriteDelay } from './log/write-delay.js'
 import { WriteQueue } from './log/write-queue.js'
 import { Departures } from './members/departures.js'
 import { PageConditions } from './members/page-condition.js'
+import { reachOf } from './members/reach.js'
 import { Relay } from './members/relay.js'
 import { readMetrics } from './metrics.js'
 import type { HostOptions } from './options.js'
@@ -36,12 +37,12 @@ import { Outputs } from './outputs.js'
 import { PageSide } from './page/calls.js'
 import { Loading } from './page/loading.js'
 import { Presence } from './presence/presence.js'
-import { linksForChannels, linksForPresence } from './replica-neighbours.js'
+import { linksForChannels, linksForPresence, type NeighbourParts } from './replica-neighbours.js'
 import { Shutdown } from './shutdown.js'
 import { HostTiming, timingOf } from './timing/timing.js'
 import { Turns } from './turns.js'
 import { type Abilities, productAbilities } from './wire/abilities.js'
-import { type Peer, Peers } from './wire/peers.js'
+import { type Peer, Peers, type PeersListener } from './wire/peers.js'
 import { Refusals } from './wire/refusals.js'
 
 /**
@@ -77,6 +78,7 @@ export class HostParts {
   readonly departures: Departures
   readonly conditions: PageConditions
   readonly relay: Relay
+  readonly neighbours: NeighbourParts
   readonly leadership: Leadership
   readonly inherited: InheritedLosses
   readonly history: OwnHistory
@@ -92,33 +94,26 @@ export class HostParts {
     const abilities = { ...productAbilities, ...options.abilities }
     this.networks = [...options.networks, options.relays, options.fallback].filter((network) => network !== undefined)
     this.log = new EventLog(clock, options.emit)
-    this.turns = new Turns(this)
-    this.inbox = new Inbox(this)
-    this.outputs = new Outputs(this)
-    this.housekeeping = new Housekeeping(this)
-    this.admission = new Admission(this)
-    this.lastState = new LastState(this)
-    this.shutdown = new Shutdown(this)
-    this.historyActions = new HistoryActions(this)
 
     const { snapshotSizes = defaultSnapshotSizes } = options
     const snapshot = stored.groups.get(roomGroup)?.snapshot ?? null
     this.stateMachine = new StateMachine(snapshot, snapshotSizes, abilities.canApply)
     const timing = timingOf((this.machine.settings ?? defaultSettings).timing)
     this.raft = createRaft(options, this.stateMachine, timing, snapshotSizes.chunkBytes)
+    const failed = (error: unknown) => this.shutdown.fail(storageFailure(error, 'the log could not be written'))
+    this.proof = new LifeProof(storage, clock, failed)
+    this.turns = this.#createTurns()
     this.clusterClock = new ClusterClock(this.raft.lastTime, this.turns.now)
     this.peers = new Peers(
       self,
       stored.lineage,
       () => this.turns.now.monotonic,
-      this.inbox,
+      this.#peersListener(),
       abilities,
       () => clock.now().monotonic,
     )
     this.peers.configured(this.raft.configuration)
 
-    const failed = (error: unknown) => this.shutdown.fail(storageFailure(error, 'the log could not be written'))
-    this.proof = new LifeProof(storage, clock, failed)
     const writeDelay = new WriteDelay()
     this.writeQueue = new WriteQueue(this.proof, clock, {
       lingerFor: () => writeDelay.lingerFor(this.role),
@@ -140,18 +135,20 @@ export class HostParts {
       },
     })
     this.relay = new Relay(this.context, options.relays ?? null)
+    this.neighbours = { options, peers: this.peers, relay: this.relay, isStopped: () => this.shutdown.isStopped }
     const life = self.incarnation.counter
-    this.presence = new Presence({ life, links: linksForPresence(this), clock, emit: options.emit })
+    this.presence = new Presence({ life, links: linksForPresence(this.neighbours), clock, emit: options.emit })
     this.channels = new Channels({
       life,
-      links: linksForChannels(this),
+      links: linksForChannels(this.neighbours),
       now: () => clock.now().monotonic,
       emit: (news) => options.emit({ type: 'channel', news }),
     })
+    const { log, turns, raft, stateMachine, clusterClock, writeQueue, peers, refusals, context } = this
     this.page = new PageSide(this.context, {
       state: options.state,
       tokenFloor: options.tokenFloor,
-      metrics: () => readMetrics(this),
+      metrics: () => readMetrics({ raft, stateMachine, context, peers, refusals, writeQueue, turns }),
       recover: (reply, founds) => this.history.recovery.begin(reply, founds),
       merges: options.merges ?? null,
       lineage: () => this.history.lineage,
@@ -161,11 +158,104 @@ export class HostParts {
       log: this.log,
     })
     this.loading = new Loading(this.context)
+
+    const { networks, departures, inherited, conditions, leadership, relay, presence, channels, page, loading } = this
+    this.shutdown = new Shutdown({
+      options,
+      networks,
+      turns,
+      writeQueue,
+      peers,
+      presence,
+      page,
+      failRecovery: (failure) => this.history.recovery.fail({ ok: false, failure }),
+    })
+    const { shutdown } = this
+    this.historyActions = new HistoryActions({
+      options,
+      log,
+      turns,
+      shutdown,
+      raft,
+      stateMachine,
+      clusterClock,
+      writeQueue,
+      peers,
+      conditions,
+      inherited,
+      page,
+      history: () => this.history,
+      askToBeAdmitted: () => this.admission.ask(peers.all()),
+    })
     this.history = this.#createHistory()
     this.timing = new HostTiming(this.context, timing, {
       after: options.idleAfter ?? defaultIdleAfter,
       isWaiting: () => this.page.isWaiting,
       woke: () => this.leadership.leases.expectRequests(),
+    })
+
+    const { history } = this
+    const isActingLeader = () => this.isActingLeader
+    this.admission = new Admission({ options, turns, shutdown, raft, stateMachine, peers, refusals, history, page })
+    this.lastState = new LastState({ options, raft, stateMachine, peers, history })
+    const { admission, lastState } = this
+    this.housekeeping = new Housekeeping({
+      options,
+      turns,
+      admission,
+      raft,
+      peers,
+      departures,
+      conditions,
+      relay,
+      leadership,
+      history,
+      presence,
+      channels,
+      page,
+      loading,
+      timing: this.timing,
+      isActingLeader,
+      reachOf: (peerId) => reachOf(peerId, peers, relay),
+    })
+    this.outputs = new Outputs({
+      options,
+      turns,
+      raft,
+      stateMachine,
+      clusterClock,
+      writeQueue,
+      peers,
+      departures,
+      conditions,
+      leadership,
+      inherited,
+      history,
+      page,
+      timing: this.timing,
+      isActingLeader,
+    })
+    this.inbox = new Inbox({
+      options,
+      log,
+      turns,
+      housekeeping: this.housekeeping,
+      admission,
+      lastState,
+      raft,
+      peers,
+      refusals,
+      departures,
+      conditions,
+      relay,
+      leadership,
+      history,
+      presence,
+      channels,
+      page,
+      loading,
+      timing: this.timing,
+      isActingLeader,
     })
   }
 
@@ -186,6 +276,52 @@ export class HostParts {
    */
   get isActingLeader(): boolean {
     return this.leadership.leading && !this.history.recovery.isStandingBy
+  }
+
+  #createTurns(): Turns {
+    const { options, raft, stateMachine, proof } = this
+    return new Turns({
+      options,
+      raft,
+      stateMachine,
+      proof,
+      isStopped: () => this.shutdown.isStopped,
+      isLeaving: () => this.shutdown.isLeaving,
+      isVoter: () => this.role.isVoter,
+      isStandingBy: () => this.history.recovery.isStandingBy,
+      finish: () => this.#finishTurn(),
+      housekeepingAt: () => this.housekeeping.dueAt,
+      extraSleep: () => this.housekeeping.extraSleep,
+      deadlineIn: () => (this.leadership.leading ? this.leadership.dueIn : null),
+      paused: (since) => {
+        if (this.leadership.leading) this.leadership.paused(since)
+      },
+      stalled: (ms) => this.timing.stalled(ms),
+      fail: (failure) => this.shutdown.fail(failure),
+    })
+  }
+
+  #finishTurn(): boolean {
+    this.housekeeping.run()
+    this.outputs.handle()
+    const { ending } = this.history
+    if (ending) this.historyActions.leave(ending)
+    return !ending
+  }
+
+  /** The inbox needs the peers, so it is created after them. */
+  #peersListener(): PeersListener {
+    return {
+      met: (peer) => this.inbox.met(peer),
+      unreachable: (peer, reason) => this.inbox.unreachable(peer, reason),
+      roomFound: (lineage) => this.inbox.roomFound(lineage),
+      refused: (refusal) => this.inbox.refused(refusal),
+      dropped: (reason) => this.inbox.dropped(reason),
+      strangerMet: (stranger) => this.inbox.strangerMet(stranger),
+      claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),
+      channelItem: (peer, item) => this.inbox.channelItem(peer, item),
+      replicated: (peer, body) => this.inbox.replicated(peer, body),
+    }
   }
 
   #createHistory(): OwnHistory {

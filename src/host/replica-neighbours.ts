@@ -3,14 +3,24 @@
  * they do not wake an idle room.
  */
 import type { ChannelLinks } from './channels/routes.js'
-import type { HostParts } from './parts.js'
+import type { Relay } from './members/relay.js'
+import type { HostOptions } from './options.js'
 import type { PresenceLinks } from './presence/presence.js'
 import type { Neighbours } from './variables/variables.js'
+import type { Peers } from './wire/peers.js'
 
-export function neighboursForVariables({ options, peers, relay, shutdown }: HostParts): Neighbours {
+export interface NeighbourParts {
+  readonly options: Pick<HostOptions, 'self'>
+  readonly peers: Pick<Peers, 'buffered' | 'channels' | 'replicas'>
+  readonly relay: Pick<Relay, 'isLinkedTo' | 'linkedWithNeighbours' | 'routesTo'>
+  /** True once the host has ended. */
+  readonly isStopped: () => boolean
+}
+
+export function neighboursForVariables({ options, peers, relay, isStopped }: NeighbourParts): Neighbours {
   return {
     self: options.self.peerId,
-    all: () => (shutdown.isStopped ? [] : peers.replicas.all()),
+    all: () => (isStopped() ? [] : peers.replicas.all()),
     hears: (peerId) => peers.replicas.hears(peerId),
     send: (to, lane, body) => peers.replicas.send(to, lane, body),
     buffered: (to) => peers.buffered(to, 'control') + peers.buffered(to, 'bulk'),
@@ -19,10 +29,10 @@ export function neighboursForVariables({ options, peers, relay, shutdown }: Host
   }
 }
 
-export function linksForPresence({ options, peers, relay, shutdown }: HostParts): PresenceLinks {
+export function linksForPresence({ options, peers, relay, isStopped }: NeighbourParts): PresenceLinks {
   return {
     self: options.self.peerId,
-    all: () => (shutdown.isStopped ? [] : peers.replicas.all()),
+    all: () => (isStopped() ? [] : peers.replicas.all()),
     hears: (peerId) => peers.replicas.hears(peerId),
     send: (to, body) => peers.replicas.send(to, 'control', body),
     buffered: (to) => peers.buffered(to, 'control'),
@@ -30,7 +40,7 @@ export function linksForPresence({ options, peers, relay, shutdown }: HostParts)
   }
 }
 
-export function linksForChannels({ options, peers, relay }: HostParts): ChannelLinks {
+export function linksForChannels({ options, peers, relay }: NeighbourParts): ChannelLinks {
   return {
     self: options.self.peerId,
     known: () => [...peers.channels.all(), ...relay.linkedWithNeighbours],

@@ -1,16 +1,35 @@
 /** How a host ends: it leaves the room, fails, or its history has ended. */
+
+import type { Network } from '../network/link.js'
 import type { Failure } from '../shared/failure.js'
-import type { HostParts } from './parts.js'
+import type { WriteQueue } from './log/write-queue.js'
+import type { HostOptions } from './options.js'
+import type { PageSide } from './page/calls.js'
+import type { Presence } from './presence/presence.js'
+import type { Turns } from './turns.js'
+import type { Peers } from './wire/peers.js'
 
 /** The answer to calls of a page whose peer has left. */
 export const left: Failure = { code: 'room-left', message: 'this peer has left the room' }
 
+export interface ShutdownParts {
+  readonly options: Pick<HostOptions, 'emit' | 'listener' | 'relays' | 'self' | 'storage'>
+  readonly turns: Pick<Turns, 'run' | 'stop'>
+  readonly writeQueue: Pick<WriteQueue, 'stop'>
+  readonly peers: Pick<Peers, 'all' | 'drain' | 'send'>
+  readonly presence: Pick<Presence, 'stop'>
+  readonly page: Pick<PageSide, 'fail' | 'goodbye'>
+  readonly networks: readonly Pick<Network, 'close'>[]
+  /** Rejects the calls of `recover()` that wait. */
+  failRecovery(failure: Failure): void
+}
+
 export class Shutdown {
-  readonly #parts: HostParts
+  readonly #parts: ShutdownParts
   #isStopped = false
   #isLeaving = false
 
-  constructor(parts: HostParts) {
+  constructor(parts: ShutdownParts) {
     this.#parts = parts
   }
 
@@ -56,9 +75,9 @@ export class Shutdown {
   /** Rejects everything that waits, and stops. */
   stop(failure: Failure | null): void {
     if (this.#isStopped) return
-    const { history, page } = this.#parts
+    const { page } = this.#parts
     const reason = failure ?? left
-    history.recovery.fail({ ok: false, failure: reason })
+    this.#parts.failRecovery(reason)
     page.fail(reason)
     this.end(failure)
   }

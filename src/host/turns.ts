@@ -3,10 +3,13 @@
  * of the page or a timer, and ends when the core has no more output.
  */
 import { defaultSettings } from '../machine/settings.js'
-import { internalFailure } from '../shared/failure.js'
+import type { Raft } from '../raft/raft.js'
+import { type Failure, internalFailure } from '../shared/failure.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import { failureIn } from './failure.js'
-import type { HostParts } from './parts.js'
+import type { LifeProof } from './log/life-proof.js'
+import type { StateMachine } from './log/state-machine.js'
+import type { HostOptions } from './options.js'
 
 /** A gap between two turns that is longer than this, ms, means that the thread or machine slept. */
 const pauseAfter = 1_000
@@ -15,8 +18,35 @@ const stalledFrom = 20
 /** After a stall the host reads messages for this long, ms, before an election time-out may fire. */
 const readsFirstFor = 10
 
+export interface TurnsParts {
+  readonly options: Pick<HostOptions, 'clock' | 'inMemory' | 'soon'>
+  readonly raft: Pick<Raft, 'stall' | 'tick' | 'ticksUntilDue'>
+  readonly stateMachine: Pick<StateMachine, 'machine'>
+  readonly proof: Pick<LifeProof, 'isGiven'>
+  isStopped(): boolean
+  /** True from the goodbyes on. */
+  isLeaving(): boolean
+  isVoter(): boolean
+  /** N3: true while `recover()` decides on a new history. The core gets no ticks then. */
+  isStandingBy(): boolean
+  /** Carries out what follows from the turn. Returns false if this peer's history has ended. */
+  finish(): boolean
+  /** When housekeeping runs next, ms of the monotonic clock. */
+  housekeepingAt(): number
+  /** How much longer this host sleeps between two turns than in a busy room, ms. */
+  extraSleep(): number
+  /** The time until the leader's next deadline, ms. `null`: there is none, or this peer does not lead. */
+  deadlineIn(): number | null
+  /** This host was away since then, for so long that a leader may have been replaced. */
+  paused(since: Instant): void
+  /** The thread stalled for this long, ms. */
+  stalled(ms: number): void
+  /** A turn has thrown. */
+  fail(failure: Failure): void
+}
+
 export class Turns {
-  readonly #parts: HostParts
+  readonly #parts: TurnsParts
   #now: Instant
   /** The core has received its ticks up to this time, ms of the monotonic clock. */
   #tickedAt: number
@@ -31,7 +61,7 @@ export class Turns {
   #pauses = 0
   #longestStall = 0
 
-  constructor(parts: HostParts) {
+  constructor(parts: TurnsParts) {
     this.#parts = parts
     this.#now = parts.options.clock.now()
     this.#tickedAt = this.#now.monotonic
@@ -72,8 +102,8 @@ export class Turns {
   }
 
   #begin(input: () => void, then: () => void): void {
-    const { shutdown, proof } = this.#parts
-    if (shutdown.isStopped) return
+    const { proof } = this.#parts
+    if (this.#parts.isStopped()) return
     if (this.#isInTurn) {
       input()
       return
@@ -85,7 +115,7 @@ export class Turns {
       input()
       then()
     } catch (error) {
-      shutdown.fail(failureIn(error) ?? internalFailure(error))
+      this.#parts.fail(failureIn(error) ?? internalFailure(error))
     } finally {
       this.#isInTurn = false
     }
@@ -96,17 +126,13 @@ export class Turns {
    * all the same, and no other tab can take over a log in memory.
    */
   get #needsProof(): boolean {
-    const { role, shutdown, options } = this.#parts
-    return role.isVoter && !shutdown.isLeaving && options.inMemory !== true
+    const parts = this.#parts
+    return parts.isVoter() && !parts.isLeaving() && parts.options.inMemory !== true
   }
 
   #finish(): void {
-    const { housekeeping, outputs, history, historyActions } = this.#parts
     this.#isGathering = false
-    housekeeping.run()
-    outputs.handle()
-    if (history.ending) historyActions.leave(history.ending)
-    else this.#setTimer()
+    if (this.#parts.finish()) this.#setTimer()
   }
 
   /**
@@ -114,17 +140,17 @@ export class Turns {
    * meanwhile are dropped.
    */
   #readClocks(): void {
-    const { options, housekeeping, leadership, history, raft } = this.#parts
+    const { options, raft } = this.#parts
     const before = this.#now
     this.#now = options.clock.now()
     const gap = elapsedAtMost(before, this.#now)
-    if (gap > pauseAfter + housekeeping.extraSleep) this.#pauses += 1
+    if (gap > pauseAfter + this.#parts.extraSleep()) this.#pauses += 1
     // If the wall clock was set back, all leases would last longer by as much. So they start again.
     const setBack = before.wall - this.#now.wall
-    if (Math.max(gap, setBack) > this.#leaderGapMax() && leadership.leading) leadership.paused(before)
+    if (Math.max(gap, setBack) > this.#leaderGapMax()) this.#parts.paused(before)
     const ticks = Math.max(0, Math.floor(this.#now.monotonic - this.#tickedAt))
     this.#tickedAt += ticks
-    if (history.recovery.isStandingBy) return
+    if (this.#parts.isStandingBy()) return
     if (this.#readsFirst()) raft.stall(ticks)
     else raft.tick(ticks)
   }
@@ -150,7 +176,7 @@ export class Turns {
 
   #noteStall(ms: number): void {
     this.#longestStall = Math.max(this.#longestStall, ms)
-    this.#parts.timing.stalled(ms)
+    this.#parts.stalled(ms)
   }
 
   /**
@@ -158,15 +184,15 @@ export class Turns {
    * turns of an idle room does not count.
    */
   #leaderGapMax(): number {
-    const { machine, housekeeping } = this.#parts
-    return (machine.settings ?? defaultSettings).timing.electionMin + housekeeping.extraSleep
+    const { machine } = this.#parts.stateMachine
+    return (machine.settings ?? defaultSettings).timing.electionMin + this.#parts.extraSleep()
   }
 
   #setTimer(): void {
     if (this.#readingFirst !== null) return
-    const { housekeeping, leadership, raft, options } = this.#parts
-    const housekeepingIn = housekeeping.dueAt - this.#now.monotonic
-    const deadlineIn = leadership.leading ? (leadership.dueIn ?? housekeepingIn) : housekeepingIn
+    const { raft, options } = this.#parts
+    const housekeepingIn = this.#parts.housekeepingAt() - this.#now.monotonic
+    const deadlineIn = this.#parts.deadlineIn() ?? housekeepingIn
     const wait = Math.max(1, Math.min(housekeepingIn, deadlineIn, raft.ticksUntilDue()))
     const at = this.#now.monotonic + wait
     if (this.#timer && this.#timer.at <= at && this.#timer.at > this.#now.monotonic) return
