@@ -2,6 +2,8 @@
 import { join } from 'node:path'
 import { readOptions } from '../scripts/command-line.js'
 import { root } from '../scripts/tree.js'
+import type { Release } from '../test/released/builds.js'
+import { releaseNamed } from './release.js'
 
 export const placeNames = ['one-browser', 'three-browsers'] as const
 export type PlaceName = (typeof placeNames)[number]
@@ -40,9 +42,13 @@ export interface BenchArguments {
   /** How long an idle room is watched, s. */
   readonly seconds: number
   readonly out: string
+  /** The release that is measured beside today's code. */
+  readonly beside: Release | null
+  /** The folder that the plots are written to. */
+  readonly plots: string | null
 }
 
-const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--out FILE]`
+const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--beside 0.2.0] [--plots DIR] [--out FILE]`
 
 /** Selects all places and sections unless some are named. An unknown argument ends the process. */
 export function readArguments(): BenchArguments {
@@ -52,6 +58,8 @@ export function readArguments(): BenchArguments {
       rounds: { type: 'string', default: '12' },
       seconds: { type: 'string', default: '20' },
       out: { type: 'string', default: join(root, 'bench/results/latest.json') },
+      beside: { type: 'string' },
+      plots: { type: 'string' },
     },
     numbers: ['rounds', 'seconds'],
     names,
@@ -67,5 +75,7 @@ export function readArguments(): BenchArguments {
     rounds: Number(values.rounds),
     seconds: Number(values.seconds),
     out: values.out,
+    beside: values.beside === undefined ? null : releaseNamed(values.beside),
+    plots: values.plots ?? null,
   }
 }

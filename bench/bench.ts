@@ -1,6 +1,6 @@
 /**
- * `npm run bench [-- PARTS] [--rounds N] [--seconds S] [--out FILE]` measures the library, and the
- * machine without it in the same run. README.md explains the rows.
+ * `npm run bench [-- PARTS] [--rounds N] [--seconds S] [--beside RELEASE] [--plots DIR] [--out FILE]`
+ * measures the library, and the machine without it in the same run. README.md explains the rows.
  */
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -10,6 +10,7 @@ import { ensureChromium } from '../scripts/chromium.js'
 import type { Site } from '../scripts/site.js'
 import { root } from '../scripts/tree.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
+import { beside } from './beside.js'
 import { benchChannel } from './channel.js'
 import { benchContention } from './contention.js'
 import { benchFailover } from './failover.js'
@@ -19,6 +20,7 @@ import { benchJoining } from './joining.js'
 import { benchKeeper } from './keeper.js'
 import { benchNode } from './node.js'
 import { openPlace, type Place } from './place.js'
+import { writePlots } from './plot.js'
 import { benchPouring } from './pouring.js'
 import { benchRaft } from './raft.js'
 import { benchRejoin } from './rejoin.js'
@@ -60,6 +62,7 @@ async function main(args: BenchArguments): Promise<void> {
     printPart(part)
   }
   let site: Site | null = null
+  let releasedSite: Site | null = null
   try {
     if (args.cores.includes('raft')) add(benchRaft())
     if (args.cores.includes('replica')) add(benchReplica())
@@ -69,14 +72,17 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (browser) {
       site = await openSite(join(folder, 'site'))
-      const surroundings = { folder, executablePath: browser.path, url: site.url }
+      releasedSite = args.beside && (await openSite(join(folder, 'released-site'), args.beside))
+      const surroundings = { folder, executablePath: browser.path, url: site.url, releasedUrl: releasedSite?.url }
       for (const name of args.places) add(await benchPlace(name, args, surroundings))
     }
   } finally {
     await site?.close()
+    await releasedSite?.close()
   }
   machine.load.end = load()
   write(args, begun, machine, parts)
+  if (args.plots !== null) writePlots(args.plots, parts)
   console.log(`\n${((Date.now() - begun.getTime()) / 1_000).toFixed(0)} s; load ${machine.load.end}; ${args.out}`)
   if (parts.some(({ problems }) => problems.length > 0)) process.exitCode = 1
 }
@@ -85,6 +91,8 @@ interface Surroundings {
   readonly folder: string
   readonly executablePath: string
   readonly url: string
+  /** The same pages with the release of `--beside`. */
+  readonly releasedUrl: string | undefined
 }
 
 type Section = (place: Place) => Promise<Partial<Part>>
@@ -94,11 +102,12 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
   const { rounds, seconds } = args
   const wants = (section: BenchArguments['sections'][number]) => args.sections.includes(section)
   let part: Part = { id, title: titles[id], rows: [], tables: [], notes: [], problems: [] }
-  const add = ({ rows = [], tables = [], notes = [], problems = [] }: Partial<Part>) => {
+  const add = ({ rows = [], tables = [], growth = [], notes = [], problems = [] }: Partial<Part>) => {
     part = {
       ...part,
       rows: [...part.rows, ...rows],
       tables: [...(part.tables ?? []), ...tables],
+      growth: [...(part.growth ?? []), ...growth],
       notes: [...part.notes, ...notes],
       problems: [...part.problems, ...problems],
     }
@@ -107,26 +116,34 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     const wanted = sections.filter((section) => section !== false)
     if (wanted.length === 0) return
     let place: Place | null = null
+    let released: Place | null = null
     try {
       place = await openPlace({ id, plain, ...surroundings })
-      for (const section of wanted) add(await section(place))
+      const { releasedUrl: url } = surroundings
+      if (url) released = await openPlace({ id, plain, ...surroundings, url, release: args.beside })
+      for (const section of wanted) {
+        const present = await section(place)
+        if (!released?.release) add(present)
+        else add(beside(present, released.release, await section(released).catch(problemOf)))
+      }
     } catch (error) {
-      add({ problems: [reasonOf(error)] })
+      add(problemOf(error))
     } finally {
       await place?.close()
+      await released?.close()
     }
   }
   await run(false, [
     wants('steady') && ((place) => steady(place, rounds)),
     wants('variables') && ((place) => benchVariables(place, rounds * 20)),
-    wants('channel') && id === 'three-browsers' && ((place) => benchChannel(place, rounds * 20)),
+    wants('channel') && id === 'three-browsers' && presentOnly('channel', (place) => benchChannel(place, rounds * 20)),
     wants('contention') && ((place) => benchContention(place, rounds)),
     wants('failover') && ((place) => benchFailover(place, rounds, ['close', 'crash'])),
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
     wants('rejoin') && ((place) => benchRejoin(place, rounds)),
     wants('joining') && ((place) => benchJoining(place, rounds)),
     wants('secret') && ((place) => benchSecret(place, rounds)),
-    wants('transfer') && id === 'three-browsers' && ((place) => benchTransfer(place, rounds)),
+    wants('transfer') && id === 'three-browsers' && presentOnly('transfer', (place) => benchTransfer(place, rounds)),
   ])
   for (const section of ['channel', 'transfer'] as const)
     if (wants(section) && id === 'one-browser') add({ notes: [`${section} is measured in three-browsers only`] })
@@ -136,6 +153,15 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('idle') && ((place) => benchIdle(place, seconds)),
   ])
   return part
+}
+
+/** For a section that calls what no release has. */
+function presentOnly(name: string, section: Section): Section {
+  return async (place) => (place.release ? { notes: [`has no API for the section ${name}`] } : section(place))
+}
+
+function problemOf(error: unknown): Partial<Part> {
+  return { problems: [reasonOf(error)] }
 }
 
 async function steady(place: Place, rounds: number): Promise<Partial<Part>> {

@@ -8,6 +8,7 @@ import { type BrowserContext, chromium } from '@playwright/test'
 import { chromiumArgs } from '../scripts/chromium.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import { Chromium } from '../test/browser-chaos/chromium.js'
+import type { Release } from '../test/released/builds.js'
 import type { PlaceName } from './arguments.js'
 import type { PageJoinOptions } from './page/protocol.js'
 import { within } from './waiting.js'
@@ -18,6 +19,8 @@ export interface Place {
   readonly contexts: readonly BrowserContext[]
   readonly joinOptions: PageJoinOptions
   readonly url: string
+  /** The release that the pages run, or null for today's code. */
+  readonly release: Release | null
   close(): Promise<void>
 }
 
@@ -32,10 +35,13 @@ export interface PlaceOptions {
    * then hidden and throttled, and pages can be frozen.
    */
   readonly plain?: boolean
+  /** The release that the pages at `url` run. */
+  readonly release?: Release | null
 }
 
 /** Starts each browser as a process with its own profile on disk. */
-export async function openPlace({ id, executablePath, url, folder, plain = false }: PlaceOptions): Promise<Place> {
+export async function openPlace(options: PlaceOptions): Promise<Place> {
+  const { id, executablePath, url, folder, plain = false, release = null } = options
   const contexts: BrowserContext[] = []
   const processes: Chromium[] = []
   const signaling =
@@ -47,7 +53,7 @@ export async function openPlace({ id, executablePath, url, folder, plain = false
   }
   try {
     for (let i = 0; i < (id === 'one-browser' ? 1 : 3); i += 1) {
-      const profile = join(folder, `${id}-${plain ? 'plain-' : ''}${i}`)
+      const profile = join(folder, release ?? 'present', `${id}-${plain ? 'plain-' : ''}${i}`)
       mkdirSync(profile, { recursive: true })
       if (plain) {
         const started = await Chromium.start(executablePath, profile)
@@ -61,5 +67,5 @@ export async function openPlace({ id, executablePath, url, folder, plain = false
     await close()
     throw error
   }
-  return { id, contexts, joinOptions: signaling ? { signaling: signaling.url } : {}, url, close }
+  return { id, contexts, joinOptions: signaling ? { signaling: signaling.url } : {}, url, release, close }
 }

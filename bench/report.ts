@@ -1,4 +1,5 @@
 /** Prints the results as tables. */
+import { ratioOf } from './beside.js'
 import type { Aim, Limit, Machine, Part, Row } from './result.js'
 import { median, percentile } from './samples.js'
 
@@ -12,7 +13,9 @@ export function printMachine({ cpus, cpu, node, chromium, disk, load }: Machine)
 
 export function printPart({ title, rows, tables = [], notes, problems }: Part): void {
   console.log(`\n${title}`)
-  if (rows.length > 0) printTable([head, ...rows.map(cellsOf)])
+  const release = rows.find(({ beside }) => beside)?.beside?.release
+  const besideHead = release === undefined ? [] : [`${release}: p50`, 'p50 / limit', `now / ${release}`]
+  if (rows.length > 0) printTable([[...head, ...besideHead], ...rows.map((row) => [...cellsOf(row), ...besideOf(row)])])
   for (const table of tables) printTable([table.head, ...table.rows])
   for (const note of notes) console.log(`  ${note}`)
   for (const problem of problems) console.log(`  problem: ${problem}`)
@@ -30,6 +33,12 @@ function cellsOf({ label, samples, limit, aim }: Row): Cells {
     aim ? textOf(aim) : '',
     aim ? verdict(p50, aim, limit) : '',
   ]
+}
+
+function besideOf({ samples, beside }: Row): Cells {
+  if (!beside) return []
+  const p50 = median(beside.samples)
+  return [ms(p50), beside.limit ? (p50 / beside.limit.ms).toFixed(1) : '', ratioOf(median(samples), p50)]
 }
 
 function textOf(aim: Aim): string {
@@ -54,7 +63,7 @@ function ms(value: number): string {
 /** Numbers to the right, words to the left. */
 function printTable(table: readonly Cells[]): void {
   const widths = (table[0] ?? []).map((_cell, column) => Math.max(...table.map((cells) => cells[column]?.length ?? 0)))
-  const isNumber = (column: number) => (column > 0 && column < 4) || column === 5
+  const isNumber = (column: number) => table.slice(1).every((cells) => /^[-\d.,]*$/.test(cells[column] ?? ''))
   for (const cells of table) {
     const line = cells.map((cell, column) => {
       const width = widths[column] ?? 0

@@ -16,6 +16,8 @@ export interface Row {
   readonly samples: readonly number[]
   readonly limit?: Limit
   readonly aim?: Aim
+  /** The same row of a release, in the same run. */
+  readonly beside?: { readonly release: string; readonly samples: readonly number[]; readonly limit?: Limit }
 }
 
 /** Formatted results that are not times in ms. */
@@ -24,11 +26,31 @@ export interface Table {
   readonly rows: readonly (readonly string[])[]
 }
 
+/** A size and the cost at that size. */
+export type Point = readonly [size: number, cost: number]
+
+/** How a cost grows with a size. `--plots` draws each into a file of its own. */
+export interface Growth {
+  /** The file's name without `.svg`, as in `rooms-heap`. */
+  readonly id: string
+  /** As in `Heap of a page`. */
+  readonly title: string
+  /** What the size counts, as in `rooms in the page`. */
+  readonly size: string
+  /** The unit of the cost, as in `MB`. */
+  readonly unit: string
+  /** In the order of their sizes. */
+  readonly points: readonly Point[]
+  /** The same of a release, in the same run. */
+  readonly beside?: { readonly release: string; readonly points: readonly Point[] }
+}
+
 export interface Part {
   readonly id: string
   readonly title: string
   readonly rows: readonly Row[]
   readonly tables?: readonly Table[]
+  readonly growth?: readonly Growth[]
   /** What a reader needs to know of these numbers. */
   readonly notes: readonly string[]
   /** What went wrong: rounds that were lost, steps that did not end. */

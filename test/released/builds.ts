@@ -8,6 +8,8 @@ import process from 'node:process'
 import { promisify } from 'node:util'
 import { root } from '../../scripts/tree.js'
 
+const run = promisify(execFile)
+
 /** By commit, since a clone may lack the tags. `machineVersion`: the highest one that the release can apply. */
 export const releases = {
   '0.1.0': { commit: 'd51882b6041db68de37746f6750a97c58701c2ec', machineVersion: 2 },
@@ -23,6 +25,14 @@ export function isInHistory(release: Release): boolean {
   return spawnSync('git', ['cat-file', '-e', releases[release].commit], { cwd: root }).status === 0
 }
 
+/** Writes the files of the release into that folder, which must exist. */
+export async function checkOut(release: Release, folder: string): Promise<void> {
+  // An index of its own leaves that of the checkout alone.
+  const options = { cwd: root, env: { ...process.env, GIT_INDEX_FILE: join(folder, 'index') } }
+  await run('git', ['read-tree', releases[release].commit], options)
+  await run('git', ['checkout-index', '--all', `--prefix=${folder}/`], options)
+}
+
 /** Resolves with the path of the release's `dist` folder, which is cached until the next `npm ci`. */
 export async function buildRelease(release: Release): Promise<string> {
   const { commit } = releases[release]
@@ -31,12 +41,8 @@ export async function buildRelease(release: Release): Promise<string> {
   // Outside node_modules, where the compiler would take the sources for a library.
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'comity-release-')))
   const partial = `${dist}.${process.pid}`
-  const run = promisify(execFile)
   try {
-    // An index of its own leaves that of the checkout alone.
-    const options = { cwd: root, env: { ...process.env, GIT_INDEX_FILE: join(folder, 'index') } }
-    await run('git', ['read-tree', commit], options)
-    await run('git', ['checkout-index', '--all', `--prefix=${folder}/`], options)
+    await checkOut(release, folder)
     await symlink(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction')
     await run(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: folder })
     await cp(join(folder, 'dist'), partial, { recursive: true })
