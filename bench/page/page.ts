@@ -3,6 +3,7 @@
  * here, in the page.
  */
 import { join, type Lock, type Party, type Room } from '../../src/index.js'
+import { claim, type EndClaim } from './claims.js'
 import { BareLine, channelOf, type Line, throughWorkers } from './lines.js'
 import { Probe } from './probe.js'
 import type { BenchApi, Failover, Hold, Means, PageJoinOptions, Rejoined, TurnPlan } from './protocol.js'
@@ -30,6 +31,7 @@ const queued = new Map<string, Promise<number>>()
 const probe = new Probe()
 let joined: Room | null = null
 let failover: Promise<Failover> | null = null
+let endClaim: EndClaim | null = null
 let yjs: YjsValues | null = null
 let provider: SharedValues | null = null
 let channel: Line | null = null
@@ -198,6 +200,10 @@ window.bench = {
   async acquire(name, lease) {
     held.set(name, await room().locks.acquire(name, lease === undefined ? {} : { lease }))
   },
+  async claim(kind) {
+    endClaim = await claim(room(), kind)
+  },
+  endClaim: () => opened(endClaim)(),
   async queueFor(name) {
     const grant = room().locks.acquire(name)
     const granted = grant.then((lock) => {

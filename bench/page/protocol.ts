@@ -24,6 +24,9 @@ export interface BenchApi {
   acquireAndRelease(count: number): Promise<{ acquire: number[]; release: number[] }>
   /** `lease`: how long the lock outlives a silent page, ms; the room's own by default. */
   acquire(name: string, lease?: number): Promise<void>
+  /** Holds or waits until `endClaim`, which rejects if the claim has ended by itself. */
+  claim(kind: ClaimKind): Promise<void>
+  endClaim(): Promise<void>
   /** Resolves once the request is in the queue. */
   queueFor(name: string): Promise<void>
   /** When the lock that was queued for was granted. */
@@ -104,6 +107,9 @@ export interface BenchApi {
   /** The updates of another page's `pour` that this page has seen. */
   seenPouring(means: Means): readonly Seen[]
 }
+
+/** What a page holds or waits for in a quiet room. */
+export type ClaimKind = 'lock' | 'leadership' | 'wait for lock' | 'wait for task'
 
 /** A channel of the room, or a data channel without the library. */
 export type LineName = 'channel' | 'bare'
