@@ -7,9 +7,11 @@ import type { Growth, Part, Point } from './result.js'
 const width = 400
 const height = 290
 /** The edges of the area that the lines lie in, px. The rest holds the title, the legend and the axes' labels. */
-const area = { left: 58, right: width - 30, top: 76, bottom: height - 50 } as const
+const area = { left: 58, right: width - 56, top: 76, bottom: height - 50 } as const
 /** The least distance between two labels of sizes, px: the width of `10,000`. */
 const labelWidth = 40
+/** The least distance between two labels of costs, px: a line of text. */
+const labelHeight = 13
 
 /** The picture has a background of its own, so it is readable also where a page's theme is not the system's. */
 const style = `
@@ -140,7 +142,7 @@ function drawn({ kind, points }: Line, x: Scale, y: Scale): string {
   return `<g class="${kind}">${line}${kind === 'proportion' ? '' : dots.join('')}</g>`
 }
 
-/** The last cost of each measured line, above its point. Of two that would overlap, the lower one goes below. */
+/** The last cost of each measured line, to the right of its point. Of two that would overlap, the lower one moves down. */
 function lastValues(lines: readonly Line[], x: Scale, y: Scale): string[] {
   const ends = lines
     .filter(({ kind }) => kind !== 'proportion')
@@ -148,8 +150,8 @@ function lastValues(lines: readonly Line[], x: Scale, y: Scale): string[] {
     .sort((a, b) => b.cost - a.cost)
   return ends.map(({ kind, size, cost }, i) => {
     const higher = ends[i - 1]
-    const at = y(cost) + (higher && y(cost) - y(higher.cost) < 26 ? 17 : -9)
-    return `<text class="value ${kind}" x="${x(size)}" y="${at}" text-anchor="middle">${costText(cost)}</text>`
+    const at = Math.max(y(cost), higher?.size === size ? y(higher.cost) + labelHeight : 0)
+    return `<text class="value ${kind}" x="${x(size) + 8}" y="${at + 4}">${costText(cost)}</text>`
   })
 }
 
