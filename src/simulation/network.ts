@@ -75,6 +75,9 @@ export class Ether {
   #slow = new Map<string, number>()
   /** By browser: the rate of its line, and until when each direction is busy, ms. */
   readonly #lines = new Map<string, { readonly kbit: number; up: number; down: number }>()
+  #load = 0
+  /** How many links have been opened. */
+  opened = 0
   mischief: Mischief | null = null
   /**
    * The next link that carries a bulk frame breaks during it. Bulk frames are parts of snapshots.
@@ -82,6 +85,8 @@ export class Ether {
   bulkBreaks = false
   /** Whether two pages of different browsers can find each other now. */
   signaling: (a: Station, b: Station) => boolean = () => true
+  /** Whether one of two pages of different browsers dials the other. */
+  isDialed: (a: Station, b: Station) => boolean = () => true
   /** Called for each frame that a host sends. */
   onframe: ((frame: Uint8Array) => void) | null = null
 
@@ -99,9 +104,7 @@ export class Ether {
 
   /** The number of frames on their way, over all links. */
   get load(): number {
-    let load = 0
-    for (const wire of this.#wires.values()) load += wire.load
-    return load
+    return this.#load
   }
 
   /**
@@ -144,6 +147,18 @@ export class Ether {
   /** Breaks the links of these peers. They connect again later. */
   breakLinks(a: string, b: string): void {
     for (const wire of this.#between(a, b)) wire.break()
+  }
+
+  /** One of these peers no longer wants their link, and tells the other. */
+  giveUp(a: string, b: string): void {
+    for (const wire of this.#between(a, b)) wire.giveUp()
+  }
+
+  /** One of these peers has begun to dial the other. */
+  dial(a: string, b: string): void {
+    const all = [...this.#networks]
+    const [one, other] = [a, b].map((peerId) => all.find(({ station }) => station.peerId === peerId))
+    if (one && other) this.#meet(one, other)
   }
 
   slowDown(a: string, b: string, ms: number): void {
@@ -209,7 +224,7 @@ export class Ether {
   #meet(a: SimNetwork, b: SimNetwork): void {
     if (a.station.peerId === b.station.peerId || this.#wires.has(keyOf(a, b))) return
     const sameBrowser = a.station.browser === b.station.browser
-    if (!sameBrowser && (a.station.isResident || b.station.isResident)) return
+    if (!sameBrowser && (a.station.isResident || b.station.isResident || !this.isDialed(a.station, b.station))) return
     if (this.#strangers.has(pairOf(a.station.browser, b.station.browser))) return
     const delay = sameBrowser ? this.#prng.tail(2, 100) : this.#prng.tail(this.#weather.connect, 3_000)
     this.world.after(delay, `meet ${a.name} ${b.name}`, () => {
@@ -230,6 +245,7 @@ export class Ether {
       if (this.#networks.has(a) && this.#networks.has(b)) this.#meet(a, b)
     })
     this.#wires.set(key, wire)
+    this.opened += 1
     wire.open()
   }
 
@@ -246,6 +262,9 @@ export class Ether {
       lostAfter: () => (kind === 'webrtc' ? prng.between(10, lostWithin) : prng.between(0, 20)),
       isBlocked: (from, to) => this.isBlocked(from.peerId, to.peerId),
       sent: (frame) => this.onframe?.(frame),
+      loaded: (frames) => {
+        this.#load += frames
+      },
       breaksUnder: (lane) => this.#breaksUnder(lane),
       // Links inside one worker lose nothing.
       disturb: kind === 'memory' ? null : (end, frame, deliver) => this.#disturb(prng, end, frame, deliver),

@@ -1,6 +1,6 @@
 import type { Claimed } from '../bridge/protocol.js'
 import type { PagePeer } from '../client/page/peer.js'
-import type { PageLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
+import type { OpenLinks, PageLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
 import type { Goodbye } from '../host/page/protocol.js'
 import type { Clock } from '../shared/instant.js'
 import { lifeLockName, lifeOf } from '../shared/life.js'
@@ -94,7 +94,7 @@ export class SimPlatform implements PagePlatform {
     page.onDeath(() => thread.die())
     const port = new SimPort(this.#stage, browser, page, thread)
     this.#lastPort = port
-    const links = Promise.resolve(() => this.#linksOf(thread))
+    const links = Promise.resolve<OpenLinks>((_joining, { peerId }) => this.#linksOf(thread, peerId))
     return new Promise((resolve) => page.post(0, 'worker runs', () => resolve({ port, links })))
   }
 
@@ -110,11 +110,13 @@ export class SimPlatform implements PagePlatform {
     this.#sendGoodbyes(goodbyes, ['broadcast'])
   }
 
-  /** The simulated network links hosts by itself, so the page has no connections to manage. */
-  #linksOf(worker: Thread): PageLinks {
+  /** The simulated network links hosts by itself, so the page at most says which ones it wants. */
+  #linksOf(worker: Thread, peerId: string): PageLinks {
     const stage = this.#stage
     const own = this.#place.browser
     const registrar = stage.registrar?.of(worker) ?? null
+    const seat = stage.mesh?.enter(peerId, own.id)
+    if (seat) worker.onDeath(seat.close)
     const isOther = ({ isWell, peer }: OpenPage) => isWell && peer !== this.#peer
     const others = () => (stage.registrar?.isUp ? stage.pagesReachedBy(own).filter(isOther) : [])
     const isApart = ({ browser }: OpenPage) => stage.ether.isEstranged(browser.id, own.id)
@@ -137,8 +139,8 @@ export class SimPlatform implements PagePlatform {
       // Simulated pages send no signals, so a peer without a link never answers.
       refuseFork: async () => {},
       kick: () => {},
-      setMembers: () => {},
-      close: () => {},
+      setMembers: (members) => seat?.setMembers(members),
+      close: () => seat?.close(),
     }
   }
 

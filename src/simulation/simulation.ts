@@ -22,6 +22,7 @@ import type { RaftChecker } from './checkers/raft.js'
 import type { DeviceClockOptions } from './clock.js'
 import { CheckersByHistory } from './history-checkers.js'
 import { historyKey } from './history-key.js'
+import { SimMesh } from './mesh.js'
 import { Ether, fairWeather, type Weather } from './network.js'
 import type { SimPage } from './page.js'
 import { SimRegistrar } from './registrar.js'
@@ -39,6 +40,8 @@ export interface SimulationOptions extends StageOptions {
   readonly weather: Weather
   /** Whether there is a signaling server. Without one, browsers do not meet. */
   readonly registrar: boolean
+  /** True: pages choose their links as in the product (`mesh.ts`). Default: all pairs are linked. */
+  readonly topology?: boolean
   /** The key of relayed links in a private room (K8). Null in an open room. */
   readonly linkKey: Uint8Array | null
 }
@@ -63,6 +66,7 @@ export class Simulation implements Stage {
   readonly options: SimulationOptions
   readonly ether: Ether
   readonly registrar: SimRegistrar | null
+  readonly mesh: SimMesh | undefined
   readonly browsers: SimBrowser[] = []
   readonly tabs: SimTab[] = []
   /** All hosts that have not stopped. */
@@ -81,6 +85,7 @@ export class Simulation implements Stage {
     this.world = new World(seed, trace)
     this.ether = new Ether(this.world, this.options.weather)
     this.registrar = this.options.registrar ? new SimRegistrar(this.world) : null
+    this.mesh = this.options.topology ? new SimMesh(this.world, this.ether) : undefined
     this.ether.signaling = () => this.registrar?.isUp ?? false
     this.ether.onframe = (frame) => coverFrame(this.world.coverage, frame)
     this.logMatching = new LogMatchingChecker(this.world)

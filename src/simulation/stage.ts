@@ -11,6 +11,7 @@ import type { Clock } from '../shared/instant.js'
 import type { Storage } from '../storage/storage.js'
 import type { LockService } from '../tabs/browser.js'
 import type { SimBrowser } from './browser.js'
+import type { SimMesh } from './mesh.js'
 import type { Ether } from './network.js'
 import type { SimRegistrar } from './registrar.js'
 import type { Thread } from './thread.js'
@@ -54,6 +55,8 @@ export interface Stage {
   readonly world: World
   readonly ether: Ether
   readonly registrar: SimRegistrar | null
+  /** Absent if all pairs of browsers are linked. */
+  readonly mesh?: SimMesh | undefined
   readonly options: StageOptions
   /** The open pages that signals and goodbyes of this browser reach. */
   pagesReachedBy(browser: SimBrowser): readonly OpenPage[]

@@ -13,6 +13,8 @@ export interface Conditions {
   readonly lostAfter: () => number
   readonly isBlocked: (from: Station, to: Station) => boolean
   readonly sent: (frame: Uint8Array) => void
+  /** The number of frames on their way has changed by this much. */
+  readonly loaded: (frames: number) => void
   /** Called for each frame before it is sent. True breaks the link. */
   readonly breaksUnder: (lane: Lane) => boolean
   /** Called for each frame. True if the frame needs no further delivery. */
@@ -38,10 +40,6 @@ export class Wire {
     right.join(left, () => this.#onDown())
   }
 
-  get load(): number {
-    return this.#ends[0].load + this.#ends[1].load
-  }
-
   open(): void {
     for (const end of this.#ends) end.open()
   }
@@ -62,6 +60,11 @@ export class Wire {
    */
   break(): void {
     for (const end of this.#ends) end.break()
+  }
+
+  /** Both ends lose the link, about as soon as a frame would arrive. */
+  giveUp(): void {
+    for (const end of this.#ends) end.giveUp()
   }
 
   /** Sends the frames that a partition has held back. */
@@ -124,7 +127,6 @@ export class LinkEnd implements Link {
   #onDown: () => void = () => {}
   #state: 'opening' | 'up' | 'down' = 'opening'
   #isBroken = false
-  load = 0
 
   constructor(world: World, network: SimNetwork, other: SimNetwork, conditions: Conditions) {
     this.#world = world
@@ -215,6 +217,10 @@ export class LinkEnd implements Link {
     this.hear('lost', this.#conditions.lostAfter())
   }
 
+  giveUp(): void {
+    this.hear('lost', this.#conditions.delay())
+  }
+
   /** The thread of this end has died. */
   vanish(): void {
     this.#isBroken = true
@@ -253,10 +259,10 @@ export class LinkEnd implements Link {
   }
 
   #deliver(lane: Lane, frame: Uint8Array, delay: number, arrived: () => void = () => {}): void {
-    this.load += 1
+    this.#conditions.loaded(1)
     const label = `frame ${this.from.peerId}>${this.to.peerId} ${frame.byteLength}`
     this.#world.after(delay, label, () => {
-      this.load -= 1
+      this.#conditions.loaded(-1)
       arrived()
       if (this.#isBroken) this.#world.coverage.hit('network frame lost with its link')
       else this.to.thread.post(0, label, () => this.#other?.receive(lane, frame))
