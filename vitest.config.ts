@@ -17,7 +17,7 @@ if (process.env['COMITY_SEED'] === undefined) {
 
 /** Tests that replace modules or globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
 function findMocking(): string[] {
-  const files = ['src', 'test/recipes'].flatMap((folder) =>
+  const files = ['src', 'test/recipes', 'test/scenario'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
   )
   const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))

@@ -74,6 +74,14 @@ export class Admission {
     return membersOf(raft.configuration).includes(options.self.peerId)
   }
 
+  /** The leader has refused this peer. A peer that follows a leader has been admitted since. */
+  roomIsFull(max: number): void {
+    const { raft, shutdown } = this.#parts
+    if (this.#isMember && raft.leader !== null) return
+    const message = `the room is full: it has ${max} members, which is the most. Join again when one has left`
+    shutdown.fail({ code: 'limit-exceeded', message, details: { limit: 'members', value: max } })
+  }
+
   /** Another peer was refused, or has refused this one. The page hears of each peer now and then. */
   refused(refusal: Refusal): void {
     const { turns, page, refusals } = this.#parts

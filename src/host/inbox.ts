@@ -34,7 +34,7 @@ export interface InboxParts {
   readonly log: Pick<EventLog, 'history' | 'note'>
   readonly turns: Pick<Turns, 'now'>
   readonly housekeeping: Pick<Housekeeping, 'ping'>
-  readonly admission: Pick<Admission, 'ask' | 'refused'>
+  readonly admission: Pick<Admission, 'ask' | 'refused' | 'roomIsFull'>
   readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
   readonly raft: Pick<
     Raft,
@@ -86,6 +86,7 @@ export class Inbox implements PeersListener {
     const isActingLeader = this.#parts.isActingLeader()
     switch (item.type) {
       case 'links':
+      case 'linksChanged':
         this.#parts.presence.linksChanged()
         break
       case 'backlog':
@@ -118,6 +119,9 @@ export class Inbox implements PeersListener {
         timing.idle.noteActivity()
         if (isActingLeader) leadership.admit(peer, item.learnerOnly)
         this.#parts.lastState.asked(peer)
+        break
+      case 'full':
+        this.#parts.admission.roomIsFull(item.max)
         break
       case 'lastState':
         this.#parts.lastState.received(peer, item)

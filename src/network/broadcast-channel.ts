@@ -9,6 +9,7 @@
  * event, so goodbyes are messages, and the host's death watch calls `peerGone` (L2).
  */
 
+import { neighboursMax } from '../shared/room-size.js'
 import { addressOf, type Goodbye, goodbyeMessage, openChannel, pairChannelName } from './broadcast-goodbye.js'
 import { BroadcastLink, type LinkEnd } from './broadcast-link.js'
 import {
@@ -37,11 +38,8 @@ export interface BroadcastNetworkOptions {
   readonly timers?: Timers
 }
 
-/**
- * The most peers with an open channel, so that a foreign script cannot open any number. Rooms have
- * far fewer.
- */
-export const tabsMax = 64
+/** The most peers with an open channel, so that a foreign script cannot open any number. */
+export const tabsMax = neighboursMax
 /**
  * How many ended lives of one peer are remembered, so that their late messages do not bring them
  * back.

@@ -6,6 +6,7 @@
  */
 
 import type { Failure } from '../shared/failure.js'
+import { neighboursMax } from '../shared/room-size.js'
 import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { IceServerSource } from './mesh-connection.js'
@@ -14,11 +15,8 @@ import { foreignVersion, parseMeshMessage } from './mesh-signal.js'
 import { patientTimers, type Timers } from './timers.js'
 import type { RtcClasses } from './webrtc.js'
 
-/**
- * The most peers with a connection. A full mesh of more data channels does not work well in
- * browsers.
- */
-export const meshPeersMax = 32
+/** The most peers with a connection. */
+export const meshPeersMax = neighboursMax
 
 export interface MeshEvents {
   /**

@@ -14,6 +14,7 @@
  * So no link comes up, and none is replaced, for a carrier or a peer that lacks the link key (K8).
  */
 import type { Incarnation } from '../raft/entry.js'
+import { neighboursMax } from '../shared/room-size.js'
 import { type CarriedNetwork, type Carrier, windowBytes } from './carried.js'
 import type { DownReason, Lane, LinkListener, SealedLane } from './link.js'
 import { PeerRelayLink } from './peer-relay-link.js'
@@ -43,8 +44,6 @@ const youngMs = 1_000
  * agreement.
  */
 const answerEveryMs = 200
-/** The most peers that are remembered, far above the number in a room. */
-const remotesMax = 64
 
 /** What differs between the carriers of sealed links. */
 export interface Medium {
@@ -299,7 +298,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
   #remote(peerId: string): Remote | null {
     const known = this.#remotes.get(peerId)
     if (known) return known
-    if (this.#remotes.size >= remotesMax) return null
+    if (this.#remotes.size >= neighboursMax) return null
     const remote: Remote = {
       peerId,
       opening: null,

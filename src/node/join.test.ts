@@ -109,3 +109,14 @@ it('refuses a file as its directory', async () => {
     message: expect.stringContaining('is a file'),
   })
 })
+
+it('rejects with the limit if the server finds the room full, and joins once a seat is free', async () => {
+  const server = await serve({ limits: { peersPerRoom: 2 } })
+  const options = { signaling: server.url, webrtc: false }
+  await enter(options)
+  const second = await enter(options)
+  const full = { name: 'SignalingError', reason: 'room-full', message: expect.stringContaining('at most 2 peers') }
+  await expect(enter(options)).rejects.toMatchObject(full)
+  await second.leave()
+  expect((await enter(options)).status).toBe('ready')
+})

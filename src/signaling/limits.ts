@@ -1,4 +1,5 @@
 /** The limits of the signaling server. Each bounds what clients can make it remember or do. */
+import { membersMax } from '../shared/room-size.js'
 import { frameBytesMax, peersListMax } from './protocol.js'
 
 export interface SignalingLimits {
@@ -55,7 +56,7 @@ export const defaultSignalingLimits: Readonly<SignalingLimits> = {
   connections: 5_000,
   connectionsPerAddress: 64,
   rooms: 1_000,
-  peersPerRoom: 64,
+  peersPerRoom: membersMax,
   messagesPerSecond: 30,
   messagesBurst: 120,
   frameBytes: frameBytesMax,

@@ -20,6 +20,7 @@ import * as raft from '../../src/raft/index.js'
 import * as replica from '../../src/replica/limits.js'
 import * as channel from '../../src/shared/channel.js'
 import { failureCodes } from '../../src/shared/failure.js'
+import { membersMax } from '../../src/shared/room-size.js'
 import { valueBytesMax } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { codeIn, tableOf } from './blocks.js'
@@ -132,6 +133,7 @@ it('has every key of timing and limits with its default', async () => {
 
 it('has the values of the fixed limits', () => {
   expect(numbersOf('Fixed limits')).toEqual({
+    members: membersMax,
     valueBytes: valueBytesMax,
     storeKeys: store.storeKeysMax,
     storeBytes: store.storeBytesMax,

@@ -69,11 +69,28 @@ describe('topology', () => {
     expect(look(new Topology(), members, ['a'], 0, false)).toBe('ABCD')
   })
 
-  it('puts voters first, since there may be too many peers', () => {
+  it('puts voters first and strangers last, since there may be too many peers', () => {
     const { peers } = new Topology().wanted(
       { self: 'me', members: [voter('me'), learner('b'), voter('a')], visible: new Set(['c']), seesAll: false },
       0,
     )
-    expect(peers.map(({ peerId }) => peerId)).toEqual(['a', 'c', 'b'])
+    expect(peers.map(({ peerId }) => peerId)).toEqual(['a', 'b', 'c'])
+  })
+
+  describe('in a crowd', () => {
+    const crowd = [...'zyxwvutsrqponm']
+    const learners = crowd.map(learner)
+
+    it('connects a newcomer to the earliest peers, and only voters to the newcomer', () => {
+      expect(look(new Topology(), [], crowd)).toBe('TUVWXYZ')
+      expect(look(new Topology(), [learner('me'), voter('a'), ...learners], ['b'])).toBe('A')
+      expect(look(new Topology(), [voter('me'), ...learners], ['b'])).toBe('BMNOPQRSTUVWXYZ')
+    })
+
+    it('[F4] connects a learner to other learners only if it reaches no voter', () => {
+      const members = [learner('me'), voter('a', null), ...learners]
+      expect(look(new Topology(), [...members, voter('b')], crowd)).toBe('AB')
+      expect(look(new Topology(), [...members, voter('b', 'peer-relay')], crowd)).toBe('ABTUVWXYZ')
+    })
   })
 })

@@ -1,9 +1,11 @@
 /**
  * Chooses the peers of other browsers that this peer connects to. Voters connect to all peers, and
- * learners to voters; no other connection would carry anything. A peer that is not a member yet has
- * to find the leader, so it connects to all, and all connect to it.
+ * learners to voters; no other connection would carry anything. In a small room a peer that is not a
+ * member yet connects to all, and all connect to it. In a crowd it connects to a few contacts, and
+ * the voters connect to it. So the connections of a room grow with its peers, not with their pairs.
  */
 import type { MemberRecord } from '../../host/page/protocol.js'
+import { crowdAbove } from '../../shared/room-size.js'
 
 /**
  * How long a connection stays that is not needed any more, ms. The next change of members may need
@@ -16,6 +18,9 @@ export const keepMs = 5_000
  */
 export const askedMs = 60_000
 
+/** In a crowd, a peer that reaches no voter dials this many others: as many as a room has voters. */
+export const contactsMax = 7
+
 export interface Want {
   readonly peerId: string
   /** True if the connection is kept or accepted, but not opened by this side. */
@@ -26,7 +31,7 @@ export interface Surroundings {
   readonly self: string
   /** This peer, and the members in other browsers. */
   readonly members: readonly Pick<MemberRecord, 'peerId' | 'role' | 'connected' | 'link'>[]
-  /** The peers that signaling shows. */
+  /** The peers that signaling shows, in the order of their arrival. */
   readonly visible: ReadonlySet<string>
   /** True if signaling shows all peers that are there. False without a server. */
   readonly seesAll: boolean
@@ -82,14 +87,22 @@ export class Topology {
 }
 
 function neededOf({ self, members, visible }: Surroundings): Set<string> {
-  const own = members.find(({ peerId }) => peerId === self)
+  const role = members.find(({ peerId }) => peerId === self)?.role
   const others = members.filter(({ peerId }) => peerId !== self)
-  const voters = others.filter(({ role }) => role === 'voter')
+  const voters = others.filter((member) => member.role === 'voter')
   const needed = new Set(voters.map(({ peerId }) => peerId))
-  const known = new Set(members.map(({ peerId }) => peerId))
-  for (const peerId of visible) if (peerId !== self && !known.has(peerId)) needed.add(peerId)
-  // A learner that cannot reach a voter connects to all members, so that they can relay (F4).
-  const reachesVoters = voters.every(({ connected, link }) => connected && link !== 'peer-relay')
-  if (own?.role !== 'learner' || !reachesVoters) for (const { peerId } of others) needed.add(peerId)
-  return needed
+  const memberIds = new Set(others.map(({ peerId }) => peerId))
+  const strangers = [...visible].filter((peerId) => peerId !== self && !memberIds.has(peerId))
+  if (role === 'voter') return new Set([...needed, ...memberIds, ...strangers])
+  const reached = voters.filter(({ connected, link }) => connected && link !== 'peer-relay').length
+  if (memberIds.size + strangers.length <= crowdAbove) {
+    // A learner that cannot reach a voter connects to all members, so that they can relay (F4).
+    const needsAll = role !== 'learner' || reached < voters.length
+    return new Set([...needed, ...strangers, ...(needsAll ? memberIds : [])])
+  }
+  // Each voter is linked with all members, so one is enough to relay to the others.
+  if (reached > 0) return needed
+  // The earliest peers are the likeliest voters. All peers choose the same ones, and meet there.
+  const contacts = [...new Set([...visible, ...memberIds])].filter((peerId) => peerId !== self && !needed.has(peerId))
+  return new Set([...needed, ...contacts.slice(0, contactsMax)])
 }

@@ -5,6 +5,7 @@ import type { PeerId } from '../../raft/entry.js'
 import type { ProgressStatus } from '../../raft/ready.js'
 import { elapsedAtLeast, type Instant, postponed } from '../../shared/instant.js'
 import { isKeeperId } from '../../shared/keeper.js'
+import { membersMax } from '../../shared/room-size.js'
 import type { HostContext } from '../context.js'
 import type { Departures } from '../members/departures.js'
 import { type Condition, isUnfit, type PageConditions } from '../members/page-condition.js'
@@ -60,6 +61,16 @@ export class Candidates {
   resume(stoppedAt: Instant): void {
     const { now } = this.#context
     for (const [peerId, seenAt] of this.#seenAt) this.#seenAt.set(peerId, postponed(seenAt, stoppedAt, now))
+  }
+
+  /**
+   * False if the room is full without that peer. Members that are gone do not count, since they are
+   * about to be removed. A leader without a quorum may not know the members any more, and refuses no peer.
+   */
+  hasSeatFor(peerId: PeerId): boolean {
+    const { raft } = this.#context
+    const staying = membersOf(raft.configuration).filter((other) => other !== peerId && !this.#departures.isGone(other))
+    return staying.length < membersMax || !raft.hasQuorum
   }
 
   /** That peer has asked to become a member. */

@@ -11,6 +11,7 @@ import type { Configuration, Entry, PeerId } from '../../raft/entry.js'
 import type { Status } from '../../raft/ready.js'
 import { elapsedAtLeast, elapsedAtMost, type Instant, postponed } from '../../shared/instant.js'
 import { isKeeperId } from '../../shared/keeper.js'
+import { membersMax } from '../../shared/room-size.js'
 import type { HostContext } from '../context.js'
 import { readEnding } from '../history/merge.js'
 import type { Departures } from '../members/departures.js'
@@ -122,7 +123,8 @@ export class Leadership {
 
   /** F5: a peer that cannot apply the entries of the log is not admitted. It asks again. */
   admit({ peerId, canApply }: Peer, learnerOnly: boolean): void {
-    if (this.#upgrade.canFollow(canApply)) this.#candidates.admit(peerId, learnerOnly)
+    if (!this.#candidates.hasSeatFor(peerId)) this.#context.send(peerId, { type: 'full', max: membersMax })
+    else if (this.#upgrade.canFollow(canApply)) this.#candidates.admit(peerId, learnerOnly)
   }
 
   /**

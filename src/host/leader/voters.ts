@@ -4,6 +4,7 @@
  */
 import { isJoint, stepTowards, without } from '../../raft/configuration.js'
 import type { Configuration, Incarnation, PeerId } from '../../raft/entry.js'
+import { crowdAbove, membersMax } from '../../shared/room-size.js'
 import { byFitness } from './handover.js'
 
 export interface Candidate {
@@ -62,7 +63,7 @@ export interface Situation {
  * - Voters that are gone are removed, and silent ones one at a time (M3, M2). Learners that have
  *   caught up vote in their place.
  * - If the leader's page may stop, a fit learner becomes a voter, so that the leader can hand over.
- * - A peer that asks is admitted as a learner.
+ * - A peer that asks is admitted as a learner, up to `membersMax` members.
  * - Learners that have caught up and settled vote, one for each browser. Voters that are unfit or
  *   too many become learners, but only while no voter is away (M4).
  *
@@ -103,7 +104,12 @@ function canCommit({ configuration, candidates, leader }: Situation, next: Confi
 
 function learnersLeft({ configuration, candidates }: Situation): Configuration[] {
   const leaving = (peerId: PeerId) => candidates.get(peerId)?.gone === true || candidates.get(peerId)?.silent === true
-  return configuration.learners.filter(leaving).map((peerId) => without(configuration, peerId))
+  return inSteps(configuration.learners.filter(leaving), candidates).map((step) => step.reduce(without, configuration))
+}
+
+/** Each change goes to all members. So in a crowd, learners that come or go together are one change. */
+function inSteps(peerIds: readonly PeerId[], candidates: Situation['candidates']): (readonly PeerId[])[] {
+  return candidates.size > crowdAbove && peerIds.length > 0 ? [peerIds] : peerIds.map((peerId) => [peerId])
 }
 
 /**
@@ -157,10 +163,15 @@ function relieved(situation: Situation): Configuration[] {
 }
 
 function admitted({ configuration, candidates }: Situation): Configuration[] {
-  const members = [...configuration.voters, ...configuration.learners]
-  return [...candidates.values()]
-    .filter(({ peerId, live, gone }) => live && !gone && !members.includes(peerId))
-    .map(({ peerId }) => ({ ...configuration, learners: sorted([...configuration.learners, peerId]) }))
+  const members = new Set([...configuration.voters, ...configuration.learners])
+  const asking = [...candidates.values()]
+    .filter(({ peerId, live, gone }) => live && !gone && !members.has(peerId))
+    .map(({ peerId }) => peerId)
+    .slice(0, Math.max(0, membersMax - members.size))
+  return inSteps(asking, candidates).map((step) => ({
+    ...configuration,
+    learners: sorted([...configuration.learners, ...step]),
+  }))
 }
 
 function rearranged(situation: Situation): Configuration[] {

@@ -11,12 +11,15 @@ export interface KnownLinks {
 }
 
 /**
- * Whether this peer passes on messages from `from` to `to`. If these two have no link, one of the
- * peers that are linked with both does it.
+ * Returns whether this peer passes on messages from `from` to a peer. If these two have no link, one of
+ * the peers that are linked with both does it. Ask the same function for all peers: it reads the links once.
  */
-export function isCarrier(links: KnownLinks, from: PeerId, to: PeerId): boolean {
-  if (to === from || links.isLinked(from, to)) return false
-  const others = links.all().filter((one) => links.isLinked(from, one) && links.isLinked(one, to))
-  const own = hashOf(`${links.self}>${to}`)
-  return others.every((one) => own <= hashOf(`${one}>${to}`))
+export function carriesFrom(links: KnownLinks, from: PeerId): (to: PeerId) => boolean {
+  let common: readonly PeerId[] | undefined
+  return (to) => {
+    if (to === from || links.isLinked(from, to)) return false
+    common ??= links.all().filter((one) => links.isLinked(from, one))
+    const own = hashOf(`${links.self}>${to}`)
+    return common.every((one) => !links.isLinked(one, to) || own <= hashOf(`${one}>${to}`))
+  }
 }

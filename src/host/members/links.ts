@@ -1,21 +1,48 @@
 /** Which other peers are linked with each other, as far as they have told. */
+import { votersMax } from '../../machine/settings.js'
+import { isVoter } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
+import { crowdAbove } from '../../shared/room-size.js'
 import type { HostContext } from '../context.js'
+import type { Item } from '../wire/frame.js'
 import { linksMax } from '../wire/items.js'
 import { pingEvery, turnsOf } from '../wire/pings.js'
+import { changesVersion } from '../wire/versions.js'
+
+/** A list of links, and a text that is equal for equal lists. */
+interface List {
+  readonly peerIds: readonly PeerId[]
+  readonly text: string
+}
+
+interface Told {
+  readonly list: List
+  readonly at: number
+  /** How many changes were told since the last whole list. */
+  readonly changes: number
+}
 
 export class PeerLinks {
-  readonly #context: Pick<HostContext, 'peers' | 'self' | 'now'>
-  readonly #links = new Map<PeerId, ReadonlySet<PeerId>>()
+  readonly #context: Pick<HostContext, 'peers' | 'raft' | 'self' | 'now'>
+  readonly #links = new Map<PeerId, Set<PeerId>>()
   /** What each neighbour was told last, and when. */
-  readonly #told = new Map<PeerId, { readonly text: string; readonly at: number }>()
+  readonly #told = new Map<PeerId, Told>()
+  #last: List = { peerIds: [], text: '' }
 
-  constructor(context: Pick<HostContext, 'peers' | 'self' | 'now'>) {
+  constructor(context: Pick<HostContext, 'peers' | 'raft' | 'self' | 'now'>) {
     this.#context = context
   }
 
   note(peerId: PeerId, peerIds: readonly PeerId[]): void {
     this.#links.set(peerId, new Set(peerIds))
+  }
+
+  /** That peer's list has changed. */
+  change(peerId: PeerId, { added, removed }: Extract<Item, { type: 'linksChanged' }>): void {
+    const links = this.#links.get(peerId)
+    if (!links) return
+    for (const other of removed) links.delete(other)
+    for (const other of added) if (links.size < linksMax) links.add(other)
   }
 
   /** The link to that peer is gone. On a new link it is told everything again. */
@@ -49,6 +76,14 @@ export class PeerLinks {
     return [...new Set([...this.#links.values()].flatMap((links) => [...links]))].sort()
   }
 
+  /** Those of `known` that may lead. A long list begins with the voters, so the rest of it is left out. */
+  get possibleLeaders(): readonly PeerId[] {
+    const heads = [...this.#links.values()].map((links) =>
+      [...links].slice(0, links.size > crowdAbove ? votersMax : links.size),
+    )
+    return [...new Set(heads.flat())].sort()
+  }
+
   /**
    * Tells each neighbour whose knowledge is outdated. Peers that are reached only through a relay
    * have no use for it. A resident is linked only with the tabs of its browser. They pass on its
@@ -61,18 +96,46 @@ export class PeerLinks {
       .all()
       .filter(({ peerId }) => peers.isDirect(peerId))
       .sort((a, b) => (a.peerId < b.peerId ? -1 : 1))
-    const direct = linked.map(({ peerId }) => peerId)
+    const direct = this.#listOf(linked.map(({ peerId }) => peerId))
     const pause = (turnsOf(linked.length) - 1) * pingEvery
-    for (const { peerId, resident } of linked) {
+    for (const { peerId, resident, browserId } of linked) {
       const isFurther = resident && !self.resident
       const known = isFurther ? this.known.filter((other) => other !== peerId && other !== self.peerId) : []
       // Direct links come first, since the list may be too long.
-      const peerIds = [...new Set([...direct, ...known])].slice(0, linksMax)
-      const text = peerIds.join()
+      const list = isFurther ? this.#listOf([...new Set([...direct.peerIds, ...known])]) : direct
       const told = this.#told.get(peerId)
-      if (told && (told.text === text || now.monotonic - told.at < pause)) continue
-      this.#told.set(peerId, { text, at: now.monotonic })
-      peers.send(peerId, { type: 'links', peerIds })
+      if (told?.list.text === list.text) continue
+      const takesChanges = list.peerIds.length > crowdAbove && peers.version(peerId) >= changesVersion
+      // The tabs of a browser are all linked, so each has news for each. Other peers need it for routes.
+      const isSoon = takesChanges && browserId !== self.browserId
+      if (told && now.monotonic - told.at < (isSoon ? Math.min(pause, pingEvery) : pause)) continue
+      this.#tell(peerId, list, takesChanges ? told : undefined)
     }
+  }
+
+  #listOf(all: readonly PeerId[]): List {
+    const { raft } = this.#context
+    const rank = (peerId: PeerId): number => (isVoter(raft.configuration, peerId) ? 0 : 1)
+    const peerIds = (all.length > crowdAbove ? [...all].sort((a, b) => rank(a) - rank(b)) : all).slice(0, linksMax)
+    const text = peerIds.join()
+    // The same object, so that the comparison for each neighbour does not read the text.
+    if (text !== this.#last.text) this.#last = { peerIds, text }
+    return this.#last
+  }
+
+  /**
+   * Sends what differs from `told`. Once the changes are as long as the list, it sends the whole list:
+   * one of them may have been lost with a second link.
+   */
+  #tell(to: PeerId, list: List, told: Told | undefined): void {
+    const { peers, now } = this.#context
+    const [before, after] = [new Set(told?.list.peerIds), new Set(list.peerIds)]
+    const added = list.peerIds.filter((peerId) => !before.has(peerId))
+    const removed = [...before].filter((peerId) => !after.has(peerId))
+    const changes = (told?.changes ?? 0) + added.length + removed.length
+    const isWhole = changes >= after.size
+    this.#told.set(to, { list, at: now.monotonic, changes: isWhole ? 0 : changes })
+    if (isWhole) peers.send(to, { type: 'links', peerIds: list.peerIds })
+    else if (added.length + removed.length > 0) peers.send(to, { type: 'linksChanged', added, removed })
   }
 }

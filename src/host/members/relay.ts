@@ -66,6 +66,10 @@ export class Relay implements Carrier {
         this.#links.note(peer.peerId, item.peerIds)
         this.#network?.routesChanged()
         break
+      case 'linksChanged':
+        this.#links.change(peer.peerId, item)
+        this.#network?.routesChanged()
+        break
       case 'signal':
         this.#onSignal(peer, item)
         break
@@ -121,8 +125,8 @@ export class Relay implements Carrier {
 
   /**
    * The peers that this host needs a link to. A voter needs all members, a learner the voters. A
-   * peer that is not a member, or hears no leader, needs every peer that it knows of: any of them
-   * may lead, and a member may have been removed by a leader that it does not know.
+   * peer that is not a member, or hears no leader, needs every peer that may lead: a member may have
+   * been removed by a leader that it does not know.
    */
   wanted(): readonly PeerId[] {
     const { raft, self } = this.#context
@@ -130,7 +134,7 @@ export class Relay implements Carrier {
     const voters = votersOf(raft.configuration)
     const isLed = raft.leader !== null && members.includes(self.peerId)
     const own = voters.includes(self.peerId) ? members : voters
-    const wanted = isLed ? own : [...own, ...this.#links.known]
+    const wanted = isLed ? own : [...own, ...this.#links.possibleLeaders]
     return [...new Set(wanted)].filter((peerId) => peerId !== self.peerId)
   }
 

@@ -7,7 +7,7 @@
  */
 import type { PeerId } from '../../raft/entry.js'
 import type { Clock, Timer } from '../../shared/instant.js'
-import { isCarrier, type KnownLinks } from '../members/known-links.js'
+import { carriesFrom, type KnownLinks } from '../members/known-links.js'
 import type { Declaration, HostEvent } from '../page/protocol.js'
 import { decodePresence, encodePresence, type PageLife, type PresenceMessage } from './message.js'
 
@@ -301,14 +301,16 @@ export class Presence {
   }
 
   #offerToAll(page: Page): void {
-    for (const to of this.#options.links.all()) this.#offer(page, to)
+    if (page !== this.#own && !page.isHeard) return
+    const carries = carriesFrom(this.#options.links, page.peerId)
+    for (const to of this.#options.links.all()) this.#offer(page, to, carries)
   }
 
-  #offer(page: Page, to: PeerId): void {
+  #offer(page: Page, to: PeerId, carries = carriesFrom(this.#options.links, page.peerId)): void {
+    if (page !== this.#own && !(page.isHeard && carries(to))) return
     const told = page.told.get(to) ?? -1
     const newer = this.#declarationsOf(page).filter(({ number }) => number > told)
-    const isMine = page === this.#own || (page.isHeard && isCarrier(this.#options.links, page.peerId, to))
-    if (newer.length === 0 || !isMine) return
+    if (newer.length === 0) return
     if (this.#options.links.buffered(to) > waitingBytesMax) {
       this.#mustOffer = true
       return

@@ -22,7 +22,7 @@ import {
 import { replaceUnread } from '../../replica/unread.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
-import { isCarrier, type KnownLinks } from '../members/known-links.js'
+import { carriesFrom, type KnownLinks } from '../members/known-links.js'
 import { type Exchange, VariablesDisk } from './disk.js'
 import { VariablesFeed } from './feed.js'
 import type { VariablesNews, VariablesNotice } from './messages.js'
@@ -312,7 +312,7 @@ export class Variables {
   #accept(batch: Batch, from: PeerId): void {
     apply(this.#replica, batch)
     const neighbours = this.#neighbours
-    if (neighbours) this.#sendBatch(batch, (to) => isCarrier(neighbours, from, to))
+    if (neighbours) this.#sendBatch(batch, carriesFrom(neighbours, from))
   }
 
   #sendBatch(batch: Batch, isFor: (to: PeerId) => boolean): void {

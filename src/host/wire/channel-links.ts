@@ -47,6 +47,6 @@ export class DirectChannelLinks {
   #to(peerId: PeerId): Connection | null {
     const best = this.#connections.best(peerId)
     if (best) return this.peerAt(best) ? best : null
-    return [...this.#connections].reverse().find((one) => this.peerAt(one)?.peerId === peerId) ?? null
+    return [...this.#connections.to(peerId)].reverse().find((one) => this.peerAt(one)?.peerId === peerId) ?? null
   }
 }

@@ -7,6 +7,7 @@ import { votersOf } from '../../raft/configuration.js'
 import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import { emptyHeadCache, type HeadCache } from './frame.js'
+import { MemberChanges } from './member-changes.js'
 import { PartReceiver } from './part-receiver.js'
 import type { PartSender } from './part-sender.js'
 import type { Peer, Stranger } from './peer.js'
@@ -30,6 +31,7 @@ export interface Connection {
   /** Null until the first large frame is sent. */
   sender: PartSender | null
   readonly receiver: PartReceiver
+  readonly changes: MemberChanges
 }
 
 /** Weight of a new round trip in the smoothed one, as in TCP (RFC 6298). */
@@ -45,6 +47,7 @@ const goodbyeWithin = 5_000
 export class Connections {
   readonly #now: () => number
   readonly #connections = new Map<Link, Connection>()
+  readonly #byPeer = new Map<PeerId, readonly Connection[]>()
   readonly #rtt = new Map<PeerId, number>()
   /** When each peer was last heard over any link. */
   readonly #heardAt = new Map<PeerId, number>()
@@ -71,13 +74,27 @@ export class Connections {
     const connection: Connection = {
       ...{ link, heardAt: this.#now(), peer: null, stranger: null, lineage: null, version: 0 },
       ...{ sentHead: emptyHeadCache(), receivedHead: emptyHeadCache(), sender: null, receiver: new PartReceiver() },
+      changes: new MemberChanges(),
     }
     this.#connections.set(link, connection)
+    this.#index(link.peerId)
     return connection
   }
 
   remove(link: Link): void {
     this.#connections.delete(link)
+    this.#index(link.peerId)
+  }
+
+  /** The links to one peer, the oldest first. Its cost does not grow with the room. */
+  to(peerId: PeerId): readonly Connection[] {
+    return this.#byPeer.get(peerId) ?? []
+  }
+
+  #index(peerId: PeerId): void {
+    const own = [...this.#connections.values()].filter(({ link }) => link.peerId === peerId)
+    if (own.length > 0) this.#byPeer.set(peerId, own)
+    else this.#byPeer.delete(peerId)
   }
 
   configured(configuration: Configuration): void {
@@ -114,7 +131,7 @@ export class Connections {
   best(peerId: PeerId): Connection | null {
     let best: Connection | null = null
     let relayed: Connection | null = null
-    for (const connection of this.#connections.values()) {
+    for (const connection of this.to(peerId)) {
       if (connection.peer?.peerId !== peerId) continue
       if (isCarried(connection)) {
         if (!relayed || this.isFresh(connection) || !this.isFresh(relayed)) relayed = connection
@@ -127,9 +144,10 @@ export class Connections {
 
   /** All links to a peer. Only peers of this history are pinged, so only theirs can be silent. */
   linksTo(peerId: PeerId): readonly { readonly link: Link; readonly isSilent: boolean }[] {
-    return [...this.#connections.values()]
-      .filter(({ link }) => link.peerId === peerId)
-      .map((connection) => ({ link: connection.link, isSilent: connection.peer !== null && !this.isFresh(connection) }))
+    return this.to(peerId).map((connection) => ({
+      link: connection.link,
+      isSilent: connection.peer !== null && !this.isFresh(connection),
+    }))
   }
 
   /** True if a frame came over this link lately. */
@@ -154,7 +172,7 @@ export class Connections {
 
   /** True if the peer was heard lately over a link that no third peer carries. */
   isDirect(peerId: PeerId): boolean {
-    for (const connection of this.#connections.values())
+    for (const connection of this.to(peerId))
       if (connection.peer?.peerId === peerId && !isThroughPeer(connection) && this.isFresh(connection)) return true
     return false
   }

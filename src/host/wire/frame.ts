@@ -35,7 +35,7 @@ export { protocolVersion } from './versions.js'
 export type Item =
   /** The only item of a greeting (greeting.ts). No other frame has it. */
   | HelloItem
-  | { readonly type: 'raft'; readonly group: GroupId; readonly message: Message }
+  | RaftItem
   /** Instructions that the leader should propose, in this order. */
   | { readonly type: 'submit'; readonly instructions: readonly Uint8Array[] }
   /** The sender's page was alive at this time of its own two clocks (S4). */
@@ -54,6 +54,8 @@ export type Item =
     }
   /** Asks the leader to add the sender to the configuration. */
   | { readonly type: 'admit'; readonly learnerOnly: boolean }
+  /** The leader's answer to `admit` in a room that has its `max` members. */
+  | { readonly type: 'full'; readonly max: number }
   /**
    * The sender's page is closing (M1). Commands numbered above `lastNumber` do not count. `vote`:
    * the term in which the receiver may use the sender's vote, if the sender promised it (M2).
@@ -114,6 +116,8 @@ export type Item =
   | { readonly type: 'wake' }
   /** The peers to which the sender has a direct link. Replaces its earlier list. */
   | { readonly type: 'links'; readonly peerIds: readonly PeerId[] }
+  /** Changes that list. In a crowd it is long, and all peers get it. */
+  | { readonly type: 'linksChanged'; readonly added: readonly PeerId[]; readonly removed: readonly PeerId[] }
   /**
    * A WebRTC signal from one page to another. One peer may pass it on, so pages can connect without
    * a signaling server.
@@ -132,6 +136,17 @@ export type Item =
   /** From a keeper without a quorum: all that it has applied (M7). */
   | ({ readonly type: 'lastState' } & Snapshot)
   | ChannelItem
+
+export interface RaftItem {
+  readonly type: 'raft'
+  readonly group: GroupId
+  readonly message: Message
+  /**
+   * Set in an append whose configurations are shortened (`member-changes.ts`): its number, and that of
+   * the append that it builds on, or 0.
+   */
+  readonly shortened?: { readonly number: number; readonly base: number }
+}
 
 /** A packet of channels. It belongs to no history of the room, and is the only item of its frame. */
 export interface ChannelItem {

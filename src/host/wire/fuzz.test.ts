@@ -142,6 +142,8 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
   ),
   departed: fc.record({ peerId, incarnation, proof: fc.constantFrom('goodbye', 'death'), lastNumber: index }),
   links: fc.record({ peerIds: fc.array(peerId, { maxLength: 4 }) }),
+  linksChanged: fc.record({ added: fc.array(peerId, { maxLength: 4 }), removed: fc.array(peerId, { maxLength: 4 }) }),
+  full: fc.record({ max: fc.nat() }),
   signal: fc.record({ from: peerId, to: peerId, text }),
   relay: fc.record({ from: peerId, to: peerId, body: bytes }),
   ping: fc.record({ time }),

@@ -57,17 +57,23 @@ const codeOf = {
   backlog: 26,
   channel: 27,
   lastState: 28,
+  full: 40,
+  linksChanged: 41,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
+/** A `raft` item with the field `shortened`. */
+const shortenedCode = 42
+
 const instructionsMax = 1_024
-/** Most links of one peer: twice the largest number of tabs and remote peers. */
+/** Most links that one peer tells of: enough for all members of a full room. */
 export const linksMax = 128
 
 export function writeItem(writer: ByteWriter, item: Item): void {
   if (item.type === 'hello') refuse('a hello belongs in a greeting')
-  writeByte(writer, codeOf[item.type])
+  writeByte(writer, item.type === 'raft' && item.shortened ? shortenedCode : codeOf[item.type])
   switch (item.type) {
     case 'raft':
+      if (item.shortened) for (const count of [item.shortened.number, item.shortened.base]) writeCount(writer, count)
       writeCount(writer, item.group)
       writeMessage(writer, item.message)
       break
@@ -146,8 +152,14 @@ export function writeItem(writer: ByteWriter, item: Item): void {
     case 'wake':
       break
     case 'links':
-      writeCount(writer, item.peerIds.length)
-      for (const peerId of item.peerIds) writeText(writer, peerId)
+      writePeerIds(writer, item.peerIds)
+      break
+    case 'linksChanged':
+      writePeerIds(writer, item.added)
+      writePeerIds(writer, item.removed)
+      break
+    case 'full':
+      writeCount(writer, item.max)
       break
     case 'signal':
       writeText(writer, item.from)
@@ -198,6 +210,11 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
     case codeOf.raft: {
       const group = readCount(reader)
       return { type: 'raft', group, message: readMessage(reader, from, to) }
+    }
+    case shortenedCode: {
+      const shortened = { number: readCount(reader), base: readCount(reader) }
+      const group = readCount(reader)
+      return { type: 'raft', group, message: readMessage(reader, from, to), shortened }
     }
     case codeOf.submit:
       return { type: 'submit', instructions: readInstructions(reader) }
@@ -263,6 +280,10 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return { type: 'wake' }
     case codeOf.links:
       return { type: 'links', peerIds: readPeerIds(reader) }
+    case codeOf.linksChanged:
+      return { type: 'linksChanged', added: readPeerIds(reader), removed: readPeerIds(reader) }
+    case codeOf.full:
+      return { type: 'full', max: readCount(reader) }
     case codeOf.signal: {
       const from = readPeerId(reader)
       const to = readPeerId(reader)
@@ -336,6 +357,11 @@ function readInstructions(reader: ByteReader): readonly Uint8Array[] {
   const instructions: Uint8Array[] = []
   for (let i = 0; i < count; i++) instructions.push(readBytes(reader))
   return instructions
+}
+
+function writePeerIds(writer: ByteWriter, peerIds: readonly PeerId[]): void {
+  writeCount(writer, peerIds.length)
+  for (const peerId of peerIds) writeText(writer, peerId)
 }
 
 function readPeerIds(reader: ByteReader): readonly PeerId[] {

@@ -8,7 +8,7 @@ import { greetingVersion } from './greeting.js'
 import type { Handshake } from './handshake.js'
 import { PartSender, partBytesMin } from './part-sender.js'
 import type { Peer, Self } from './peer.js'
-import { dialectOf, type Protocol, partsVersion } from './versions.js'
+import { changesVersion, dialectOf, type Protocol, partsVersion } from './versions.js'
 
 /** Links within one browser have no line that could fill up. */
 function hasWindow({ version, link }: Connection): boolean {
@@ -33,6 +33,7 @@ export class FrameOutbox {
   readonly #queue = new Map<PeerId, Record<Lane, Item[]>>()
   readonly #clock: () => number
   #largeFrames = 0
+  #shortened = 0
   framesSent = 0
   bytesSent = 0
 
@@ -70,10 +71,14 @@ export class FrameOutbox {
         const connection = this.#connections.best(to)
         for (const lane of ['control', 'bulk'] as const) {
           if (items[lane].length === 0) continue
-          if (connection?.peer) this.sendNow(connection, connection.peer, lane, items[lane])
+          if (connection?.peer) this.sendNow(connection, connection.peer, lane, this.#shorten(connection, items[lane]))
         }
       }
     }
+  }
+
+  #shorten({ version, changes }: Connection, items: readonly Item[]): readonly Item[] {
+    return version < changesVersion ? items : items.map((item) => changes.shorten(item, () => ++this.#shortened))
   }
 
   /**

@@ -213,6 +213,7 @@ export class Peers {
     if (from !== sender) return this.#drop('misaddressed')
     // The links of a closing page may go down before its goodbye arrives.
     const peer = this.peer(from) ?? this.#connections.lostLately(from)
+    if (decoded.frame.items.some((item) => item.type === 'raft' && item.shortened)) return this.#drop('malformed')
     return peer && this.#isForThisLife(decoded.frame, peer) ? { peer, items: decoded.frame.items } : this.#drop('stale')
   }
 
@@ -292,6 +293,11 @@ export class Peers {
     return this.#connections.best(peerId)?.peer ?? null
   }
 
+  /** The protocol version of the link to that peer, or 0. */
+  version(peerId: PeerId): number {
+    return this.#connections.best(peerId)?.version ?? 0
+  }
+
   link(peerId: PeerId): Link | null {
     return this.#connections.best(peerId)?.link ?? null
   }
@@ -350,7 +356,9 @@ export class Peers {
     if (connection.stranger) return this.#acceptFromStranger(connection.stranger, connection.version, frame)
     const { peer } = connection
     if (!peer || version !== connection.version || !this.#isForThisLife(frame, peer)) return this.#drop('stale')
-    return { peer, items }
+    if (!items.some((item) => item.type === 'raft' && item.shortened)) return { peer, items }
+    const restored = items.map((item) => (item.type === 'raft' ? connection.changes.restore(item) : item))
+    return { peer, items: restored.flatMap((item) => item ?? this.#drop('stale') ?? []) }
   }
 
   /** Parts belong to the link and to no history. The frame that they form is checked like any other. */
@@ -469,7 +477,7 @@ export class Peers {
   }
 
   #closeOlderLives(peer: Peer): void {
-    for (const { link, peer: own, stranger } of this.#connections) {
+    for (const { link, peer: own, stranger } of this.#connections.to(peer.peerId)) {
       const other = own ?? stranger
       if (other?.peerId === peer.peerId && other.incarnation.counter < peer.incarnation.counter)
         link.close('a later life came')

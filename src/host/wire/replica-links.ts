@@ -38,7 +38,7 @@ export class ReplicaLinks {
    * True if such a peer was heard lately. Strangers are not pinged, so for them a link is enough.
    */
   hears(peerId: PeerId): boolean {
-    for (const connection of this.#connections) {
+    for (const connection of this.#connections.to(peerId)) {
       const isHeard = connection.stranger !== null || this.#connections.isFresh(connection)
       if (isHeard && this.peerAt(connection)?.peerId === peerId) return true
     }
@@ -55,7 +55,7 @@ export class ReplicaLinks {
 
   /** Sends at once, as the only item of a frame. */
   send(to: PeerId, lane: Lane, body: Uint8Array): void {
-    for (const connection of [...this.#connections].reverse()) {
+    for (const connection of [...this.#connections.to(to)].reverse()) {
       const peer = this.peerAt(connection)
       if (peer?.peerId !== to) continue
       this.#outbox.sendNow(connection, peer, lane, [{ type: 'replica', body }])

@@ -32,8 +32,11 @@ export const protocolVersion = 5
 export const partsVersion = 5
 /** The first version with channels. */
 export const channelsVersion = 5
+/** The first version that tells of changes to long lists of links and members. */
+export const changesVersion = 5
 
 function isInVersion4({ type }: Item): boolean {
+  if (type === 'full' || type === 'linksChanged') return false
   return type !== 'part' && type !== 'partReply' && type !== 'backlog' && type !== 'channel' && type !== 'lastState'
 }
 
@@ -41,7 +44,7 @@ export const protocol: Protocol = [
   { version: 3, knows: (item) => isInVersion4(item) && item.type !== 'replica', writeItem, readItem },
   /** Adds variables and presence. */
   { version: 4, knows: isInVersion4, writeItem, readItem },
-  /** Adds parts, backlogs, channels and a keeper's last state. */
+  /** Adds parts, backlogs, channels, a keeper's last state, and the items of crowds. */
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 
