@@ -24,8 +24,8 @@ export const sectionNames = [
 ] as const
 export type SectionName = (typeof sectionNames)[number]
 
-/** Parts that run in Node, without a browser. */
-const coreNames = ['raft', 'replica', 'testing', 'signaling', 'node', 'keeper'] as const
+/** Parts that need no place. */
+const coreNames = ['raft', 'replica', 'testing', 'signaling', 'node', 'keeper', 'crowd', 'crowd-simulated'] as const
 export type CoreName = (typeof coreNames)[number]
 
 const names = [...coreNames, ...placeNames, ...sectionNames] as const

@@ -13,6 +13,8 @@ import { type BenchArguments, type PlaceName, readArguments } from './arguments.
 import { beside } from './beside.js'
 import { benchChannel } from './channel.js'
 import { benchContention } from './contention.js'
+import { benchCrowd } from './crowd.js'
+import { benchSimulatedCrowd } from './crowd-simulated.js'
 import { benchFailover } from './failover.js'
 import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
@@ -70,6 +72,8 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('signaling')) add(await benchSignaling(args.seconds))
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
+    if (args.cores.includes('crowd')) add(await benchCrowd(folder))
+    if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowd())
     if (browser) {
       site = await openSite(join(folder, 'site'))
       releasedSite = args.beside && (await openSite(join(folder, 'released-site'), args.beside))

@@ -1,0 +1,53 @@
+/** Measures rooms of up to the largest size in the simulator, whose counts do not depend on the machine. */
+import { membersMax } from '../src/shared/room-size.js'
+import { ManyBrowsers } from '../test/scenario/many-browsers.js'
+import { crowdFigures, type Figures } from './crowd-figures.js'
+import type { Part } from './result.js'
+
+const sizes = [10, 25, 50, 100, membersMax]
+/** How long the idle leader is watched, ms: four of its heartbeats. */
+const idleWatched = 10_000
+
+export async function benchSimulatedCrowd(): Promise<Part> {
+  const bySize = new Map<number, Figures>()
+  const notes: string[] = []
+  for (const size of sizes) bySize.set(size, await measure(size, notes))
+  return {
+    id: 'crowd-simulated',
+    title: 'many browsers in the simulator: virtual time, links of about 8 ms, connections in about 120 ms',
+    rows: [],
+    ...crowdFigures('crowd-simulated', 'simulated browsers', bySize),
+    notes,
+    problems: [],
+  }
+}
+
+async function measure(size: number, notes: string[]): Promise<Figures> {
+  const room = new ManyBrowsers(`crowd of ${size}`)
+  const all = await room.costOf(() => room.fill(size - 1))
+  await room.rest()
+  const join = await room.join()
+  const lock = await room.lock()
+  const spread = await room.spreadVariable()
+  const idle = await room.costOf(() => room.story.pass(idleWatched))
+  if (size === membersMax) notes.push(await oneTooMany(room))
+  return {
+    'all-join': all.ms,
+    'all-join-links': all.linksOpened,
+    join: join.ms,
+    'join-bytes': join.bytes / 1_000,
+    lock: lock.ms,
+    'lock-messages': lock.leaderFrames,
+    'idle-messages': (idle.leaderFrames * 1_000) / idleWatched,
+    'leader-links': room.linksOf(room.leader),
+    links: room.links,
+    spread: spread.ms,
+    'spread-messages': spread.frames,
+  }
+}
+
+async function oneTooMany(room: ManyBrowsers): Promise<string> {
+  const since = room.story.now
+  const answer = await room.story.settle(room.knock().page.room.ready).then(() => 'admitted', String)
+  return `peer ${membersMax + 1}, after ${Math.round(room.story.now - since)} ms: ${answer}`
+}
