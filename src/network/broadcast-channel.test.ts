@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { frameOf, type LinkPair, linked, settle, Witness } from '../../test/contract/link-cases.js'
 import { describeLinkContract } from '../../test/contract/link-contract.js'
-import { BroadcastNetwork } from './broadcast-channel.js'
+import { BroadcastNetwork, tabsMax } from './broadcast-channel.js'
 import { pairChannelName, postGoodbye } from './broadcast-goodbye.js'
 import { type PairMessage, sharedChannelName } from './broadcast-message.js'
 import type { LinkListener, Network } from './link.js'
@@ -280,8 +280,8 @@ describe('broadcast network', () => {
     const listener: LinkListener = { up: () => {}, frame: () => {}, down: () => {} }
     network.listen(listener)
     const noise = channelOf(sharedChannelName(room))
-    for (let i = 0; i < 200; i += 1) noise.postMessage({ v: 1, type: 'hello', from: `fake-${i}`, life: `${i}` })
+    for (let i = 0; i < 2 * tabsMax; i += 1) noise.postMessage({ v: 1, type: 'hello', from: `fake-${i}`, life: `${i}` })
     await settle(300)
-    expect(count).toBeLessThanOrEqual(65)
+    expect(count).toBeLessThanOrEqual(tabsMax + 1)
   })
 })
