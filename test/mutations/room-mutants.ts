@@ -1041,7 +1041,7 @@ const membership: readonly RoomMutant[] = [
   {
     ...autopilot,
     name: 'silence removes one after the other, without a lease in between',
-    find: 'situation.mayRemoveSilent ? silent.slice(0, 1) : []',
+    find: 'situation.mayRemoveSilent || isKeeper(situation, leader) ? silent.slice(0, 1) : []',
     replace: 'silent.slice(0, 1)',
     cites: ['M3'],
   },
@@ -1063,7 +1063,7 @@ const membership: readonly RoomMutant[] = [
   {
     ...autopilot,
     name: 'a learner is promoted before it has settled',
-    find: 'return candidate.settled || (!candidate.returned && !isRedundant(situation))',
+    find: 'return candidate.settled || isKeeper(situation, peerId) || (!candidate.returned && !isRedundant(situation))',
     replace: 'return true',
     cites: ['M4'],
   },
