@@ -21,6 +21,7 @@ export const sectionNames = [
   'secret',
   'transfer',
   'idle',
+  'rooms',
 ] as const
 export type SectionName = (typeof sectionNames)[number]
 

@@ -30,6 +30,7 @@ import { benchReplica } from './replica.js'
 import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
 import { BenchRoom } from './room.js'
+import { benchRooms } from './rooms.js'
 import { median, summarize } from './samples.js'
 import { benchSecret } from './secret.js'
 import { benchSignaling } from './signaling.js'
@@ -149,12 +150,13 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('secret') && ((place) => benchSecret(place, rounds)),
     wants('transfer') && id === 'three-browsers' && presentOnly('transfer', (place) => benchTransfer(place, rounds)),
   ])
-  for (const section of ['channel', 'transfer'] as const)
+  for (const section of ['channel', 'transfer', 'rooms'] as const)
     if (wants(section) && id === 'one-browser') add({ notes: [`${section} is measured in three-browsers only`] })
   await run(true, [
     wants('variables') && benchPouring,
     wants('failover') && ((place) => benchFailover(place, rounds, ['freeze'])),
     wants('idle') && ((place) => benchIdle(place, seconds)),
+    wants('rooms') && id === 'three-browsers' && ((place) => benchRooms(place, seconds)),
   ])
   return part
 }

@@ -156,6 +156,9 @@ rejoined?.catch(() => {})
 
 window.bench = {
   clock,
+  async joinRooms(names, options) {
+    for (const name of names) await join(name, options)
+  },
   async join(name, options) {
     joinedAs = JSON.stringify({ name, options })
     const begun = performance.now()

@@ -11,6 +11,8 @@ export interface BenchApi {
   clock(): number
   /** From the call of `join` until it resolves, and until a lock asked for then is granted. */
   join(room: string, options: PageJoinOptions): Promise<{ peerId: string; joinMs: number; lockMs: number }>
+  /** Joins these rooms one after the other, and stays in them. */
+  joinRooms(rooms: readonly string[], options: PageJoinOptions): Promise<void>
   state(): Promise<PageState>
   /** Writes that many keys. */
   fill(count: number): Promise<void>
