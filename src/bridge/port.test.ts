@@ -3,7 +3,8 @@ import { build } from 'esbuild'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../scripts/tree.js'
 import type { startWorker } from './client.js'
-import { WorkerPort } from './port.js'
+import { LifeEndpoint } from './life-endpoint.js'
+import { PageWorker } from './page-worker.js'
 import { type BeginRequest, bridgeVersion, type RegistrarApi, type WorkerApi } from './protocol.js'
 
 /**
@@ -33,11 +34,13 @@ class TestWorker {
   readonly #port: MessagePort
   readonly terminate: () => void
 
-  constructor(api: WorkerApi, expose: (api: WorkerApi, port: MessagePort) => void) {
+  constructor(api: WorkerApi, expose: (api: WorkerApi, endpoint: LifeEndpoint) => void) {
     const { port1, port2 } = new MessageChannel()
     this.#port = port1
     this.terminate = () => port1.close()
-    expose(api, port2)
+    const endpoint = new LifeEndpoint(1, port2)
+    port2.onmessage = ({ data }) => endpoint.deliver(data.message)
+    expose(api, endpoint)
     port1.start()
     port2.postMessage({ comity: 'hello', version: bridgeVersion })
   }
@@ -83,7 +86,7 @@ describe("the page's port to its worker", () => {
       call: async ({ type }) => ({ ok: false, failure: { code: 'conflict', message: type } }),
     }
     const { startWorker } = await lowered()
-    const started = await startWorker(() => new TestWorker(api, expose) as unknown as Worker)
+    const started = await startWorker({} as LockManager, () => new TestWorker(api, expose) as unknown as Worker)
     if (!started.ok) throw new Error(started.failure.message)
     const port = started.value
     try {
@@ -118,8 +121,8 @@ describe('a port that is closed', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const worker = Object.assign(new EventTarget(), { postMessage() {}, terminate: vi.fn() })
-    const port = new WorkerPort(worker as unknown as Worker)
-    for (const data of messages) worker.dispatchEvent(new MessageEvent('message', { data }))
+    const port = new PageWorker(worker as unknown as Worker, {} as LockManager, () => {}).open()
+    for (const message of messages) worker.dispatchEvent(new MessageEvent('message', { data: { life: 1, message } }))
     port.close()
     expect(worker.terminate).toHaveBeenCalledTimes(endsAtOnce)
     vi.runAllTimers()

@@ -1,11 +1,12 @@
 /**
- * The page's port to the peer in its worker: calls, notices, events, and the transfer of channels.
+ * The page's port to one life in its worker: calls, notices, events, and the transfer of channels.
  */
 import { proxy, releaseProxy, wrap } from 'comlink'
 import type { HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
 import type { ServerPacket } from '../network/carried.js'
 import type { Failure } from '../shared/failure.js'
+import type { LifeEndpoint } from './life-endpoint.js'
 import type {
   BeginRequest,
   Claimed,
@@ -18,13 +19,6 @@ import type {
   WorkerApi,
   WorkerMessage,
 } from './protocol.js'
-
-/**
- * How long a worker stays after its host has lost the identity, ms. Its last transaction may be
- * queued behind that of the tab that took the log over, which takes up to some seconds. If WebKit
- * ends a worker with a queued transaction, the database stays locked for all later workers.
- */
-const drainFor = 10_000
 
 /** The worker's functions, and a function that releases comlink's proxies. */
 interface RemoteCalls extends WorkerApi {
@@ -40,8 +34,8 @@ interface RemoteCalls extends WorkerApi {
  * collected. Such a message would remove the page from the back/forward cache. So there is one
  * proxy for each function, which lives as long as the port, and `release` unregisters it.
  */
-function callsOf(worker: Worker): RemoteCalls {
-  const api = wrap<WorkerApi>(worker)
+function callsOf(endpoint: LifeEndpoint): RemoteCalls {
+  const api = wrap<WorkerApi>(endpoint)
   const { forget, claim, begin, call } = api
   return {
     forget: (room) => forget(room),
@@ -55,7 +49,8 @@ function callsOf(worker: Worker): RemoteCalls {
 }
 
 export class WorkerPort implements HostPort {
-  readonly #worker: Worker
+  readonly #endpoint: LifeEndpoint
+  readonly #end: (mustDrain: boolean) => void
   readonly #calls: RemoteCalls
   #onevent: ((event: HostEvent) => void) | null = null
   /** Events that arrived before there was a listener. */
@@ -64,19 +59,23 @@ export class WorkerPort implements HostPort {
   onended: ((connectionId: string) => void) | null = null
   /** Called with each packet for a signaling server. */
   onpacket: ((packet: ServerPacket) => void) | null = null
-  /** Set when the worker has stopped; see `whenLost`. */
+  /** Set when the life has stopped; see `whenLost`. */
   #loss: { readonly failure: Failure | null } | null = null
   #onlost: (failure: Failure | null) => void = () => {}
+  /** Answers the call that `#askUnlessFailed` has made. */
+  #onfailed: (reply: Reply<never>) => void = () => {}
   /** Must be set before the page's first notice about variables, which the worker answers here. */
   onvariables: ((event: VariablesNews) => void) | null = null
   /** Set by the host's first event. A worker that loses its identity before that does not stop by itself. */
   #hasHost = false
   #closed = false
 
-  constructor(worker: Worker) {
-    this.#worker = worker
-    this.#calls = callsOf(worker)
-    worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) => {
+  /** `end` ends the life. `mustDrain`: its last transaction may wait for that of another tab. */
+  constructor(endpoint: LifeEndpoint, end: (mustDrain: boolean) => void) {
+    this.#endpoint = endpoint
+    this.#end = end
+    this.#calls = callsOf(endpoint)
+    endpoint.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) => {
       if (this.#closed) return
       if (data?.comity === 'event') this.#tell(data.event)
       else if (data?.comity === 'variables') this.onvariables?.(data.event)
@@ -98,8 +97,8 @@ export class WorkerPort implements HostPort {
   }
 
   /**
-   * Calls `tell` once when the worker has stopped, or at once if it has already. That happens when
-   * the browser takes the identity lock away, or does not carry out a write; then with the failure.
+   * Calls `tell` once when the life has stopped, or at once if it has already. The message `lost`
+   * of `protocol.ts` has the causes.
    */
   whenLost(tell: (failure: Failure | null) => void): void {
     this.#onlost = tell
@@ -107,11 +106,11 @@ export class WorkerPort implements HostPort {
   }
 
   forget(room: string): Promise<Reply<null>> {
-    return this.#ask(() => this.#calls.forget(room))
+    return this.#askUnlessFailed(() => this.#calls.forget(room))
   }
 
   claim(request: ClaimRequest): Promise<Reply<Claimed>> {
-    return this.#ask(() => this.#calls.claim(request))
+    return this.#askUnlessFailed(() => this.#calls.claim(request))
   }
 
   begin(request: BeginRequest, registrar: RegistrarApi | null): Promise<Reply<null>> {
@@ -147,8 +146,7 @@ export class WorkerPort implements HostPort {
   close(): void {
     if (this.#closed) return
     this.#closed = true
-    if (this.#hasHost && this.#loss?.failure === null) setTimeout(() => this.#worker.terminate(), drainFor)
-    else this.#worker.terminate()
+    this.#end(this.#hasHost && this.#loss?.failure === null)
     this.#calls.release()
   }
 
@@ -157,8 +155,17 @@ export class WorkerPort implements HostPort {
     return this.#closed ? new Promise(() => {}) : call()
   }
 
+  /** For the first call of a life, which the page makes before it listens for a loss. */
+  #askUnlessFailed<T>(call: () => Promise<Reply<T>>): Promise<Reply<T>> {
+    return new Promise((resolve, reject) => {
+      this.#onfailed = resolve
+      this.#ask(call).then(resolve, reject)
+    })
+  }
+
   #lose(failure: Failure | null): void {
     this.#loss = { failure }
+    if (failure) this.#onfailed({ ok: false, failure })
     this.#onlost(failure)
   }
 
@@ -169,6 +176,6 @@ export class WorkerPort implements HostPort {
   }
 
   #post(message: PageMessage, transferred: Transferable[] = []): void {
-    if (!this.#closed) this.#worker.postMessage(message, transferred)
+    if (!this.#closed) this.#endpoint.postMessage(message, transferred)
   }
 }

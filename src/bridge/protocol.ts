@@ -16,7 +16,21 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 8
+export const bridgeVersion = 9
+
+/** A message of one life, in either direction. The page numbers the lives in a worker. */
+export interface Envelope {
+  readonly life: number
+  /** A `PageMessage`, a `WorkerMessage`, or a message of comlink. */
+  readonly message: unknown
+}
+
+/** What the worker says of itself, outside any envelope. */
+export type WorkerNews =
+  /** The first message: the worker runs. */
+  | { readonly comity: 'hello'; readonly version: number }
+  /** The worker holds the Web Lock of this name for as long as it runs. */
+  | { readonly comity: 'running'; readonly lock: string }
 
 export interface ClaimRequest {
   readonly room: string
@@ -82,9 +96,9 @@ export interface Handover {
   readonly bulk: RTCDataChannel | MessagePort
 }
 
-/** The functions that the worker offers. */
+/** The functions that the worker offers to each life. */
 export interface WorkerApi {
-  /** Deletes what the browser has of the room. The only call of its worker. */
+  /** Deletes what the browser has of the room. The only call of its life. */
   forget(room: string): Promise<Reply<null>>
   claim(request: ClaimRequest): Promise<Reply<Claimed>>
   /** Founds or joins the room. Events come from now on. `registrar` is null without signaling. */
@@ -102,6 +116,8 @@ export type PageMessage =
   | { readonly comity: 'variables'; readonly notice: VariablesNotice }
   | { readonly comity: 'connect'; readonly handover: Handover }
   | ServerRelayMessage
+  /** The last message. The life gives up all that it has, without a goodbye. */
+  | { readonly comity: 'end' }
   /** How the connection ended, as the page knows it. */
   | { readonly comity: 'disconnect'; readonly connectionId: string; readonly reason: 'local' | 'remote' | 'lost' }
 
@@ -112,13 +128,11 @@ export type ServerRelayMessage =
 
 /** Messages of the worker, besides those of comlink. */
 export type WorkerMessage =
-  /** The first message: the worker runs. */
-  | { readonly comity: 'hello'; readonly version: number }
   | { readonly comity: 'event'; readonly event: HostEvent }
   | { readonly comity: 'variables'; readonly event: VariablesNews }
   /**
-   * The last message. The browser has taken the identity lock away, or did not carry out a write of
-   * the log; then with the failure. The page begins a new life.
+   * The last message. The browser has taken the identity lock away. Or, with a failure: it did not
+   * carry out a write of the log, the life's code threw, or the worker has died. The page begins a new life.
    */
   | { readonly comity: 'lost'; readonly failure: Failure | null }
   /** For the page to send through a signaling server. */

@@ -21,7 +21,7 @@ class SilentWorker extends EventTarget {
 /** The result of the start, or null while it runs. */
 function begin(worker: SilentWorker) {
   const seen: { result: Awaited<ReturnType<typeof start>> | null } = { result: null }
-  void start(() => worker as unknown as Worker).then((result) => {
+  void start(() => worker as unknown as Worker, {} as LockManager).then((result) => {
     seen.result = result
   })
   return seen

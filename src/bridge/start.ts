@@ -1,7 +1,8 @@
-/** Starts the worker, and returns the page's port to the peer in it. */
+/** Starts the worker that the rooms of a page share, and returns the page's port to a new life in it. */
 import type { Reply } from '../host/page/protocol.js'
-import { WorkerPort } from './port.js'
-import { bridgeVersion, type WorkerMessage } from './protocol.js'
+import { PageWorker } from './page-worker.js'
+import type { WorkerPort } from './port.js'
+import { bridgeVersion, type WorkerNews } from './protocol.js'
 import { failureOf, type Trouble } from './refusal.js'
 
 /**
@@ -11,11 +12,37 @@ import { failureOf, type Trouble } from './refusal.js'
  */
 const helloWithin = 60_000
 
+/** The source text of the library's own worker, or the function of `join({ worker })`. */
+type Origin = string | (() => Worker)
+
 /**
- * Starts the worker that a function returns, or one from this source text. A failure names the
- * cause and how to fix it.
+ * The workers that start or run. Each function has a worker of its own, since its caller may expect
+ * to be called, and may keep the `Worker`.
  */
-export async function start(from: string | (() => Worker)): Promise<Reply<WorkerPort>> {
+const workers = new Map<Origin, Promise<Reply<PageWorker>>>()
+
+/**
+ * Begins a life in the worker of that origin, which starts unless it runs. `locks` are the browser's
+ * own Web Locks. A failure names the cause and how to fix it.
+ */
+export async function start(from: Origin, locks: LockManager): Promise<Reply<WorkerPort>> {
+  let starting = workers.get(from)
+  if (!starting) {
+    const drop = (): void => void workers.delete(from)
+    starting = launch(from, (worker) => new PageWorker(worker, locks, drop))
+    starting.then(({ ok }) => ok || drop(), drop)
+    workers.set(from, starting)
+  }
+  const started = await starting
+  if (!started.ok) return started
+  // Its last life may have ended meanwhile.
+  return started.value.isRetired ? start(from, locks) : { ok: true, value: started.value.open() }
+}
+
+/** Called in the task of the worker's first message, so that no later one is missed. */
+type Adopt = (worker: Worker) => PageWorker
+
+async function launch(from: Origin, adopt: Adopt): Promise<Reply<PageWorker>> {
   const violations: SecurityPolicyViolationEvent[] = []
   const onViolation = (event: SecurityPolicyViolationEvent) => violations.push(event)
   document.addEventListener('securitypolicyviolation', onViolation)
@@ -24,9 +51,9 @@ export async function start(from: string | (() => Worker)): Promise<Reply<Worker
     const started = await (hasNoOrigin()
       ? { type: 'sandboxed' as const }
       : isFromUser
-        ? greet(from)
-        : startSource(from))
-    if (started instanceof WorkerPort) return { ok: true, value: started }
+        ? greet(from, adopt)
+        : startSource(from, adopt))
+    if (started instanceof PageWorker) return { ok: true, value: started }
     // A violation is reported in a task of its own, which may come after the error that it caused.
     await new Promise((resolve) => setTimeout(resolve))
     return { ok: false, failure: failureOf(started, violations, isFromUser) }
@@ -43,16 +70,16 @@ function hasNoOrigin(): boolean {
   return self.origin === 'null' && location.protocol !== 'file:'
 }
 
-async function startSource(source: string): Promise<WorkerPort | Trouble> {
+async function startSource(source: string, adopt: Adopt): Promise<PageWorker | Trouble> {
   const url = URL.createObjectURL(new Blob([source], { type: 'text/javascript' }))
   // The script runs as either type. A page from a file cannot start a module worker.
   const type = location.protocol === 'file:' ? 'classic' : 'module'
-  const fromBlob = await greet(() => new Worker(trusted(url), { type, name: 'comity' }))
+  const fromBlob = await greet(() => new Worker(trusted(url), { type, name: 'comity' }), adopt)
   URL.revokeObjectURL(url)
-  if (fromBlob instanceof WorkerPort || fromBlob.type !== 'refused') return fromBlob
+  if (fromBlob instanceof PageWorker || fromBlob.type !== 'refused') return fromBlob
   // A strict policy refuses blobs, but may allow the worker as a file of its own.
-  const fromFile = await greet(() => new Worker(new URL('../worker.js', import.meta.url), { type: 'module' }))
-  return fromFile instanceof WorkerPort ? fromFile : fromBlob
+  const fromFile = await greet(() => new Worker(new URL('../worker.js', import.meta.url), { type: 'module' }), adopt)
+  return fromFile instanceof PageWorker ? fromFile : fromBlob
 }
 
 interface TrustedTypes {
@@ -78,7 +105,7 @@ function trusted(url: string): string {
   return policy?.createScriptURL(url) ?? url
 }
 
-function greet(make: () => Worker): Promise<WorkerPort | Trouble> {
+function greet(make: () => Worker, adopt: Adopt): Promise<PageWorker | Trouble> {
   return new Promise((resolve) => {
     let worker: Worker
     try {
@@ -87,17 +114,17 @@ function greet(make: () => Worker): Promise<WorkerPort | Trouble> {
       resolve({ type: 'refused', reason: messageOf(error) })
       return
     }
-    const settle = (result: WorkerPort | Trouble) => {
+    const settle = (result: PageWorker | Trouble) => {
       clearTimeout(timer)
       worker.removeEventListener('message', onMessage)
       worker.removeEventListener('error', onError)
-      if (!(result instanceof WorkerPort)) worker.terminate()
+      if (!(result instanceof PageWorker)) worker.terminate()
       resolve(result)
     }
-    const onMessage = ({ data }: MessageEvent<WorkerMessage>) => {
+    const onMessage = ({ data }: MessageEvent<WorkerNews>) => {
       if (data?.comity !== 'hello') return
       const { version } = data
-      settle(version === bridgeVersion ? new WorkerPort(worker) : { type: 'other-build', version })
+      settle(version === bridgeVersion ? adopt(worker) : { type: 'other-build', version })
     }
     const onError = (event: ErrorEvent) => {
       event.preventDefault()

@@ -5,15 +5,15 @@
 
 import { forgettingLockName } from '../shared/life.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
-import { systemClock } from '../shared/system-clock.js'
 import { Identities, randomText } from '../storage/identities.js'
 import { type KnownOfBrowser, MemoryIdentities } from '../storage/memory-identities.js'
 import { MemoryRecord } from '../storage/shared-record.js'
+import type { LockService } from '../tabs/browser.js'
 import { claimIdentity } from '../tabs/identity.js'
 import { holdWithin } from '../tabs/lock-set.js'
 import type { TabStorage } from '../tabs/platform.js'
 import type { ClaimRequest } from './protocol.js'
-import type { BrowserLocks } from './worker-locks.js'
+import type { LifeScope } from './worker-scope.js'
 
 /**
  * Prefix of a lock name that contains the browser's id, for tabs that cannot store it. Each such
@@ -34,35 +34,39 @@ const forgetWithin = 5_000
  * Rejects with a `StorageFault` if there is a disk that cannot be used now. A reload or more free
  * space may help.
  */
-export async function claim(request: ClaimRequest, locks: BrowserLocks): Promise<TabStorage> {
+export async function claim(request: ClaimRequest, scope: LifeScope): Promise<TabStorage> {
+  const { locks, clock } = scope
   const { room, storage, preferred } = request
-  const forgotten = await holdWithin(locks, forgettingLockName(room), systemClock, forgetWithin)
+  const forgotten = await holdWithin(locks, forgettingLockName(room), clock, forgetWithin)
   forgotten?.release()
-  if (storage === 'memory') return claimInMemory(room, locks)
+  if (storage === 'memory') return claimInMemory(room, scope)
   for (let tries = 0; ; tries += 1) {
     try {
-      return await claimOnDisk(request, locks)
+      return await claimOnDisk(request, scope)
     } catch (error) {
       const { reason, message } = storageFaultOf(error)
       if (reason !== 'unavailable') throw error
       // In a private window, nothing was stored that the tab could miss later, so it can go on in
       // memory. Safari without its database server is no such window: the room may be on its disk.
-      if (preferred === null && !message.includes('Database server lost')) return claimInMemory(room, locks)
+      if (preferred === null && !message.includes('Database server lost')) return claimInMemory(room, scope)
       const pause = pauses[tries]
       if (pause === undefined) {
         const advice = 'the data of this tab are on a disk that the browser does not open now: reload the page'
         throw new StorageFault('unavailable', `${advice} (${message})`, { cause: error })
       }
-      await new Promise((resolve) => setTimeout(resolve, pause))
+      await new Promise<void>((resolve) => clock.after(pause, resolve))
     }
   }
 }
 
-async function claimOnDisk({ room, preferred }: ClaimRequest, locks: BrowserLocks): Promise<TabStorage> {
-  const identities = await Identities.openRegistry(room)
+async function claimOnDisk(
+  { room, preferred }: ClaimRequest,
+  { locks, clock, signal }: LifeScope,
+): Promise<TabStorage> {
+  const identities = await Identities.openRegistry(room, signal)
   try {
     const browserId = await identities.browserId()
-    const claim = await claimIdentity({ room, locks, identities, clock: systemClock }, preferred)
+    const claim = await claimIdentity({ room, locks, identities, clock }, preferred)
     return { claim, identities, browserId, storage: 'indexeddb', cleanupStore: identities, merges: identities.merges() }
   } catch (error) {
     identities.close()
@@ -70,11 +74,11 @@ async function claimOnDisk({ room, preferred }: ClaimRequest, locks: BrowserLock
   }
 }
 
-async function claimInMemory(room: string, locks: BrowserLocks): Promise<TabStorage> {
+async function claimInMemory(room: string, { locks, clock }: LifeScope): Promise<TabStorage> {
   const known = (await knownOnDisk(room)) ?? { browserId: await browserIdByLock(locks), roomId: null }
   const { browserId } = known
   const identities = new MemoryIdentities(known)
-  const claim = await claimIdentity({ room, locks, identities, clock: systemClock }, null)
+  const claim = await claimIdentity({ room, locks, identities, clock }, null)
   return { claim, identities, browserId, storage: 'memory', cleanupStore: null, merges: new MemoryRecord() }
 }
 
@@ -95,13 +99,13 @@ async function knownOnDisk(room: string): Promise<KnownOfBrowser | null> {
   }
 }
 
-async function browserIdByLock(locks: BrowserLocks): Promise<string> {
+async function browserIdByLock(locks: LockService): Promise<string> {
   const turn = await locks.hold('comity:browser')
   try {
     const names = await locks.heldNames()
     const known = names.find((name) => name.startsWith(browserLockPrefix))
     const id = known?.slice(browserLockPrefix.length) ?? randomText()
-    // Held while this worker lives. It is granted when earlier holders are gone.
+    // Held until this life ends. It is granted when earlier holders are gone.
     void locks.hold(browserLockPrefix + id)
     return id
   } finally {

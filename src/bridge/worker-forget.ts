@@ -3,20 +3,18 @@ import { failureIn, HostFailure } from '../host/failure.js'
 import type { Reply } from '../host/page/protocol.js'
 import { forgettingLockName, identityLockName } from '../shared/life.js'
 import { storageFailure } from '../shared/storage-fault.js'
-import { systemClock } from '../shared/system-clock.js'
 import { Identities } from '../storage/identities.js'
 import { LockSet } from '../tabs/lock-set.js'
-import { BrowserLocks } from './worker-locks.js'
+import type { LifeScope } from './worker-scope.js'
 
 /** Longest wait for the locks of a tab that has just been closed, ms. The same as for a reload. */
 const freeWithin = 1_000
 
 /** Fails with `conflict` while a tab has the room open. */
-export async function forget(room: string): Promise<Reply<null>> {
-  const locks = new BrowserLocks()
+export async function forget(room: string, { locks, clock }: LifeScope): Promise<Reply<null>> {
   const held = new LockSet(locks)
   const take = async (name: string): Promise<void> => {
-    if (await held.take(name, { clock: systemClock, ms: freeWithin })) return
+    if (await held.take(name, { clock, ms: freeWithin })) return
     const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
     throw new HostFailure({ code: 'conflict', message })
   }

@@ -1,7 +1,9 @@
 /**
- * The links of the hosts in one worker: the page's own host, and those that carry on the logs of
+ * The links of the hosts of one room in a worker: the page's own host, and those that carry on the logs of
  * closed and frozen tabs.
  */
+
+import type { BroadcastNetworkOptions } from '../network/broadcast-channel.js'
 import { BroadcastNetwork } from '../network/broadcast-channel.js'
 import type { Network } from '../network/link.js'
 import { MemoryHub } from '../network/memory.js'
@@ -10,10 +12,17 @@ import type { Incarnation, PeerId } from '../raft/entry.js'
 import { lifeOf } from '../shared/life.js'
 import type { BeginRequest } from './protocol.js'
 
+type Means = Pick<BroadcastNetworkOptions, 'createChannel' | 'timers'>
+
 export class WorkerLinks {
   /** Links the hosts of this worker with each other. */
   readonly #hub = new MemoryHub()
   readonly #broadcasts = new Set<BroadcastNetwork>()
+  readonly #means: Means
+
+  constructor(means: Means = {}) {
+    this.#means = means
+  }
 
   /**
    * The networks of a host: this worker, `others`, and the tabs of the browser unless `links` is
@@ -28,7 +37,7 @@ export class WorkerLinks {
   ): Network[] {
     const networks = [this.#hub.join(peerId), ...others]
     if (links === 'webrtc') return networks
-    const broadcast = new BroadcastNetwork({ room, peerId, life: lifeOf(incarnation) })
+    const broadcast = new BroadcastNetwork({ ...this.#means, room, peerId, life: lifeOf(incarnation) })
     this.#broadcasts.add(broadcast)
     return [...networks, broadcast]
   }

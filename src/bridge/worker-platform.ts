@@ -1,10 +1,8 @@
-/** The storage, locks, clock and links of a real worker, for its `TabPeer`. */
+/** The storage, locks, clock and links of one life in a real worker, for its `TabPeer`. */
 import { Host } from '../host/host.js'
 import { productAbilities } from '../host/wire/abilities.js'
 import type { Network } from '../network/link.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
-import { afterQueued } from '../shared/after-queued.js'
-import { systemClock } from '../shared/system-clock.js'
 import { randomText } from '../storage/identities.js'
 import { IndexedDbVariables } from '../storage/indexeddb-variables.js'
 import { MemoryVariables } from '../storage/memory-variables.js'
@@ -12,40 +10,57 @@ import { OpeningVariables } from '../storage/opening-variables.js'
 import type { TabPlatform } from '../tabs/platform.js'
 import { claim } from './worker-claim.js'
 import { relaysOf, WorkerLinks } from './worker-links.js'
-import { BrowserLocks } from './worker-locks.js'
+import type { LifeScope } from './worker-scope.js'
 import type { WorkerServerRelay } from './worker-server-relay.js'
 
 /** `channels` are the page's data channels. Only the page's own host uses them, and `serverRelay`. */
 export function workerPlatform(
+  scope: LifeScope,
   post: TabPlatform['post'],
   channels: Network,
   serverRelay: WorkerServerRelay,
 ): TabPlatform {
-  const locks = new BrowserLocks()
-  const links = new WorkerLinks()
+  const { locks, clock, signal } = scope
+  const links = new WorkerLinks({ createChannel: (name) => scope.openChannel(name), timers: clock })
+  const hosts = new Set<Host>()
+  scope.atEnd(() => {
+    for (const host of hosts) host.kill()
+  })
   return {
     locks,
-    clock: systemClock,
-    claim: (request) => claim(request, locks),
+    clock,
+    claim: (request) => claim(request, scope),
     openVariables: (room, storage) =>
-      storage === 'indexeddb' ? new OpeningVariables(IndexedDbVariables.open(room)) : new MemoryVariables(),
+      storage === 'indexeddb' ? new OpeningVariables(IndexedDbVariables.open(room, signal)) : new MemoryVariables(),
     createHost: (wiring, room, { links: kind, linkKey }) => {
+      signal.throwIfAborted()
       const { peerId, incarnation, resident } = wiring.self
-      return new Host({
+      const host: Host = new Host({
         ...wiring,
-        clock: systemClock,
-        soon: afterQueued,
+        listener: {
+          ...wiring.listener,
+          stopped: (failure) => {
+            hosts.delete(host)
+            wiring.listener?.stopped?.(failure)
+          },
+        },
+        clock,
+        soon: (run) => scope.soon(run),
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
         relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
         ...(!resident && { fallback: serverRelay.open(peerId, incarnation, linkKey) }),
         seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
         randomText,
       })
+      hosts.add(host)
+      return host
     },
     peerGone: (life) => links.peerGone(life),
     machineVersion: () => productAbilities.canApply,
     randomText,
     post,
-    report: (error) => reportError(error),
+    report: (error) => {
+      if (!signal.aborted) reportError(error)
+    },
   }
 }

@@ -1,30 +1,34 @@
 /**
- * The worker's entry. Runs a peer with the browser's storage, locks and channels, and offers it to
- * the page.
+ * The worker's entry. Runs the peers of all rooms of its page, each life with the browser's storage,
+ * locks and channels.
  */
 
-import { expose } from 'comlink'
-import { DataChannelNetwork } from '../network/data-channel.js'
-import { TabPeer } from '../tabs/tab-peer.js'
-import { bridgeVersion, type PageMessage, type WorkerApi, type WorkerMessage } from './protocol.js'
-import { forget } from './worker-forget.js'
-import { workerPlatform } from './worker-platform.js'
-import { WorkerServerRelay } from './worker-server-relay.js'
+import { randomText } from '../storage/identities.js'
+import { LifeEndpoint } from './life-endpoint.js'
+import { bridgeVersion, type Envelope, type WorkerNews } from './protocol.js'
+import { runLife } from './worker-life.js'
+import { BrowserLocks } from './worker-locks.js'
 
-const post = (message: WorkerMessage) => self.postMessage(message)
-const channels = new DataChannelNetwork({ onEnded: (connectionId) => post({ comity: 'ended', connectionId }) })
-const serverRelay = new WorkerServerRelay(post)
-const peer = new TabPeer(workerPlatform(post, channels, serverRelay))
-// Listens before anything else, since the first message of a transferred channel may come in the
-// next task.
-self.addEventListener('message', ({ data }: MessageEvent<PageMessage | undefined>) => {
-  if (data?.comity === 'notice') peer.notice(data.notice)
-  else if (data?.comity === 'variables') peer.noticeVariables(data.notice)
-  else if (data?.comity === 'routes' || data?.comity === 'packet') serverRelay.receive(data)
-  else if (data?.comity === 'connect') {
-    const { peerId, connectionId, control, bulk, kind } = data.handover
-    channels.add(peerId, connectionId, control, bulk, kind)
-  } else if (data?.comity === 'disconnect') channels.closeConnection(data.connectionId, data.reason)
+const lives = new Map<number, LifeEndpoint>()
+const tell = (news: WorkerNews): void => self.postMessage(news)
+
+/** The page's first message begins a life. It sends none after the last one. */
+function begin(life: number): LifeEndpoint {
+  const endpoint = new LifeEndpoint(life, self as unknown as Worker)
+  lives.set(life, endpoint)
+  runLife(endpoint, () => lives.delete(life))
+  return endpoint
+}
+
+self.addEventListener('message', ({ data }: MessageEvent<Partial<Envelope> | null>) => {
+  if (typeof data?.life !== 'number') return
+  const endpoint = lives.get(data.life) ?? begin(data.life)
+  endpoint.deliver(data.message)
 })
-expose(Object.assign(peer, { forget }) satisfies WorkerApi)
-post({ comity: 'hello', version: bridgeVersion })
+tell({ comity: 'hello', version: bridgeVersion })
+const lock = `comity:worker:${randomText()}`
+new BrowserLocks().hold(lock).then(
+  () => tell({ comity: 'running', lock }),
+  // A page without Web Locks hears why when it claims an identity.
+  () => {},
+)

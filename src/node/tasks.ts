@@ -1,26 +1,30 @@
 /** The timers and tasks of a worker that has no thread of its own. They all end together, as with a thread. */
+import { coalescingClock } from '../shared/coalescing-clock.js'
 import type { Clock, Timer } from '../shared/instant.js'
-import { systemClock } from '../shared/system-clock.js'
 
 export class Tasks implements Clock {
-  readonly now: Clock['now'] = systemClock.now
-  readonly #timers = new Set<NodeJS.Timeout>()
+  readonly now: Clock['now'] = coalescingClock.now
+  readonly #timers = new Set<Timer>()
   #isOver = false
 
   get isOver(): boolean {
     return this.#isOver
   }
 
-  after(ms: number, run: () => void): Timer {
+  after(ms: number, run: () => void, slack?: number): Timer {
     if (this.#isOver) return { cancel: () => {} }
     const cancel = (): void => {
-      clearTimeout(timer)
+      timer.cancel()
       this.#timers.delete(timer)
     }
-    const timer = setTimeout(() => {
-      cancel()
-      run()
-    }, ms)
+    const timer = coalescingClock.after(
+      ms,
+      () => {
+        this.#timers.delete(timer)
+        run()
+      },
+      slack,
+    )
     this.#timers.add(timer)
     return { cancel }
   }
@@ -32,7 +36,7 @@ export class Tasks implements Clock {
 
   end(): void {
     this.#isOver = true
-    for (const timer of this.#timers) clearTimeout(timer)
+    for (const timer of this.#timers) timer.cancel()
     this.#timers.clear()
   }
 }

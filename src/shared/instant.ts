@@ -16,7 +16,8 @@ export interface Timer {
 /** A source of time and timers. The simulator passes its own. */
 export interface Clock {
   now(): Instant
-  after(ms: number, run: () => void): Timer
+  /** `slack`: how much later the timer may fire, ms, so that it can share a wake-up with others. */
+  after(ms: number, run: () => void, slack?: number): Timer
 }
 
 /**

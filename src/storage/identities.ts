@@ -9,7 +9,7 @@ import { variablesName, yjsPrefix } from '../shared/life.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { newIdentity, randomText } from './new-identity.js'
-import { deleteDatabase, openDatabase, watchConnection } from './open.js'
+import { deleteDatabase, openDatabase, refuseIfAborted, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
 import type { SharedRecord, Storage } from './storage.js'
 
@@ -51,10 +51,12 @@ const archivesMax = 8
 export class Identities {
   readonly #database: IDBPDatabase<Schema>
   readonly #room: string
+  readonly #signal: AbortSignal | undefined
   #lost: StorageFault | null = null
   #onlost: (fault: StorageFault) => void = () => {}
 
-  private constructor(database: IDBPDatabase<Schema>, room: string) {
+  private constructor(database: IDBPDatabase<Schema>, room: string, signal: AbortSignal | undefined) {
+    this.#signal = signal
     this.#database = database
     this.#room = room
     watchConnection(database, (fault) => {
@@ -63,13 +65,19 @@ export class Identities {
     })
   }
 
-  static async openRegistry(room: string): Promise<Identities> {
-    const database = await openDatabase<Schema>(registryName, schemaVersion, (database) => {
-      database.createObjectStore('browser')
-      database.createObjectStore('identities')
-      database.createObjectStore('rooms')
-    })
-    return new Identities(database, room)
+  /** Once `signal` is aborted, the registry and all that was opened through it are closed, and change nothing more. */
+  static async openRegistry(room: string, signal?: AbortSignal): Promise<Identities> {
+    const database = await openDatabase<Schema>(
+      registryName,
+      schemaVersion,
+      (database) => {
+        database.createObjectStore('browser')
+        database.createObjectStore('identities')
+        database.createObjectStore('rooms')
+      },
+      signal,
+    )
+    return new Identities(database, room, signal)
   }
 
   /**
@@ -122,7 +130,7 @@ export class Identities {
 
   /** What the browser keeps of the room's ended histories (N4, N5). */
   merges<T>(): SharedRecord<T> {
-    return new IndexedDbRecord(this.#database as unknown as IDBPDatabase, 'rooms', this.#mergesKey)
+    return new IndexedDbRecord(this.#database as unknown as IDBPDatabase, 'rooms', this.#mergesKey, this.#signal)
   }
 
   get #mergesKey(): string[] {
@@ -172,11 +180,13 @@ export class Identities {
 
   /** The last life that used the identity's database. Call this only under its identity lock. */
   async lastIncarnation(peerId: string): Promise<Incarnation | null> {
+    refuseIfAborted(this.#signal)
     return IndexedDbStorage.lastIncarnation(databaseName(this.#room, peerId))
   }
 
   /** What is left in the identity's database. Call this only under its identity lock. */
-  remains(peerId: string): ReturnType<typeof IndexedDbStorage.remains> {
+  async remains(peerId: string): ReturnType<typeof IndexedDbStorage.remains> {
+    refuseIfAborted(this.#signal)
     return IndexedDbStorage.remains(databaseName(this.#room, peerId))
   }
 
@@ -186,6 +196,7 @@ export class Identities {
    * again.
    */
   async remove(peerId: string): Promise<void> {
+    refuseIfAborted(this.#signal)
     await deleteDatabase(databaseName(this.#room, peerId))
     await this.#database.delete('identities', [this.#room, peerId])
   }
@@ -195,7 +206,7 @@ export class Identities {
    */
   async open(peerId: string): Promise<Storage> {
     await this.touch(peerId)
-    return IndexedDbStorage.open(databaseName(this.#room, peerId), randomText())
+    return IndexedDbStorage.open(databaseName(this.#room, peerId), randomText(), this.#signal)
   }
 
   close(): void {

@@ -37,11 +37,16 @@ export class IndexedDbVariables implements VariableStorage {
     })
   }
 
-  /** Rejects with a `StorageFault`. */
-  static async open(room: string): Promise<IndexedDbVariables> {
-    const database = await openDatabase<Schema>(variablesName(room), schemaVersion, (database) => {
-      for (const store of stores) database.createObjectStore(store)
-    })
+  /** Rejects with a `StorageFault`. The database closes when `signal` is aborted. */
+  static async open(room: string, signal?: AbortSignal): Promise<IndexedDbVariables> {
+    const database = await openDatabase<Schema>(
+      variablesName(room),
+      schemaVersion,
+      (database) => {
+        for (const store of stores) database.createObjectStore(store)
+      },
+      signal,
+    )
     return new IndexedDbVariables(database)
   }
 

@@ -85,10 +85,11 @@ export class IndexedDbStorage implements Storage {
 
   /**
    * Opens the database for a new incarnation, which is durable when this resolves (F2). Call this
-   * only under the identity lock (L1). Rejects with a `StorageFault`.
+   * only under the identity lock (L1). Rejects with a `StorageFault`. No transaction begins once
+   * `signal` is aborted.
    */
-  static async open(name: string, nonce: string): Promise<IndexedDbStorage> {
-    const database = await openPeer(name)
+  static async open(name: string, nonce: string, signal?: AbortSignal): Promise<IndexedDbStorage> {
+    const database = await openPeer(name, signal)
     try {
       const transaction = database.transaction(stores, 'readwrite', { durability: 'strict' })
       const before = (await transaction.objectStore('meta').get('incarnation')) as Incarnation | undefined
@@ -245,11 +246,16 @@ export class IndexedDbStorage implements Storage {
 
 type Records = readonly (readonly [JournalKey, JournalRecord])[]
 
-function openPeer(name: string): Promise<IDBPDatabase<Schema>> {
-  return openDatabase<Schema>(name, schemaVersion, (database, before, _after, transaction) => {
-    if (before === 0) for (const store of stores) database.createObjectStore(store)
-    else bringToJournal(unwrap(transaction))
-  })
+function openPeer(name: string, signal?: AbortSignal): Promise<IDBPDatabase<Schema>> {
+  return openDatabase<Schema>(
+    name,
+    schemaVersion,
+    (database, before, _after, transaction) => {
+      if (before === 0) for (const store of stores) database.createObjectStore(store)
+      else bringToJournal(unwrap(transaction))
+    },
+    signal,
+  )
 }
 
 /** Writes what is not in the journal: the lineage and snapshots. */

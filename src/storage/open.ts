@@ -18,13 +18,15 @@ const slowFor = 20_000
 
 /**
  * Rejects with a `StorageFault`: `blocked`, `slow`, `newer-schema`, `quota`, or `unavailable` for
- * any other error of the browser.
+ * any other error of the browser. The connection closes when `signal` is aborted.
  */
 export async function openDatabase<S extends DBSchema>(
   name: string,
   version: number,
   upgrade: NonNullable<OpenDBCallbacks<S>['upgrade']>,
+  signal?: AbortSignal,
 ): Promise<IDBPDatabase<S>> {
+  refuseIfAborted(signal)
   let timer: ReturnType<typeof setTimeout> | undefined
   let giveUp: (fault: StorageFault) => void = () => {}
   const late = new Promise<never>((_resolve, reject) => {
@@ -47,7 +49,10 @@ export async function openDatabase<S extends DBSchema>(
     }),
   )
   try {
-    return await Promise.race([opening, late])
+    const database = await Promise.race([opening, late])
+    refuseIfAborted(signal)
+    signal?.addEventListener('abort', () => database.close())
+    return database
   } catch (error) {
     // If the database opens later, it would block other tabs.
     opening.then((database) => database.close()).catch(() => {})
@@ -55,6 +60,11 @@ export async function openDatabase<S extends DBSchema>(
   } finally {
     clearTimeout(timer)
   }
+}
+
+/** Throws a `StorageFault` if the user of a database has ended. */
+export function refuseIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw new StorageFault('closed', 'the storage is closed')
 }
 
 /**

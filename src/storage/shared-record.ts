@@ -10,12 +10,15 @@ export class IndexedDbRecord<T> implements SharedRecord<T> {
   readonly #key: string[]
   readonly #channel: BroadcastChannel
 
-  constructor(database: IDBPDatabase, store: string, key: string[]) {
+  /** Hears of changes until `signal` is aborted. */
+  constructor(database: IDBPDatabase, store: string, key: string[], signal?: AbortSignal) {
     this.#database = database
     this.#store = store
     this.#key = key
     this.#channel = new BroadcastChannel(`comity:record:${JSON.stringify(key)}`)
     this.#channel.onmessage = () => this.onchange?.()
+    if (signal?.aborted) this.#channel.close()
+    else signal?.addEventListener('abort', () => this.#channel.close())
   }
 
   read(): Promise<T | undefined> {

@@ -11,6 +11,7 @@ import type { VariablesNotice } from '../host/variables/messages.js'
 import { Variables } from '../host/variables/variables.js'
 import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
+import type { Failure } from '../shared/failure.js'
 import { memoryRoomLockName } from '../shared/life.js'
 import { isTakenOver, isWriteLost, StorageFault, storageFailure } from '../shared/storage-fault.js'
 import { isQuorumGone, lookEvery, Residents } from './adopt.js'
@@ -67,7 +68,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       this.#tab = await this.#platform.claim(request)
       const { browserId, storage } = this.#tab
       const { peerId, storage: opened, lock } = this.#tab.claim
-      lock.onlost = () => this.#lose()
+      lock.onlost = () => this.lose()
       this.#endAwake = showAwake(this.#platform.locks, this.#room, peerId)
       this.#startVariables(storage)
       const hasOtherLogs = (await this.#tab.identities.list()).length > 1
@@ -228,7 +229,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   /** If the tabs that had the room close before this one has got it, the page begins a new life. */
   async #startAgainIfDeserted(host: Host): Promise<void> {
     await this.#carry()
-    if (host.status.configuration.voters.length === 0) this.#lose()
+    if (host.status.configuration.voters.length === 0) this.lose()
   }
 
   /**
@@ -244,7 +245,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const { post } = this.#platform
     if (event.type === 'status') this.#hearStatus(event.status, tab)
     if (this.#isLost) return
-    if (event.type === 'failed' && isTakenOver(event.failure)) this.#lose()
+    if (event.type === 'failed' && isTakenOver(event.failure)) this.lose()
     else if (event.type === 'failed' && isWriteLost(event.failure)) {
       this.#isLost = true
       post({ comity: 'lost', failure: event.failure })
@@ -345,15 +346,15 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   }
 
   /**
-   * Another life of this identity can begin at any moment, so this one ends without a goodbye. The
-   * page begins a new life (L3).
+   * Ends this life without a goodbye, since its code has thrown `failure`, or another life of this
+   * identity can begin at any moment. The page begins a new life (L3).
    */
-  #lose(): void {
+  lose(failure: Failure | null = null): void {
     if (this.#isLost) return
     this.#isLost = true
-    this.#platform.post({ comity: 'lost', failure: null })
+    this.#platform.post({ comity: 'lost', failure })
     this.#host?.fail(
-      storageFailure(new StorageFault('lock-lost', 'the browser took it away'), 'the lock of this identity'),
+      failure ?? storageFailure(new StorageFault('lock-lost', 'the browser took it away'), 'the lock of this identity'),
     )
   }
 

@@ -17,7 +17,8 @@ declare global {
     described: string[]
     states: string[]
     spoils: boolean
-    worker: Worker
+    /** Sends a message to the life that the page has last spoken to. */
+    postToPeer(message: unknown): void
   }
 }
 
@@ -65,7 +66,8 @@ function spy(): void {
   }
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (...parts: unknown[]) {
-    window.worker = this
+    const { life } = parts[0] as { life: number }
+    window.postToPeer = (message) => Reflect.apply(postMessage, this, [{ life, message }])
     Reflect.apply(postMessage, this, parts)
   }
 }
@@ -129,7 +131,7 @@ for (const path of ['server', 'peer', 'tab'] as const) {
               [local, { ...signal, data }] as const,
             )
           else
-            await from.page.evaluate((notice) => window.worker.postMessage({ comity: 'notice', notice }), {
+            await from.page.evaluate((notice) => window.postToPeer({ comity: 'notice', notice }), {
               ...signal,
               text: data,
             })

@@ -8,12 +8,22 @@ import { pageTimelines } from '../holds/timeline.js'
 import { type Joining, localNameOf } from '../options.js'
 import { randomAuthor } from '../variables/author.js'
 import { Leftovers } from '../variables/leftovers.js'
-import { followCondition, isLoneVoter } from './condition.js'
+import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './condition.js'
 import { postTabGoodbyes } from './goodbye.js'
-import { beginLife, forgetIdentity, recallIdentity, rememberIdentity } from './identity.js'
+import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './identity.js'
 import { listenToPage } from './listen.js'
+import type { PagePeer } from './peer.js'
 import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
+
+const peers = new Set<PagePeer>()
+
+/** A worker that stays for some rooms needs a moment to free the identities of the others, before it freezes too. */
+function freezeAll(): void {
+  const running = [...peers].filter((peer) => !peer.suspended)
+  for (const peer of running) peer.freeze()
+  if (new Set(running.map((peer) => peer.suspended)).size > 1) keepBusy(lastWordTakes)
+}
 
 export const browserPlatform: PagePlatform = {
   documentCopies: storedCopies,
@@ -37,7 +47,7 @@ export const browserPlatform: PagePlatform = {
     // A failed load is reported below.
     sealing?.catch(() => {})
     loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
-    const started = await startWorker(worker ?? undefined)
+    const started = await startWorker(browserLocks, worker ?? undefined)
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
     if (!loading) return { port, links: null }
@@ -63,20 +73,22 @@ export const browserPlatform: PagePlatform = {
         pageshow: ({ persisted }) => (persisted && peer.suspended ? peer.resume() : reconnect()),
         online: reconnect,
       },
-      { visibilitychange: reconnect, freeze: () => peer.freeze(), resume: () => peer.resume() },
+      { visibilitychange: reconnect, freeze: freezeAll, resume: () => peer.resume() },
     )
     const unfollow = followCondition(peer.connection, () => isLoneVoter(peer.members))
+    peers.add(peer)
     return () => {
+      peers.delete(peer)
       unlisten()
       unfollow()
     }
   },
 }
 
-/** Deletes a room: its databases in a worker of its own, and what pages have stored themselves. */
+/** Deletes a room: its databases in the worker, and what pages have stored themselves. */
 export async function forgetRoom(joining: Joining): Promise<void> {
   const room = localNameOf(joining)
-  const started = await startWorker(joining.worker ?? undefined)
+  const started = await startWorker(browserLocks, joining.worker ?? undefined)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())
   if (!forgotten.ok) throw errorOf(forgotten.failure)

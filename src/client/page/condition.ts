@@ -30,7 +30,7 @@ export function isPhone({ mobile, coarse, hover, android }: DeviceSigns): boolea
  * page, at the latest when it next runs JavaScript. Within this time it can handle what was sent to
  * it. The page is hidden at that moment, so no user notices.
  */
-const lastWordTakes = 100
+export const lastWordTakes = 100
 /**
  * The same for the only voter, ms. It must first share its vote before it can leave it (M4): a
  * change of voters and a promise, each saved in both tabs.

@@ -6,7 +6,7 @@ import { lifeLockName } from '../../shared/life.js'
  * The browser's own locks, kept from before the page can replace `navigator.locks` by `room.locks`.
  * A life must not wait for its own room.
  */
-const browserLocks = globalThis.navigator?.locks
+export const browserLocks: LockManager = globalThis.navigator?.locks
 
 /**
  * Takes the life lock (L1). Resolves with a function that releases it. Calls `onlost` if the

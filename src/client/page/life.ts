@@ -1,4 +1,4 @@
-/** One life of a page's peer: a worker, an identity, the life lock, and links (L1, L3). */
+/** One life of a page's peer: its part of the worker, an identity, the life lock, and links (L1, L3). */
 
 import type { Claimed } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord } from '../../host/page/protocol.js'
@@ -60,7 +60,7 @@ export class PageLife {
     return { port, claimed, openLinks: await links }
   }
 
-  /** Closes the links, ends the worker, and releases the life lock, all synchronously. */
+  /** Closes the links, tells the worker to end this life, and releases the life lock, all synchronously. */
   end(): void {
     this.#isOver = true
     this.links?.close()

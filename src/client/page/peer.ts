@@ -409,7 +409,7 @@ export class PagePeer implements SharedRoom {
 
   /**
    * Ends this life in the order that M1 requires: save variables, lose all holds, send the
-   * goodbyes, close the connections, end the worker. The worker's end frees the identity lock. If
+   * goodbyes, close the connections, end the life in the worker, which frees the identity lock. If
    * the page comes back from the back/forward cache, it begins a new life.
    */
   suspend(): void {
@@ -439,9 +439,9 @@ export class PagePeer implements SharedRoom {
   }
 
   /**
-   * Begins a new life after the browser took a lock away or lost a write (`failure`). Without one
-   * of its locks, other tabs could not see this life end, or could take over its identity. After a
-   * lost write, only the disk knows the log.
+   * Begins a new life after the browser took a lock away, or after a `failure`: a lost write, an
+   * exception or a dead worker. Without one of its locks, other tabs could not see this life end, or
+   * could take over its identity. After a failure, only the disk knows the log.
    */
   #beginNewLife(failure: Failure | null): void {
     if (failure) {

@@ -1,0 +1,91 @@
+/** A running worker, as its page sees it: the lives of the page's rooms in it, and its end. */
+import type { Failure } from '../shared/failure.js'
+import { LifeEndpoint } from './life-endpoint.js'
+import { WorkerPort } from './port.js'
+import type { Envelope, PageMessage, WorkerMessage, WorkerNews } from './protocol.js'
+
+/**
+ * How long a worker stays after a host in it has lost its identity, ms. The host's last transaction
+ * may be queued behind that of the tab that took the log over, which takes up to some seconds. If
+ * WebKit ends a worker with a queued transaction, the database stays locked for all later workers.
+ */
+const drainFor = 10_000
+
+const died: Failure = {
+  code: 'internal',
+  message: "the page's worker was ended, by a call of terminate() or by the browser",
+}
+
+export class PageWorker {
+  readonly #worker: Worker
+  readonly #onRetired: () => void
+  readonly #lives: Map<number, LifeEndpoint> = new Map()
+  readonly #retired: AbortController = new AbortController()
+  #lastLife = 0
+  /** The lives that have ended within `drainFor`, and may still have a transaction. */
+  #draining = 0
+
+  /** `locks` are the browser's own Web Locks. `onRetired` is called once, when the worker takes no more lives. */
+  constructor(worker: Worker, locks: LockManager, onRetired: () => void) {
+    this.#worker = worker
+    this.#onRetired = onRetired
+    const receive = ({ data }: MessageEvent<Envelope | WorkerNews | null>): void => {
+      if (!data) return
+      if ('life' in data) this.#lives.get(data.life)?.deliver(data.message)
+      else if (data.comity === 'running') this.#watch(locks, data.lock)
+    }
+    worker.addEventListener('message', receive)
+    this.#retired.signal.addEventListener('abort', () => worker.removeEventListener('message', receive))
+  }
+
+  get isRetired(): boolean {
+    return this.#retired.signal.aborted
+  }
+
+  /** Begins a life. The worker ends, within the call, when the port of its last life is closed. */
+  open(): WorkerPort {
+    this.#lastLife += 1
+    const life = this.#lastLife
+    const endpoint = new LifeEndpoint(life, this.#worker)
+    this.#lives.set(life, endpoint)
+    return new WorkerPort(endpoint, (mustDrain) => this.#end(life, endpoint, mustDrain))
+  }
+
+  #end(life: number, endpoint: LifeEndpoint, mustDrain: boolean): void {
+    endpoint.postMessage({ comity: 'end' } satisfies PageMessage)
+    endpoint.close()
+    this.#lives.delete(life)
+    if (mustDrain) {
+      this.#draining += 1
+      setTimeout(() => {
+        this.#draining -= 1
+        this.#endIfUnused()
+      }, drainFor)
+    }
+    this.#endIfUnused()
+  }
+
+  #endIfUnused(): void {
+    if (this.#lives.size > 0) return
+    this.#retire()
+    if (this.#draining === 0) this.#worker.terminate()
+  }
+
+  #retire(): void {
+    if (this.isRetired) return
+    this.#retired.abort()
+    this.#onRetired()
+  }
+
+  /** A `Worker` has no event for its end. But the browser frees the lock that it holds. */
+  #watch(locks: LockManager, name: string): void {
+    const lose = (): void => {
+      this.#retire()
+      const lost: WorkerMessage = { comity: 'lost', failure: died }
+      // Each in a microtask, so that an exception in one room does not keep the news from the others.
+      for (const endpoint of this.#lives.values()) queueMicrotask(() => endpoint.deliver(lost))
+    }
+    // Rejects when the worker is retired.
+    locks.request(name, { signal: this.#retired.signal }, lose).catch(() => {})
+  }
+}
