@@ -91,8 +91,14 @@ function meterOf(page: Page, seconds: number): () => Promise<Cost> {
     await heapOf(page)
     await sleep(idleAfter / 2)
     const cpu = await cpuRate(page.context(), seconds)
-    return { workers: page.workers().length, sockets, heap: (await heapOf(page)) / 1e6, cpu }
+    const workers = page.workers().filter((worker) => isOfLibrary(worker.url())).length
+    return { workers, sockets, heap: (await heapOf(page)) / 1e6, cpu }
   }
+}
+
+/** The page has a worker of its own, for the limits of other sections. */
+function isOfLibrary(url: string): boolean {
+  return !url.endsWith('/probe-worker.js')
 }
 
 /** The used heap of the page and its workers after a collection, bytes. */
@@ -100,13 +106,15 @@ async function heapOf(page: Page): Promise<number> {
   const session = await page.context().newCDPSession(page)
   const workers: string[] = []
   session.on('Target.attachedToTarget', ({ sessionId, targetInfo }) => {
-    if (targetInfo.type === 'worker') workers.push(sessionId)
+    if (targetInfo.type === 'worker' && isOfLibrary(targetInfo.url)) workers.push(sessionId)
   })
   // Playwright has no session for a worker, so its commands pass through the page's.
   const ask = (sessionId: string, method: string): Promise<{ usedSize: number }> =>
     new Promise((resolve, reject) => {
       session.once('Target.receivedMessageFromTarget', ({ message }) => resolve(JSON.parse(message).result))
-      session.send('Target.sendMessageToTarget', { sessionId, message: JSON.stringify({ id: 1, method }) }).catch(reject)
+      session
+        .send('Target.sendMessageToTarget', { sessionId, message: JSON.stringify({ id: 1, method }) })
+        .catch(reject)
     })
   await session.send('Target.setAutoAttach', { autoAttach: true, waitForDebuggerOnStart: false, flatten: false })
   await session.send('HeapProfiler.collectGarbage')

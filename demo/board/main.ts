@@ -3,7 +3,6 @@ import { byId, messageOf, setText } from '../frame/dom.js'
 import { NetworkSwitch } from '../frame/network-switch.js'
 import type { Shown } from '../frame/person.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
-import { workersEnded } from '../frame/workers.js'
 import { textMax } from './items.js'
 import { ListView } from './list-view.js'
 import { type Selection, selectedBy } from './selection.js'
@@ -83,7 +82,7 @@ class BoardPage {
 
   #render(): void {
     const { status } = this.#page.room
-    const isWritable = status !== 'left' && status !== 'failed' && !workersEnded()
+    const isWritable = status !== 'left' && status !== 'failed'
     const { items } = this.#list
     const people = this.#people()
     this.#view.render(

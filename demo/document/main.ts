@@ -1,7 +1,6 @@
 /** The document page: paragraphs that the members of a room edit, one member at a time. */
 import { byId, messageOf, setText } from '../frame/dom.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
-import { workersEnded } from '../frame/workers.js'
 import { parts } from './content.js'
 import { LockTable } from './lock-table.js'
 import { Paragraph } from './paragraph.js'
@@ -27,7 +26,7 @@ function showDocument({ room, self, directory, log, panel, status }: RoomPage): 
     self,
     directory,
     lockChanged: () => table.refresh(),
-    isPresent: () => (room.status === 'ready' || status.lacksPeers) && !workersEnded(),
+    isPresent: () => room.status === 'ready' || status.lacksPeers,
     tokenOf: (lock: string) => table.tokenOf(lock),
     log,
     announce: (text: string) => setText(live, text),

@@ -3,7 +3,7 @@ import type { Room } from '../../src/index.js'
 import { byId, setText } from './dom.js'
 import type { EventLog } from './event-log.js'
 import type { Person } from './person.js'
-import type { StatusLine } from './status-line.js'
+import { endWorkers } from './workers.js'
 
 const blockFor = 5_000
 /** The page leaves the room after this time at the latest, saved or not, ms. */
@@ -14,25 +14,17 @@ const askEvery = 2_000
 export interface FaultsContext {
   readonly room: Room<Person>
   readonly log: EventLog
-  readonly status: StatusLine
   /** Saves and gives back what this page edits. */
   readonly finish: () => Promise<unknown>
-  /** Ends the worker of this page's peer as a crash would; false if there is none. */
-  readonly endWorker: () => boolean
 }
 
-export function connectFaults({ room, log, status, finish, endWorker }: FaultsContext): void {
+export function connectFaults({ room, log, finish }: FaultsContext): void {
   const leave = byId('leave', HTMLButtonElement)
   const end = byId('end-worker', HTMLButtonElement)
   leave.disabled = false
   end.disabled = false
   end.addEventListener('click', () => {
-    if (!endWorker()) return
-    end.disabled = true
-    leave.disabled = true
-    log.add('You crashed this page’s worker')
-    status.workerEnded()
-    document.body.classList.add('gone')
+    if (endWorkers()) log.add('You crashed this page’s worker')
   })
   leave.addEventListener('click', () => {
     leave.disabled = true

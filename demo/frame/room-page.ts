@@ -12,7 +12,7 @@ import { connectRecovery } from './recovery.js'
 import { type Describe, listUnmerged, tellOfResets } from './reset-notice.js'
 import { roomBehind } from './room-link.js'
 import { StatusLine } from './status-line.js'
-import { endWorkers, rememberWorkers } from './workers.js'
+import { rememberWorkers } from './workers.js'
 
 export interface RoomPage {
   readonly room: Room<Person>
@@ -28,7 +28,7 @@ export interface Content {
   readonly rooms: string
   /** Puts the page's own content there. Returns what saves and releases all that this page edits. */
   readonly show: (page: RoomPage) => () => Promise<unknown>
-  /** Called when the name or the colour of a member has changed, and when this page's worker was ended. */
+  /** Called when the name or the colour of a member has changed. */
   readonly render: () => void
   /** Names what a merge has not carried over. Without it the content shows `room.unmerged` itself. */
   readonly describe?: Describe
@@ -95,12 +95,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   if (needsMajority) tellOfResets(room, log, () => status.missing)
   if (describe) listUnmerged(room, log, describe)
   if (needsMajority && partition === 'pause') connectRecovery({ room, directory, log })
-  const endWorker = () => {
-    const isEnded = endWorkers()
-    render()
-    return isEnded
-  }
-  connectFaults({ room, log, status, finish, endWorker })
+  connectFaults({ room, log, finish })
 }
 
 /** The address names the room, so this link must not change it. */

@@ -27,7 +27,6 @@ export class StatusLine {
   #reason: Waiting['reason'] | null = null
   #failure: unknown = null
   #hint = ''
-  #isWorkerEnded = false
 
   /** `pause`: what it means for the person that the room has no majority. `continues`: the page can go on then. */
   constructor(pause: string, needsMajority: boolean, continues: boolean) {
@@ -77,11 +76,6 @@ export class StatusLine {
     this.render()
   }
 
-  workerEnded(): void {
-    this.#isWorkerEnded = true
-    this.render()
-  }
-
   /** Why the room may be hard to find. */
   hint(text: string): void {
     this.#hint = text
@@ -98,10 +92,6 @@ export class StatusLine {
 
   #line(): Line {
     if (this.#failure !== null) return { tone: 'alarm', text: `${messageOf(this.#failure)}.`, reload: 'Reload' }
-    if (this.#isWorkerEnded) {
-      const text = 'You crashed this page’s worker. The page can do nothing any more; the others go on without it.'
-      return { tone: 'alarm', text, reload: 'Come back' }
-    }
     const room = this.#room
     if (!room) return { tone: 'busy', text: 'Starting…' }
     const isApart = !navigator.onLine || room.status === 'joining' || room.status === 'no-quorum'

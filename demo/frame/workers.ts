@@ -18,16 +18,9 @@ export function rememberWorkers(): void {
   globalThis.Worker = RememberedWorker
 }
 
-let ended = false
-
-/** Whether this page's peer was ended that way. */
-export function workersEnded(): boolean {
-  return ended
-}
-
 /** False when there was none. */
 export function endWorkers(): boolean {
-  ended = alive.size > 0
+  const ended = alive.size > 0
   for (const worker of [...alive]) worker.terminate()
   return ended
 }

@@ -3,7 +3,6 @@ import type { Value } from '../../src/index.js'
 import { byId, setText } from '../frame/dom.js'
 import { recall, remember } from '../frame/person.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
-import { workersEnded } from '../frame/workers.js'
 import { Board } from './board.js'
 import { PlayerList } from './players.js'
 import { playersOf } from './roster.js'
@@ -91,7 +90,6 @@ class GamePage {
   }
 
   get #part(): Part {
-    if (workersEnded()) return 'out'
     const { part } = this.#table
     return part === 'watching' && !this.#isWatching ? 'colorless' : part
   }

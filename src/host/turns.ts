@@ -17,6 +17,11 @@ const pauseAfter = 1_000
 const stalledFrom = 20
 /** After a stall the host reads messages for this long, ms, before an election time-out may fire. */
 const readsFirstFor = 10
+/**
+ * The share of its sleep by which the host of an idle room may wake later, together with other rooms
+ * of its thread (M6). A follower allows for a heartbeat that is late by half.
+ */
+const slackShare = 0.2
 
 export interface TurnsParts {
   readonly options: Pick<HostOptions, 'clock' | 'inMemory' | 'soon'>
@@ -51,8 +56,10 @@ export class Turns {
   /** The core has received its ticks up to this time, ms of the monotonic clock. */
   #tickedAt: number
   #timer: { readonly at: number; readonly timer: Timer } | null = null
-  /** When the timer should have fired, ms of the monotonic clock. `Infinity`: no timer was set. */
+  /** When the timer should have fired at the latest, ms of the monotonic clock. `Infinity`: no timer was set. */
   #dueAt = Number.POSITIVE_INFINITY
+  /** The slack of the timer that was set last, ms. */
+  #slack = 0
   /** Runs while the messages of a stall are read. */
   #readingFirst: Timer | null = null
   #isInTurn = false
@@ -185,23 +192,30 @@ export class Turns {
    */
   #leaderGapMax(): number {
     const { machine } = this.#parts.stateMachine
-    return (machine.settings ?? defaultSettings).timing.electionMin + this.#parts.extraSleep()
+    return (machine.settings ?? defaultSettings).timing.electionMin + this.#parts.extraSleep() + this.#slack
   }
 
   #setTimer(): void {
     if (this.#readingFirst !== null) return
     const { raft, options } = this.#parts
     const housekeepingIn = this.#parts.housekeepingAt() - this.#now.monotonic
-    const deadlineIn = this.#parts.deadlineIn() ?? housekeepingIn
+    const deadlineIn = this.#parts.deadlineIn() ?? Number.POSITIVE_INFINITY
     const wait = Math.max(1, Math.min(housekeepingIn, deadlineIn, raft.ticksUntilDue()))
     const at = this.#now.monotonic + wait
-    if (this.#timer && this.#timer.at <= at && this.#timer.at > this.#now.monotonic) return
-    this.#dueAt = at
+    const slack = this.#parts.extraSleep() > 0 ? Math.max(0, Math.min(wait * slackShare, deadlineIn - wait)) : 0
+    const set = this.#timer
+    if (set && set.at + this.#slack <= at + slack && set.at > this.#now.monotonic) return
+    this.#dueAt = at + slack
+    this.#slack = slack
     this.#timer?.timer.cancel()
-    const timer = options.clock.after(wait, () => {
-      this.#timer = null
-      this.run(() => {})
-    })
+    const timer = options.clock.after(
+      wait,
+      () => {
+        this.#timer = null
+        this.run(() => {})
+      },
+      slack,
+    )
     this.#timer = { at, timer }
   }
 }

@@ -48,7 +48,7 @@ export interface ResidentsOptions {
 }
 
 /**
- * How often `look` is called, ms. When the room has had no leader for so long, the logs of dead
+ * How often `look` is called while a leader or a voter is missing, ms. When the room has had no leader for so long, the logs of dead
  * voters are reopened.
  */
 export const lookEvery = 400
@@ -289,6 +289,11 @@ export class Residents {
       this.#failures.push(error)
       return null
     }
+  }
+
+  /** True if this tab has no resident and tries to get none, so that a room with all its voters needs no `look`. */
+  get isIdle(): boolean {
+    return this.#kept.size === 0 && !this.#busy
   }
 
   /** Voters that the residents cannot reach. This tab's own log may not know of them. */

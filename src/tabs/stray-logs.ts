@@ -16,6 +16,7 @@ export class StrayLogs {
   readonly #residents: Pick<Residents, 'reopen'>
   readonly #clock: Clock
   #lineage: Lineage | null = null
+  #searched: Lineage | null = null
   /** When the search for that history is due, ms of monotonic time. Null once it has begun. */
   #dueAt: number | null = null
 
@@ -23,6 +24,11 @@ export class StrayLogs {
     this.#store = store
     this.#residents = residents
     this.#clock = clock
+  }
+
+  /** True if the search for that history has ended. */
+  hasSearched(lineage: Lineage | null): boolean {
+    return lineage === this.#searched
   }
 
   /** Searches once for each history of this tab. */
@@ -39,6 +45,7 @@ export class StrayLogs {
       const { lineage: its, lastIndex } = await this.#store.remains(peerId)
       return lastIndex > 0 && (its?.roomId !== lineage.roomId || its.forkId !== lineage.forkId)
     }
-    if (!(await this.#residents.reopen(others, isStray))) this.#dueAt = now
+    if (await this.#residents.reopen(others, isStray)) this.#searched = lineage
+    else this.#dueAt = now
   }
 }

@@ -12,6 +12,7 @@ import { Variables } from '../host/variables/variables.js'
 import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
+import type { Timer } from '../shared/instant.js'
 import { memoryRoomLockName } from '../shared/life.js'
 import { isTakenOver, isWriteLost, StorageFault, storageFailure } from '../shared/storage-fault.js'
 import { isQuorumGone, lookEvery, Residents } from './adopt.js'
@@ -24,6 +25,12 @@ import { BrowserMerges } from './merges.js'
 import type { HostWiring, TabPlatform, TabStorage } from './platform.js'
 import { startResident } from './resident.js'
 import { StrayLogs } from './stray-logs.js'
+
+/**
+ * Time between two looks at the other tabs while the room has a leader and all its voters, ms, and
+ * their slack. Events end this rest, so it only has to be short beside the cleanup's ten minutes.
+ */
+const lookEveryAtRest = 10_000
 
 export class TabPeer implements Omit<WorkerApi, 'forget'> {
   readonly #platform: TabPlatform
@@ -45,6 +52,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #cleanup: Cleanup | null = null
   #merges: BrowserMerges | null = null
   #strays: StrayLogs | null = null
+  /** The timer of the next look, while that is not urgent. */
+  #rest: Timer | null = null
   #leaderlessSince: number | null = null
   #registrar: Registrar | null = null
   /** True once the browser has noted that it has a copy of the room (N1). */
@@ -222,7 +231,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       host.fail(storageFailure(fault, "this browser's list of identities cannot be reached")),
     )
     host.start()
-    this.#lookAfterResidents()
+    this.#lookLater(false)
     if (followsTab) void this.#startAgainIfDeserted(host).catch(() => {})
   }
 
@@ -244,6 +253,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #hear(event: HostEvent, tab: TabStorage, state: BeginRequest['state']): void {
     const { post } = this.#platform
     if (event.type === 'status') this.#hearStatus(event.status, tab)
+    if (event.type === 'status' || event.type === 'members') this.#lookSoon()
     if (this.#isLost) return
     if (event.type === 'failed' && isTakenOver(event.failure)) this.lose()
     else if (event.type === 'failed' && isWriteLost(event.failure)) {
@@ -270,6 +280,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     // The worker of the closed tab may have saved variables that it could not send any more.
     this.#variables?.compareWithDisk()
     this.#adoptNow(life.peerId)
+    this.#lookSoon()
     this.#outlived()
   }
 
@@ -329,20 +340,29 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     return this.#carrying
   }
 
-  /** Uses a timer, since a room without a leader sends no events. */
-  #lookAfterResidents(): void {
-    this.#platform.clock.after(lookEvery, () => {
+  /** Uses a timer, since a room without a leader sends no events. `isAtRest`: the next look is not urgent. */
+  #lookLater(isAtRest: boolean): void {
+    const { clock, report } = this.#platform
+    const look = (): void => {
       const host = this.#host
       if (!host) return
-      const leaderlessFor =
-        this.#leaderlessSince === null ? 0 : this.#platform.clock.now().monotonic - this.#leaderlessSince
+      const leaderlessFor = this.#leaderlessSince === null ? 0 : clock.now().monotonic - this.#leaderlessSince
+      const isWhole = host.status.leader !== null && host.unreachableVoters.length === 0
       void this.#residents
         ?.look(host, leaderlessFor)
         .then(() => this.#strays?.look(host))
-        .catch(this.#platform.report)
-      void this.#cleanup?.look(host).catch(this.#platform.report)
-      this.#lookAfterResidents()
-    })
+        .catch(report)
+      void this.#cleanup?.look(host).catch(report)
+      this.#lookLater(isWhole && Boolean(this.#residents?.isIdle) && (this.#strays?.hasSearched(host.lineage) ?? true))
+    }
+    this.#rest?.cancel()
+    this.#rest = isAtRest ? clock.after(lookEveryAtRest, look, lookEveryAtRest) : null
+    if (!isAtRest) clock.after(lookEvery, look)
+  }
+
+  /** The leader, the members or their links have changed, so a tab may have died or stand still. */
+  #lookSoon(): void {
+    if (this.#rest) this.#lookLater(false)
   }
 
   /**
@@ -360,6 +380,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   #end(): void {
     this.#host = null
+    this.#rest?.cancel()
     this.#endAwake()
     this.#variables?.stop()
     this.#watch?.close()

@@ -107,7 +107,7 @@ test('[S4] behind a relay a blocked page keeps its lock all the same', more, asy
 })
 
 test.describe('a worker that ends under a living page', () => {
-  test('[L2] holds its lock for the lease and no longer, and its page is never sure for longer', async ({ share }) => {
+  test('[L2] frees its lock, and not before its page knows of the loss', async ({ share }) => {
     const meadow = await share('one browser')
     const tabs = await meadow.openAll(3)
     const { others } = await meadow.split(tabs)
@@ -121,15 +121,10 @@ test.describe('a worker that ends under a living page', () => {
       () =>
         new Promise<number>((resolve) => {
           const lock = window.kit.lock('paragraph')
+          lock.signal.addEventListener('abort', () => resolve(performance.timeOrigin + performance.now()))
           window.kit.endWorkers()
-          const timer = setInterval(() => {
-            if (lock.state === 'held') return
-            clearInterval(timer)
-            resolve(performance.timeOrigin + performance.now())
-          }, 1)
         }),
     )
-    b.isGone = true
     expect((await granted).ok).toBe(true)
     const grantedAt = await c.page.evaluate(() => performance.timeOrigin + performance.now())
     expect(await sureUntil).toBeLessThan(grantedAt)

@@ -426,18 +426,22 @@ export class Variables {
     clock.after(wait, go)
   }
 
-  /** Compares the replica with the disk, and with one neighbour after the other. */
+  /** Compares the replica with the disk, and with one neighbour after the other, up to a fifth later. */
   #compareIn(ms: number): void {
     this.#comparing?.cancel()
     if (this.#isStopped) return
-    this.#comparing = this.#options.clock.after(ms, () => {
-      const peerIds = this.#neighbours?.all() ?? []
-      this.#turn += 1
-      const next = peerIds[this.#turn % peerIds.length]
-      if (next !== undefined) this.#sendFingerprint(next)
-      this.#disk.compare()
-      this.#compareIn(compareEveryAtRest)
-    })
+    this.#comparing = this.#options.clock.after(
+      ms,
+      () => {
+        const peerIds = this.#neighbours?.all() ?? []
+        this.#turn += 1
+        const next = peerIds[this.#turn % peerIds.length]
+        if (next !== undefined) this.#sendFingerprint(next)
+        this.#disk.compare()
+        this.#compareIn(compareEveryAtRest)
+      },
+      ms / 5,
+    )
   }
 
   #exchanged({ seen, state, taken }: Exchange<Seen>): void {
