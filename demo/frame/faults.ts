@@ -3,6 +3,7 @@ import type { Room } from '../../src/index.js'
 import { byId, setText } from './dom.js'
 import type { EventLog } from './event-log.js'
 import type { Person } from './person.js'
+import type { StatusLine } from './status-line.js'
 import { endWorkers } from './workers.js'
 
 const blockFor = 5_000

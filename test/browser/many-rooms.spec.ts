@@ -208,7 +208,9 @@ test('all rooms of a dead worker lose their locks and go on in a new one, with t
   await expect.poll(() => page.workers().length).toBe(1)
 })
 
-test('rooms share the worker of one `worker` function, and another function is called for its own', async ({ page }) => {
+test('rooms share the worker of one `worker` function, and another function is called for its own', async ({
+  page,
+}) => {
   await page.goto('/test/browser/pages/room.html')
   await page.waitForFunction(() => 'kit' in window)
   const made = await page.evaluate(async () => {
