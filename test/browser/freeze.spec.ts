@@ -168,3 +168,15 @@ for (const [title, isHolding] of [
     },
   )
 }
+
+test('[L3] a frozen page keeps its worker for the room in which it holds a lock, and frees its identity in the other', async ({
+  open,
+}, info) => {
+  const [tab] = (await open([1], 1, {})) as [HideableTab]
+  await tab.evaluate(`kit.acquire('paragraph')`)
+  const join = `kit.comity.join('other ${info.testId}').then(({ peerId }) => peerId)`
+  const peerId = await tab.evaluate(join)
+  await tab.become('frozen')
+  const next = await tab.openBeside()
+  expect(await next.evaluate(join)).toBe(peerId)
+})

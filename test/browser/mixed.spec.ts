@@ -2,6 +2,7 @@ import { findFirefox } from '../../scripts/firefox.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
 import { test as base, expect, type Meadow, more, until } from './kit.js'
 import type { MixedTab } from './kit-tab.js'
+import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 
 const firefox = findFirefox()
 
@@ -160,4 +161,12 @@ test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, o
   for (const tab of tabs) await tab.join('minutes', options)
   await readyAll(tabs, 2)
   await handAround(tabs)
+})
+
+test('in Firefox a room outlives its neighbour in the worker, and comes back after the death of the worker', async ({
+  meet,
+  openFirefox,
+}) => {
+  const fox = await openFirefox(await meet('one browser'))
+  expect(await fox.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
 })

@@ -1,6 +1,7 @@
 /** Safari's engine. This build has no WebRTC, so these are tabs of one browser. */
 import { findWebKit } from '../../scripts/webkit.js'
 import { test as base, expect, more, until } from './kit.js'
+import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
 import { prepareStall, stall } from './webkit-stall.js'
 
@@ -159,5 +160,12 @@ test('a worker that is ended in the middle of a write leaves its database usable
     }
   }, rounds)
   expect(await tab.get('round')).toBe(rounds)
+  await tab.close()
+})
+
+test('a room outlives its neighbour in the worker, and comes back after the death of the worker', async ({ open }) => {
+  const tab = await open()
+  await tab.join('neighbours')
+  expect(await tab.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
   await tab.close()
 })
