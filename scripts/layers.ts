@@ -33,7 +33,7 @@ const contracts = [
 ]
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
 const signalingServer = [
-  'address',
+  'address*',
   'backend',
   'connection',
   'ice',
@@ -48,7 +48,9 @@ const signalingServer = [
   'relay-quotas',
   'rooms',
   'server',
+  'server-stream',
   'service',
+  'shared-socket',
   'state-file',
   'stun*',
   'token',
@@ -189,7 +191,7 @@ export const layers: readonly Layer[] = [
     // Page and worker in one thread, without what needs IndexedDB or a bundler.
     may: [
       ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
-      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts'],
+      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/socket-pool.ts'],
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],

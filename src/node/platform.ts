@@ -14,6 +14,7 @@ import type { RtcClasses } from '../network/webrtc.js'
 import type { Clock } from '../shared/instant.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
+import { SocketPool } from '../signaling/socket-pool.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
 import { installWebRtc, loadWebRtc } from './webrtc.js'
@@ -21,6 +22,9 @@ import { NodeWorker } from './worker.js'
 
 /** How long a server may take to confirm a close, ms. Until then the socket keeps the process alive. */
 const closeTimeout = 500
+
+/** The sockets that the peers of this process share. */
+const sockets = new SocketPool((url) => new WebSocket(url, { closeTimeout } as WebSocket.ClientOptions))
 
 /** The timers of the page's side do not keep the process alive. `listen` does, while the peer runs. */
 const looseClock: Clock = {
@@ -139,7 +143,7 @@ function networkWith(rtc: RtcClasses | null): NetworkPlatform {
   return {
     rtc,
     ...(!rtc && { withoutRelay }),
-    createSocket: (url) => new WebSocket(url, { closeTimeout } as WebSocket.ClientOptions),
+    createSocket: (url) => sockets.open(url),
     whenOnline: () => () => {},
     explain: (failure) => failure,
   }

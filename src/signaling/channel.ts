@@ -277,6 +277,9 @@ export class Channel {
     }
     this.#socket = socket
     socket.binaryType = 'arraybuffer'
+    socket.onalive = () => {
+      if (socket === this.#socket && this.up) this.#expectSilence()
+    }
     socket.addEventListener('open', () => {
       if (socket === this.#socket) this.#enter(token)
     })

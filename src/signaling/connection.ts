@@ -1,8 +1,9 @@
 /**
- * The server's end of one WebSocket. It reads frames, refuses bad ones, and limits the bytes that
- * wait to be sent. It knows only its own connection: nothing that one client sends can throw here
- * or affect another client. `service.ts` handles the messages.
+ * The server's end of one WebSocket, or of one stream in a shared one. It reads frames, refuses bad
+ * ones, and limits the bytes that wait to be sent. It knows only its own connection: nothing that
+ * one client sends can throw here or affect another client. `service.ts` handles the messages.
  */
+import type { EventEmitter } from 'node:events'
 import type { RawData, WebSocket } from 'ws'
 import type { BackendMember } from './backend.js'
 import { TokenBucket } from './bucket.js'
@@ -18,6 +19,7 @@ import {
   type ServerMessage,
 } from './protocol.js'
 import type { Excess } from './relay-quotas.js'
+import { ServerStream } from './server-stream.js'
 
 /** The least time between two `slowed` messages, ms. Each becomes an `error` event of a page. */
 const tellSlowedEveryMs = 60_000
@@ -71,7 +73,7 @@ type State =
 
 export class Connection {
   readonly handshake: Handshake
-  readonly #socket: WebSocket
+  #socket: WebSocket | ServerStream
   readonly #limits: SignalingLimits
   readonly #listener: ConnectionListener
   readonly #bucket: TokenBucket
@@ -83,7 +85,7 @@ export class Connection {
   #toldSlowedAt = Number.NEGATIVE_INFINITY
 
   constructor(
-    socket: WebSocket,
+    socket: WebSocket | ServerStream,
     handshake: Handshake,
     options: { limits: SignalingLimits; listener: ConnectionListener },
   ) {
@@ -99,7 +101,12 @@ export class Connection {
     })
     this.#enterTimer = setTimeout(() => this.refuse('idle', 'entered no room in time'), limits.enterMs)
     this.#enterTimer.unref()
+    this.#listen(socket)
+  }
+
+  #listen(socket: EventEmitter): void {
     socket.on('message', (data, isBinary) => this.#onFrame(data, isBinary))
+    socket.on('overflow', () => this.refuse('slow', 'did not read what was sent'))
     // The ws library answers pings by itself. They count towards the rate like other frames.
     socket.on('ping', () => this.#withinRate())
     socket.on('pong', () => {
@@ -115,6 +122,20 @@ export class Connection {
   /** False once a refusal or a close has begun. */
   get open(): boolean {
     return this.#state.name !== 'closing'
+  }
+
+  /** Whether it began on a socket that another room had dialed. The handshake may then be old. */
+  get isLaterStream(): boolean {
+    return this.#socket instanceof ServerStream && this.#socket.number > 0
+  }
+
+  /** Gives its socket to `share`, and goes on in the stream that `share` returns. A stream stays as it is. */
+  moveToStream(share: (socket: WebSocket) => ServerStream): void {
+    const socket = this.#socket
+    if (socket instanceof ServerStream || !this.open) return
+    for (const event of ['message', 'overflow', 'ping', 'pong', 'error', 'close']) socket.removeAllListeners(event)
+    this.#socket = share(socket)
+    this.#listen(this.#socket)
   }
 
   seat(member: Member): void {
@@ -135,6 +156,10 @@ export class Connection {
   pause(ms: number, isStillNeeded = (): boolean => false): void {
     if (!this.open) return
     this.#socket.pause()
+    this.#resumeAfter(ms, isStillNeeded)
+  }
+
+  #resumeAfter(ms: number, isStillNeeded = (): boolean => false): void {
     clearTimeout(this.#resumeTimer)
     const resume = (): void => (isStillNeeded() ? this.pause(ms, isStillNeeded) : this.#socket.resume())
     this.#resumeTimer = setTimeout(resume, ms).unref()
@@ -142,7 +167,10 @@ export class Connection {
 
   /** Pauses for a quota, and tells the client why. */
   slowDown({ waitMs, message, max }: Excess): void {
-    this.pause(waitMs)
+    if (this.#socket instanceof ServerStream) {
+      this.#socket.hold()
+      this.#resumeAfter(waitMs)
+    } else this.pause(waitMs)
     if (performance.now() - this.#toldSlowedAt < tellSlowedEveryMs) return
     this.#toldSlowedAt = performance.now()
     this.send({ type: 'slowed', message, max })
@@ -178,6 +206,8 @@ export class Connection {
    * back/forward cache closes nothing.
    */
   ping(): void {
+    // A shared socket has one ping for all its streams.
+    if (this.#socket instanceof ServerStream) return
     if (!this.#alive) {
       this.#giveUp()
       this.#socket.terminate()
@@ -188,7 +218,7 @@ export class Connection {
   }
 
   terminate(): void {
-    this.#socket.terminate()
+    if (!(this.#socket instanceof ServerStream)) this.#socket.terminate()
   }
 
   #onFrame(data: RawData, isBinary: boolean): void {

@@ -13,6 +13,7 @@ import {
   type ServerMessage,
   tokenLengthMax,
 } from './protocol.js'
+import { readControl, readStreamPrefix, streamMax, writeControl, writeStreamFrame } from './stream-frame.js'
 import { answerBinding } from './stun-message.js'
 import { enterMessage } from './test-kit.js'
 import { createToken, requireToken } from './token.js'
@@ -30,6 +31,51 @@ function costRatio<T>(read: (input: T) => unknown, input: T, valid: T, repeats: 
     })
   return timeOf(input) / timeOf(valid)
 }
+
+describe('frames of a shared socket', () => {
+  const stream = fc.integer({ min: 1, max: streamMax })
+  const control = fc.oneof(
+    fc.record({ type: fc.constant('shared' as const), rooms: fc.integer({ min: 1 }) }),
+    fc.record({ type: fc.constant('close' as const), code: fc.nat(4_999), reason: id }),
+  )
+
+  it('reads what was written', () => {
+    fc.assert(
+      fc.property(stream, control, fc.uint8Array(), (stream, message, bytes) => {
+        const text = writeStreamFrame(stream, writeControl(message)) as string
+        const prefix = readStreamPrefix(text)
+        expect([prefix.stream, readControl(text.slice(prefix.bodyAt))]).toEqual([stream, { ...message }])
+        const frame = writeStreamFrame(stream, bytes) as Uint8Array
+        const { stream: read, bodyAt } = readStreamPrefix(frame)
+        expect([read, frame.subarray(bodyAt)]).toEqual([stream, bytes])
+      }),
+      runs,
+    )
+  })
+
+  it('finds a valid stream and a body within any damaged frame', () => {
+    const frames = fc
+      .tuple(stream, fc.oneof(control.map(writeControl), fc.uint8Array({ minLength: 1 })))
+      .map(([stream, body]) => Buffer.from(writeStreamFrame(stream, body)))
+    fc.assert(
+      fc.property(damaged(frames), (bytes) => {
+        for (const frame of [bytes, textOf(bytes)]) {
+          const { stream, bodyAt } = readStreamPrefix(frame)
+          expect(Number.isInteger(stream) && stream >= 0 && stream <= streamMax).toBe(true)
+          expect(bodyAt).toBeLessThanOrEqual(frame.length)
+          if (typeof frame === 'string') expect(weight(readControl(frame.slice(bodyAt)))).toBeLessThan(200)
+        }
+      }),
+      runs,
+    )
+  })
+
+  it('reads no further than nine digits, and parses no deep or long control message', () => {
+    expect(readStreamPrefix('9'.repeat(frameBytesMax))).toEqual({ stream: streamMax, bodyAt: 9 })
+    const nested = '['.repeat(frameBytesMax / 4) + ']'.repeat(frameBytesMax / 4)
+    expect(readControl(`{"type":"close","code":1000,"reason":"","more":${nested}}`)).toBeNull()
+  })
+})
 
 describe('STUN', () => {
   const attribute = fc.tuple(fc.nat(0xffff), fc.uint8Array({ maxLength: 12 }))

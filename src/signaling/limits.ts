@@ -3,14 +3,21 @@ import { membersMax } from '../shared/room-size.js'
 import { frameBytesMax, peersListMax } from './protocol.js'
 
 export interface SignalingLimits {
-  /** Open connections in all. */
+  /** Open sockets in all. The rooms of a page share one. */
   connections: number
   /** Open connections of one IPv4 address or IPv6 /64. Tabs behind one NAT share it. */
   connectionsPerAddress: number
+  /** The rooms that share one socket. A page with more opens another socket. */
+  roomsPerSocket: number
+  /**
+   * Different rooms that the pages of one address are in. Default: four times `connectionsPerAddress`,
+   * and at least `roomsPerSocket`.
+   */
+  roomsPerAddress: number
   rooms: number
   peersPerRoom: number
   /**
-   * Frames of one connection: the steady rate, and how many may arrive at once. ICE candidates come
+   * Frames of one room on one socket: the steady rate, and how many may arrive at once. ICE candidates come
    * in bursts.
    */
   messagesPerSecond: number
@@ -19,7 +26,7 @@ export interface SignalingLimits {
   frameBytes: number
   /**
    * The most bytes that may wait for a connection that does not read. Above it, the connection is
-   * closed with 1013.
+   * closed with 1013. On a shared socket this is the sum, and the room with the most is closed.
    */
   bufferedBytes: number
   /** A connection that has not entered a room within this time is closed. */
@@ -52,9 +59,14 @@ export interface SignalingLimits {
   turnCredentialMs: number
 }
 
+/** The rooms of an address for each of its connections. By default one address can then take a quarter of all rooms. */
+const roomsPerConnection = 4
+
 export const defaultSignalingLimits: Readonly<SignalingLimits> = {
   connections: 5_000,
   connectionsPerAddress: 64,
+  roomsPerSocket: 32,
+  roomsPerAddress: 64 * roomsPerConnection,
   rooms: 1_000,
   peersPerRoom: membersMax,
   messagesPerSecond: 30,
@@ -94,6 +106,9 @@ export function completeLimits(given: Partial<SignalingLimits> = {}): SignalingL
       throw new RangeError(`limits.${name}: expected a positive number, got ${value}`)
     }
     limits[name as keyof SignalingLimits] = value
+  }
+  if (given.roomsPerAddress === undefined) {
+    limits.roomsPerAddress = Math.max(limits.roomsPerSocket, limits.connectionsPerAddress * roomsPerConnection)
   }
   // Clients refuse a longer list of peers.
   if (limits.peersPerRoom > peersListMax) {

@@ -53,6 +53,7 @@ export const refusals = {
   origin: 4007,
   'address-full': 4008,
   'relay-quota': 4009,
+  'socket-full': 4010,
 } as const
 export type Refusal = keyof typeof refusals
 export const refusalNames = Object.keys(refusals) as readonly Refusal[]
@@ -105,6 +106,8 @@ const clientMessageSchema = v.variant('type', [
     knowsIce: v.optional(v.boolean()),
     /** Whether this client sends and takes packets. */
     relays: v.optional(v.boolean()),
+    /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
+    shares: v.optional(v.boolean()),
   }),
   /**
    * Compare-and-set of the room's id (N1). `existing`: the room was founded before, and this peer

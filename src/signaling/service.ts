@@ -3,6 +3,7 @@
  * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
 import type { WebSocket } from 'ws'
+import { AddressUsage } from './address-usage.js'
 import type { BackendListener, Entered, RoomBackend } from './backend.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
 import type { RoomKeeper } from './keeping.js'
@@ -19,6 +20,7 @@ import {
 } from './protocol.js'
 import type { Authorize, RefusalReason, SignalingMetrics } from './public.js'
 import { RelayQuotas } from './relay-quotas.js'
+import { SharedSocket } from './shared-socket.js'
 
 /** How long a client has to answer a close frame before its socket is cut, ms. */
 export const closeTimeoutMs = 1_000
@@ -33,6 +35,9 @@ export interface TurningAway {
   readonly reason: Refusal
   readonly message: string
 }
+
+/** A WebSocket: the connection of its only room, or a socket that rooms share. */
+type Socket = Connection | SharedSocket
 
 export interface ServiceOptions {
   readonly limits: SignalingLimits
@@ -50,8 +55,10 @@ export class SignalingService implements ConnectionListener {
   readonly #limits: SignalingLimits
   readonly #authorize: Authorize | undefined
   readonly #backend: RoomBackend<Member>
-  readonly #connections = new Set<Connection>()
-  readonly #perAddress = new Map<string, number>()
+  readonly #sockets = new Set<Socket>()
+  readonly #addresses = new Map<string, AddressUsage>()
+  /** The room that each connection counts as for its address. */
+  readonly #rooms = new Map<Connection, string>()
   readonly #refused = new Map<RefusalReason, number>()
   readonly #pingTimer: NodeJS.Timeout
   /** Null if the server relays nothing. */
@@ -66,6 +73,8 @@ export class SignalingService implements ConnectionListener {
   #signals = 0
   #undeliverable = 0
   #registrations = 0
+  /** Whether `authorize` has ever read a handshake's headers. Cookies change, so each room then needs its own. */
+  #readsHeaders = false
   #closing = false
   #onDrained = () => {}
 
@@ -82,7 +91,7 @@ export class SignalingService implements ConnectionListener {
   }
 
   get connections(): number {
-    return this.#connections.size
+    return this.#sockets.size
   }
 
   /** False while the backend cannot hold rooms. */
@@ -93,10 +102,10 @@ export class SignalingService implements ConnectionListener {
   /** Why another connection of this address cannot be taken now, or null. */
   fullFor(address: string): TurningAway | null {
     const { connections, connectionsPerAddress } = this.#limits
-    if (this.#connections.size >= connections) {
+    if (this.#sockets.size >= connections) {
       return { reason: 'server-full', message: `the server has all of its ${connections} connections` }
     }
-    if ((this.#perAddress.get(address) ?? 0) >= connectionsPerAddress) {
+    if ((this.#addresses.get(address)?.sockets ?? 0) >= connectionsPerAddress) {
       const message = `the network address of this page has all of its ${connectionsPerAddress} connections`
       return { reason: 'address-full', message }
     }
@@ -121,15 +130,14 @@ export class SignalingService implements ConnectionListener {
       socket.terminate()
       return
     }
-    this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1)
-    const connection = new Connection(socket, handshake, { limits: this.#limits, listener: this })
-    this.#connections.add(connection)
+    this.#usageOf(address).sockets += 1
+    this.#sockets.add(new Connection(socket, handshake, { limits: this.#limits, listener: this }))
   }
 
   metrics(): Omit<SignalingMetrics, `stun${string}`> {
     const refused = refusalNames.map((reason) => [reason, this.#refused.get(reason) ?? 0] as const)
     return {
-      connections: this.#connections.size,
+      connections: this.#sockets.size,
       ...this.#backend.count(),
       ...this.keeper?.metrics(),
       messages: this.#messages,
@@ -152,12 +160,12 @@ export class SignalingService implements ConnectionListener {
     if (this.keeper) await this.keeper.close()
     this.#closing = true
     clearInterval(this.#pingTimer)
-    for (const connection of this.#connections) connection.close(closeCodes.shutdown, 'the server is closing')
+    for (const connection of this.#sockets) connection.close(closeCodes.shutdown, 'the server is closing')
     await Promise.all([this.#backend.close(), this.#drain()])
   }
 
   async #drain(): Promise<void> {
-    if (this.#connections.size === 0) return
+    if (this.#sockets.size === 0) return
     const timer = setTimeout(() => this.#terminate(), closeTimeoutMs)
     await new Promise<void>((resolve) => {
       this.#onDrained = resolve
@@ -174,11 +182,22 @@ export class SignalingService implements ConnectionListener {
   }
 
   enter(connection: Connection, message: Enter): void {
+    if (!this.#usageOf(connection.handshake.address).enter(message.room)) {
+      const { roomsPerAddress } = this.#limits
+      // The page's other rooms may be ones that its address is in already.
+      this.#share(connection, message)
+      connection.refuse('address-full', `the network address of this page has all of its ${roomsPerAddress} rooms`)
+      return
+    }
+    this.#rooms.set(connection, message.room)
     // Without a hook there is no await here, so peers enter the room in the order in which they
     // arrived.
     const authorize = this.#authorize ?? (this.keeper && (() => true))
-    if (authorize && !connection.handshake.isKeeper) void this.#authorizeThenSeat(connection, message, authorize)
-    else this.#seat(connection, message)
+    const isChecked = authorize && !connection.handshake.isKeeper
+    // The hook begins first, so that its very first call can show that it reads the headers.
+    if (isChecked) void this.#authorizeThenSeat(connection, message, authorize)
+    this.#share(connection, message)
+    if (!isChecked) this.#seat(connection, message)
   }
 
   message(connection: Connection, member: Member, message: SeatedMessage): void {
@@ -212,15 +231,48 @@ export class SignalingService implements ConnectionListener {
   }
 
   closed(connection: Connection): void {
-    if (!this.#connections.delete(connection)) return
     this.keeper?.leave(connection)
     clearInterval(this.#iceTimers.get(connection))
     this.#iceTimers.delete(connection)
     const { address } = connection.handshake
-    const left = (this.#perAddress.get(address) ?? 1) - 1
-    if (left > 0) this.#perAddress.set(address, left)
-    else this.#perAddress.delete(address)
-    if (this.#connections.size === 0) this.#onDrained()
+    const room = this.#rooms.get(connection)
+    if (room !== undefined) this.#addresses.get(address)?.leave(room)
+    this.#rooms.delete(connection)
+    this.#removeSocket(connection, address)
+  }
+
+  #usageOf(address: string): AddressUsage {
+    const usage = this.#addresses.get(address) ?? new AddressUsage(this.#limits)
+    this.#addresses.set(address, usage)
+    return usage
+  }
+
+  #removeSocket(socket: Socket, address: string): void {
+    if (!this.#sockets.delete(socket)) return
+    const usage = this.#usageOf(address)
+    usage.sockets -= 1
+    if (usage.sockets === 0) this.#addresses.delete(address)
+    if (this.#sockets.size === 0) this.#onDrained()
+  }
+
+  /** Makes the connection's socket a shared one, if both sides can. */
+  #share(connection: Connection, { shares }: Enter): void {
+    if (!shares || this.#readsHeaders || this.#limits.roomsPerSocket < 2) return
+    const { handshake } = connection
+    const limits = this.#limits
+    connection.moveToStream((socket) => {
+      const shared: SharedSocket = new SharedSocket(socket, {
+        limits,
+        addressFrames: this.#usageOf(handshake.address).frames,
+        opened: (stream) => new Connection(stream, handshake, { limits, listener: this }),
+        pinged: () => this.frameReceived(),
+        refused: (reason) => this.refused(reason),
+        closed: () => this.#removeSocket(shared, handshake.address),
+      })
+      this.#sockets.delete(connection)
+      this.#sockets.add(shared)
+      return shared.first
+    })
   }
 
   #waitIfCongested(connection: Connection): void {
@@ -239,15 +291,32 @@ export class SignalingService implements ConnectionListener {
         this.#registrations += 1
       },
       lost: () => {
-        for (const connection of this.#connections) closeAsUnavailable(connection)
+        for (const connection of this.#sockets) closeAsUnavailable(connection)
       },
     }
   }
 
   async #authorizeThenSeat(connection: Connection, message: Enter, authorize: Authorize): Promise<void> {
     const { url, headers } = connection.handshake
+    let hasReadHeaders = false
+    const readHeaders = (): Handshake['headers'] => {
+      hasReadHeaders = true
+      this.#readsHeaders = true
+      return headers
+    }
+    const request = {
+      url,
+      token: message.token,
+      get headers() {
+        return readHeaders()
+      },
+    }
     try {
-      const granted = await authorize({ url, headers, token: message.token }, message.room)
+      const granted = await authorize(request, message.room)
+      if (hasReadHeaders && connection.isLaterStream) {
+        connection.refuse('socket-full', 'the server checks the headers of this room on a socket of its own')
+        return
+      }
       // Only `true` lets the client in: a hook without a return value must not open the room.
       if (granted === true) await this.#keepThenSeat(connection, message)
       else connection.refuse('unauthorized', 'the server refused this token for this room')
@@ -306,25 +375,25 @@ export class SignalingService implements ConnectionListener {
   }
 
   #terminate(): void {
-    for (const connection of this.#connections) connection.terminate()
+    for (const connection of this.#sockets) connection.terminate()
   }
 
   #onPingTimer(): void {
     this.#quotas?.sweep(performance.now())
     this.#backend.sweep()
-    const connections = [...this.#connections]
+    const connections = [...this.#sockets]
     // All are pinged within a quarter of the interval, so each has at least three quarters of it for its pong.
     const batches = Math.max(1, Math.floor(this.#limits.pingMs / 4 / pingPauseMs))
     this.#pingInBatches(connections, Math.max(pingBatchMin, Math.ceil(connections.length / batches)))
   }
 
   /** Thousands of pings at once would hold up all signals meanwhile. */
-  #pingInBatches(connections: Connection[], size: number): void {
-    for (const connection of connections.splice(0, size)) if (this.#connections.has(connection)) connection.ping()
+  #pingInBatches(connections: Socket[], size: number): void {
+    for (const connection of connections.splice(0, size)) if (this.#sockets.has(connection)) connection.ping()
     if (connections.length > 0) setTimeout(() => this.#pingInBatches(connections, size), pingPauseMs).unref()
   }
 }
 
-function closeAsUnavailable(connection: Connection): void {
+function closeAsUnavailable(connection: Socket): void {
   connection.close(closeCodes.unavailable, 'the server cannot reach its Redis')
 }

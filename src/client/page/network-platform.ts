@@ -3,7 +3,8 @@ import type { WorkerPort } from '../../bridge/client.js'
 import type { RtcClasses } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import type { WebSocketLike } from '../../signaling/platform.js'
-import { takeSocket } from './early-sockets.js'
+import { SocketPool } from '../../signaling/socket-pool.js'
+import { dialEarly, takeSocket } from './early-sockets.js'
 import { withLocalNetworkHint } from './local-network.js'
 import type { Obstacle } from './unreached.js'
 
@@ -22,8 +23,16 @@ export interface NetworkPlatform {
   explain(failure: Failure, urls: readonly string[]): Failure
 }
 
+/** The sockets that the rooms of this page share. */
+const sockets = new SocketPool(takeSocket)
+
+/** Dials a signaling server ahead of a room, unless the page has a socket with a place for it. */
+export function prepareSocket(url: string): void {
+  if (!sockets.hasPlace(url)) dialEarly(url)
+}
+
 export const browserNetwork: NetworkPlatform = {
-  createSocket: takeSocket,
+  createSocket: (url) => sockets.open(url),
   whenOnline(listener) {
     addEventListener('online', listener)
     return () => removeEventListener('online', listener)

@@ -13,9 +13,8 @@ import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../si
 import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
-import { dialEarly } from './early-sockets.js'
 import { IceServers } from './ice-servers.js'
-import { browserNetwork, type LinksPort, type NetworkPlatform } from './network-platform.js'
+import { browserNetwork, type LinksPort, type NetworkPlatform, prepareSocket } from './network-platform.js'
 import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
@@ -38,7 +37,7 @@ export interface PageNetworkEvents {
 
 /** Begins what needs no identity, while the worker starts. */
 export function prepareNetwork(urls: readonly string[]): void {
-  for (const url of urls) dialEarly(url)
+  for (const url of urls) prepareSocket(url)
   // If this fails, the first connection tries again and reports the error.
   loadSimplePeer().catch(() => {})
 }
