@@ -112,7 +112,7 @@ describe('a hook that reads headers gets those of the present', () => {
     ['only for a later room', false],
   ])('%s', async (_title, readsAlways) => {
     const { url } = await bench.server({
-      authorize: (request, room) => (!readsAlways && room === 'open') || request.headers.cookie === room,
+      authorize: (request, room) => (!readsAlways && room === 'open') || request.headers['cookie'] === room,
     })
     const headers = { cookie: 'open' }
     const page = createPage(url, 'ann', headers)
