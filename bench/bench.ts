@@ -54,7 +54,6 @@ async function main(args: BenchArguments): Promise<void> {
   const browser = args.places.length > 0 ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bench-'))
-  // Also when a signal ends this process.
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
   const machine = describeMachine(browser?.version ?? null, folder)
   printMachine(machine)
@@ -76,6 +75,8 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowd())
     if (browser) {
+      // Without `exit`, plain browsers and their profiles would outlive an interrupted run.
+      for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130))
       site = await openSite(join(folder, 'site'))
       releasedSite = args.beside && (await openSite(join(folder, 'released-site'), args.beside))
       const surroundings = { folder, executablePath: browser.path, url: site.url, releasedUrl: releasedSite?.url }
