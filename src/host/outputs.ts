@@ -209,8 +209,8 @@ export class Outputs {
   #lead(): void {
     const { raft, timing, leadership, departures } = this.#parts
     const { currentRound } = raft
-    // M6: in an idle room confirmations are sent with a heartbeat.
-    if (!timing.idle.isCalm || currentRound !== this.#confirmedRound) leadership.leases.release()
+    // M6: in an idle room confirmations are sent with a heartbeat, except those for holders.
+    leadership.leases.release({ holdersOnly: timing.idle.isCalm && currentRound === this.#confirmedRound })
     this.#confirmedRound = currentRound
     leadership.answered()
     leadership.fireDue()

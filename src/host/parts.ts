@@ -191,6 +191,7 @@ export class HostParts {
     this.timing = new HostTiming(this.context, timing, {
       after: options.idleAfter ?? defaultIdleAfter,
       isWaiting: () => this.page.isWaiting,
+      isLeaseEnding: () => this.leadership.leases.isAnyEnding,
       woke: () => this.leadership.leases.expectRequests(),
     })
 
@@ -292,7 +293,7 @@ export class HostParts {
       finish: () => this.#finishTurn(),
       housekeepingAt: () => this.housekeeping.dueAt,
       extraSleep: () => this.housekeeping.extraSleep,
-      deadlineIn: () => (this.leadership.leading ? this.leadership.dueIn : null),
+      deadlineIn: () => (this.leadership.leading ? this.leadership.dueIn : this.timing.idle.doubtIn),
       paused: (since) => {
         if (this.leadership.leading) this.leadership.paused(since)
       },

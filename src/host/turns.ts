@@ -40,7 +40,7 @@ export interface TurnsParts {
   housekeepingAt(): number
   /** How much longer this host sleeps between two turns than in a busy room, ms. */
   extraSleep(): number
-  /** The time until the leader's next deadline, ms. `null`: there is none, or this peer does not lead. */
+  /** The time until the leader's next deadline, or until a follower doubts its leader (M6), ms. `null`: there is none. */
   deadlineIn(): number | null
   /** This host was away since then, for so long that a leader may have been replaced. */
   paused(since: Instant): void

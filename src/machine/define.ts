@@ -139,7 +139,7 @@ export interface Rules<S, C extends Shapes> {
    */
   ended?(turn: Turn<S, C>, claims: readonly SessionClaim[], unclean: boolean): void
   /**
-   * Whether the primitive keeps the room awake (M6). Default: while any session has a claim here.
+   * Whether a page depends on a living leader here (M6). Default: while any session has a claim.
    */
   isUsed?(state: S): boolean
   /**

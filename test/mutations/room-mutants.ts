@@ -31,6 +31,10 @@ const histories: Where = { file: 'host/history/compare.ts', tests: { files: ['sr
 const succession: Where = { file: 'host/leader/handover.ts', tests: { files: ['src/host/leader/handover.test.ts'] } }
 const handover: Where = { file: 'host/page/goodbye.ts', tests: { files: ['src/host/page/goodbye.test.ts'] } }
 const idle: Where = { file: 'host/timing/idle.ts', tests: { files: ['test/scenario/idle.test.ts'] } }
+const idleHolding = (file: string, title: string): Where => ({
+  file,
+  tests: { files: ['test/scenario/idle-holding.test.ts'], title },
+})
 const foundedAnew = (file: string): Where => ({ file, tests: { files: ['test/scenario/founded-anew.test.ts'] } })
 const recovery: Where = { file: 'host/history/recover.ts', tests: { files: ['test/scenario/recovery.test.ts'] } }
 const relays: Where = { file: 'network/peer-relay.ts', tests: { files: ['src/network/peer-relay.test.ts'] } }
@@ -530,8 +534,8 @@ const sessions: readonly RoomMutant[] = [
   {
     ...leases,
     name: 'an echo leaves before a quorum has answered',
-    find: 'const due = this.#waiting.filter((heard) => heard.round <= raft.confirmedRound)',
-    replace: 'const due = [...this.#waiting]',
+    find: '(heard: Heard) => heard.round <= raft.confirmedRound && ',
+    replace: '(heard: Heard) => ',
     cites: ['S5'],
   },
   {
@@ -1229,10 +1233,38 @@ const pace: readonly RoomMutant[] = [
     cites: ['M5'],
   },
   {
-    ...idle,
-    name: 'a room is idle though a lock is held',
-    find: 'return isUsed(machine) || nextDeadline',
-    replace: 'return nextDeadline',
+    ...idleHolding('host/timing/idle.ts', 'less than 5 s'),
+    name: 'a room is idle though a lock has a short lease',
+    find: 'claimedLease < idleLeaseMin || ',
+    replace: '',
+    cites: ['M6'],
+  },
+  {
+    ...idleHolding('host/timing/idle.ts', 'keep its lock'),
+    name: 'the followers of an idle room with a holder wait long for a dead leader',
+    find: 'this.#isIdle && this.#isUsed() ?',
+    replace: 'false ?',
+    cites: ['M6'],
+  },
+  {
+    ...idleHolding('host/timing/idle.ts', 'a follower is blocked'),
+    name: 'an idle room sleeps through the end of a lease',
+    find: ' || this.#options.isLeaseEnding()',
+    replace: '',
+    cites: ['M6'],
+  },
+  {
+    ...idleHolding('host/timing/idle.ts', 'maxHold on time'),
+    name: 'an idle room sleeps until its deadline',
+    find: 'deadline - clusterTime < wakeBefore || ',
+    replace: '',
+    cites: ['M6'],
+  },
+  {
+    ...idleHolding('host/page/lease.ts', 'confirms at once'),
+    name: 'a holder that runs again waits for the heartbeat of an idle room',
+    find: 'if (isIdleHolder && isBack && ',
+    replace: 'if (false && ',
     cites: ['M6'],
   },
   {

@@ -45,17 +45,6 @@ describe('[M6] an idle room', () => {
     },
   )
 
-  it('is awake while a lock is held', async () => {
-    const { story, tabs, others } = await idleRoom('held', 1, 1, 1)
-    const [other] = others
-    if (!other) throw new Error('three tabs')
-    const lock = await story.acquire(other, 'doc')
-    await story.pass(15_000)
-    const frames = await framesPerSecond(story, tabs, 10)
-    expect(Math.max(...frames)).toBeGreaterThan(20)
-    expect(lock.state).toBe('held')
-  })
-
   it.each([
     ['a lock', (story: Story, tab: SimTab) => story.acquire(tab, 'doc')],
     [

@@ -189,7 +189,8 @@ describe('[M7] a keeper', () => {
     await story.write(tabs[0], 'before')
     story.keeper.crash()
     story.keeper = story.sim.openTab(story.sim.createKeeper())
-    await story.until(() => story.keeper.page.connection.status?.role === 'leader', 5_000, 'the keeper as leader')
+    // The old keeper keeps its seat until its link counts as dead, and for a lease after that.
+    await story.until(() => story.keeper.page.connection.status?.role === 'leader', 3 * lease, 'the keeper as leader')
     await story.pass(2 * lease)
     for (const tab of tabs) {
       tab.close()

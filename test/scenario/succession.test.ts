@@ -211,8 +211,8 @@ describe('[M4] leadership is stable', () => {
   it('a distant leader hands over to a near one, once', async () => {
     const { story, tabs, leader, others } = await room('far', 1, 1, 1)
     const leaders = watchLeaders(story)
-    // An idle room measures no round trips (M6), and no request waits for them.
-    await story.acquire(leader, 'in use')
+    // An idle room measures no round trips (M6). A short lease keeps it awake.
+    await story.acquire(leader, 'in use', { lease: 4_000 })
     for (const other of others) story.sim.ether.slowDown(story.peerOf(leader), story.peerOf(other), 40)
     await story.pass(90_000)
     expect(story.leaderOf(tabs)).not.toBe(leader)

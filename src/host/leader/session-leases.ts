@@ -6,10 +6,16 @@
  */
 import type { SessionId } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
-import { findSession, listSessions, pendingExpiry } from '../../machine/session/view.js'
+import { findSession, isHolding, listSessions, pendingExpiry } from '../../machine/session/view.js'
 import type { PeerId } from '../../raft/entry.js'
 import { elapsedAtLeast, type Instant, postponed } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
+
+/**
+ * A lease counts as ending this long before its end, ms, if its page was silent for as long. That is
+ * more than two housekeepings of an idle room, so the room is awake when the lease ends (M6).
+ */
+const endingWithin = 2_500
 
 interface Heard {
   readonly from: PeerId
@@ -18,6 +24,7 @@ interface Heard {
   readonly wall: number
   /** The first heartbeat round that begins after this was heard. */
   readonly round: number
+  readonly isHolder: boolean
 }
 
 export class SessionLeases {
@@ -34,6 +41,7 @@ export class SessionLeases {
    * applied (S5).
    */
   readonly #ending = new Map<SessionId, number>()
+  #isAnyEnding = false
 
   constructor(context: HostContext) {
     this.#context = context
@@ -42,6 +50,11 @@ export class SessionLeases {
   /** The number of sessions that this object keeps something of. */
   get known(): number {
     return new Set([...this.#heardAt.keys(), ...this.#echoed, ...this.#ending.keys()]).size
+  }
+
+  /** At the last `tick`, the lease of a silent page was about to end. */
+  get isAnyEnding(): boolean {
+    return this.#isAnyEnding
   }
 
   /**
@@ -78,7 +91,14 @@ export class SessionLeases {
     // any round is answered.
     const oldest = this.#waiting.find((heard) => heard.session === session && heard.round <= raft.currentRound)
     this.#waiting = this.#waiting.filter((heard) => heard.session !== session || heard === oldest)
-    this.#waiting.push({ from, session, monotonic, wall, round: raft.currentRound + 1 })
+    this.#waiting.push({
+      from,
+      session,
+      monotonic,
+      wall,
+      round: raft.currentRound + 1,
+      isHolder: isHolding(machine, session),
+    })
     if (!this.#echoed.has(session)) raft.read(startRound)
   }
 
@@ -95,13 +115,17 @@ export class SessionLeases {
     this.#ending.set(session, index)
   }
 
-  /** Sends the confirmations that a quorum now supports (S5). */
-  release(): void {
+  /**
+   * Sends the confirmations that a quorum now supports (S5). `holdersOnly`: the others wait for the
+   * next heartbeat of the idle room (M6).
+   */
+  release({ holdersOnly = false } = {}): void {
     const { raft, machine, clusterTime } = this.#context
     if (this.#waiting.length === 0 || !raft.committedInTerm || machine.appliedIndex < raft.commitIndex) return
-    const due = this.#waiting.filter((heard) => heard.round <= raft.confirmedRound)
+    const isDue = (heard: Heard) => heard.round <= raft.confirmedRound && (heard.isHolder || !holdersOnly)
+    const due = this.#waiting.filter(isDue)
     if (due.length === 0) return
-    this.#waiting = this.#waiting.filter((heard) => heard.round > raft.confirmedRound)
+    this.#waiting = this.#waiting.filter((heard) => !isDue(heard))
     for (const { from, session, monotonic, wall } of due) {
       if (!findSession(machine, session) || this.#isEnding(session)) continue
       this.#echoed.add(session)
@@ -117,9 +141,11 @@ export class SessionLeases {
     const { raft, machine, now } = this.#context
     if (!raft.committedInTerm) return
     const expiries: { session: SessionId; instruction: Uint8Array }[] = []
-    for (const { session } of listSessions(machine)) {
+    this.#isAnyEnding = false
+    for (const session of machine.sessions.keys()) {
       if (this.#isEnding(session)) continue
       const silence = Math.floor(elapsedAtLeast(this.#since(session), now))
+      if (silence >= endingWithin && pendingExpiry(machine, session, silence + endingWithin)) this.#isAnyEnding = true
       if (!pendingExpiry(machine, session, silence)) continue
       const instruction = encodeInstruction({ type: 'expire', session, silence, term: raft.term })
       expiries.push({ session, instruction })

@@ -4,6 +4,7 @@
  * its deadlines from that time.
  */
 import type { SessionId } from '../../machine/command.js'
+import { isHolding } from '../../machine/session/view.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 
@@ -12,6 +13,12 @@ import type { HostContext } from '../context.js'
  * often.
  */
 const askEvery = 1_000
+
+/**
+ * A holder in an idle room wakes it if its page was silent for this long, ms: two heartbeats and a
+ * half. The page may be unsure of its locks, and should not wait for the next heartbeat (M6).
+ */
+const wakesAfterSilence = 2_500
 
 /** Most echoes that wait for their entries. Normally there are a few. */
 const echoesMax = 64
@@ -66,21 +73,28 @@ export class OwnLease {
 
   /** The page lived at `sentAt`, by its own clocks. */
   alive(sentAt: Instant): void {
+    const { isCalm, machine, raft, send } = this.#context
+    const session = this.#session()
+    const isIdleHolder = isCalm && session !== null && isHolding(machine, session)
+    // A page speaks without being asked when it runs again after a freeze.
+    const isBack = !this.#unanswered || elapsedAtMost(this.#latest ?? sentAt, sentAt) >= wakesAfterSilence
     this.#unanswered = false
     this.#latest = sentAt
-    // In an idle room the time is sent with the answer to the next heartbeat (M6).
-    if (!this.#context.isCalm || this.#hasMissedBeat) this.#forward()
+    if (isIdleHolder && isBack && raft.leader !== null) send(raft.leader, { type: 'wake' })
+    // In an idle room the time is sent with the answer to the next heartbeat (M6). A holder's time
+    // is sent at once, since its deadline counts from it.
+    if (!isCalm || isIdleHolder || this.#hasMissedBeat) this.#forward()
     this.#hasMissedBeat = false
   }
 
   /**
    * A heartbeat of an idle room was sent or answered (M6). The page's latest time is sent with it,
-   * unless the page is blocked: a time that was sent before would renew its lease for ever.
+   * unless it was sent before: that would renew the lease of a blocked page for ever.
    */
   beat(): void {
     if (this.#session() === null) return
     this.#hasMissedBeat = this.#unanswered && this.#latest === this.#forwarded
-    if (!this.#hasMissedBeat) this.#forward()
+    if (this.#latest !== this.#forwarded) this.#forward()
     this.ask()
   }
 

@@ -11,10 +11,11 @@ const barrier = { name: 'b', parties: 2, share: null, timeout: 30_000, stages: [
  * A leader of a room in which nothing was asked for a while. In the next round it asks whether all
  * members agree.
  */
-function offering() {
+function offering(prepare: (context: TestContext) => void = () => {}) {
   const context = new TestContext()
+  prepare(context)
   Object.assign(context.core, { role: 'leader', leader: 'me', currentRound: 7, members: ['ann', 'bob'] })
-  const idle = new Idle(context, { after, isWaiting: () => false, woke: () => {} })
+  const idle = new Idle(context, { after, isWaiting: () => false, isLeaseEnding: () => false, woke: () => {} })
   context.wait(after)
   idle.review(300)
   const reply = (from: string, round: number, quiet: boolean) => {
@@ -31,13 +32,15 @@ describe('[M6] a room', () => {
     ['a party of a barrier', { type: 'barrier.join', ...barrier, lease: 10_000 }],
     ['a wait for one', { type: 'barrier.wait', ...barrier }],
     ['a leadership', { type: 'election.stand', name: 'e', stability: 0, score: 0, attributes: null, lease: 10_000 }],
-  ])('is not idle while a peer has %s', (_what, command) => {
-    const { context, idle } = offering()
-    expect(idle.isOffering).toBe(true)
-    context.script.raise(3)
-    context.script.send(context.script.open('ann'), command)
-    idle.review(300)
-    expect(idle.isOffering).toBe(false)
+  ])('is idle while a peer has %s, from machine version 4 on', (_what, command) => {
+    const offers = [3, 4].map((version) => {
+      const { idle } = offering(({ script }) => {
+        script.raise(version)
+        script.send(script.open('ann'), command)
+      })
+      return idle.isOffering
+    })
+    expect(offers).toEqual([false, true])
   })
 
   it('is idle when every member has agreed, and not before', () => {
@@ -53,7 +56,7 @@ describe('[M6] a room', () => {
     Object.assign(context.core, { role: 'leader', leader: 'me', currentRound: 7, members: ['ann', 'bob'] })
     context.core.laggardsWhenIdle = () => ['bob']
     context.linked.set('bob', { counter: 1, nonce: '' })
-    const idle = new Idle(context, { after, isWaiting: () => false, woke: () => {} })
+    const idle = new Idle(context, { after, isWaiting: () => false, isLeaseEnding: () => false, woke: () => {} })
     context.wait(after)
     idle.review(300)
     expect(idle.isOffering).toBe(true)
@@ -101,7 +104,7 @@ function following(quiet: boolean) {
   const context = new TestContext()
   Object.assign(context.core, { step: () => {}, stepQuiet: () => true })
   for (const peerId of ['ann', 'bob']) context.linked.set(peerId, { counter: 1, nonce: peerId })
-  const idle = new Idle(context, { after, isWaiting: () => false, woke: () => {} })
+  const idle = new Idle(context, { after, isWaiting: () => false, isLeaseEnding: () => false, woke: () => {} })
   const beat = {
     type: 'heartbeat',
     from: 'ann',

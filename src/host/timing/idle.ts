@@ -1,14 +1,15 @@
 /**
- * Slows down an idle room (M6). A room is idle when nothing is held, waited for, proposed or read,
- * all members have the whole log, and each member that is there has told its leader that it agrees.
+ * Slows down an idle room (M6). A room is idle when nothing is proposed, read or about to end, all
+ * members have the whole log, and each member that is there has told its leader that it agrees.
  * Then heartbeats are rare, confirmations and the pages' answers are sent with them, and there are
  * no pings. The first request ends it, and the leader sends a heartbeat at once. A peer that asks
  * and gets no answer within an awake time-out wakes the voters; so does a peer that knows that it
  * has no leader. A silent death that disturbs no request is noticed within five heartbeats (1.25
- * leases at most) and a round.
+ * leases at most) and a round. While something is held or waited for, one late heartbeat is enough.
  */
 import { nextDeadline } from '../../machine/deadlines.js'
 import { isUsed } from '../../machine/registry.js'
+import { shortestClaimedLease } from '../../machine/session/view.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { MessageOf } from '../../raft/message.js'
 import type { RaftTiming } from '../../raft/options.js'
@@ -27,6 +28,31 @@ const beatEveryPerFollower = 500
  */
 const beatsPerLease = 4
 /**
+ * The same for the shortest lease that is held or waited for. A holder then has most of its lease
+ * left when a dead leader has been replaced.
+ */
+const beatsPerClaim = 10
+/**
+ * A claim with a shorter lease keeps the room awake, ms. An idle leader looks at leases and asks its
+ * own page only once a second.
+ */
+const idleLeaseMin = 5_000
+/**
+ * From this machine version on, a room may be idle while something is held. Earlier code renews the
+ * lease of a blocked page for as long as its room is idle.
+ */
+const idleClaimsSince = 4
+/**
+ * The room wakes this long before a deadline of its machine, ms: more than two heartbeats. So the
+ * holders have the room's exact time when the deadline comes (S7).
+ */
+const wakeBefore = 2_500
+/**
+ * While something is held or waited for, a follower doubts a leader that is silent for this many
+ * heartbeats: one, and half of one for a late arrival.
+ */
+const beatsToDoubt = 1.5
+/**
  * The election time-out in heartbeats: two missed ones, and half of one for those that arrive late.
  */
 const beatsToElection = 2.5
@@ -38,6 +64,8 @@ export interface IdleOptions {
   readonly after: number
   /** True while this peer's own page waits for something. */
   readonly isWaiting: () => boolean
+  /** True while this peer leads and the lease of a silent page is about to end. */
+  readonly isLeaseEnding: () => boolean
   /** This peer leads and the room is awake again, so its next messages are sent at once. */
   readonly woke: () => void
 }
@@ -48,6 +76,8 @@ interface Offer {
   readonly since: number
   readonly members: readonly PeerId[]
   readonly agreed: Set<PeerId>
+  /** The shortest lease that is held or waited for, ms; `Infinity` if there is none. */
+  readonly claimedLease: number
 }
 
 export class Idle {
@@ -67,6 +97,10 @@ export class Idle {
    * elect.
    */
   #isIdle = false
+  /** On a follower: when the next heartbeat is late, ms of the monotonic clock. */
+  #doubtAt = Number.POSITIVE_INFINITY
+  /** Whether the machine at that index has a claim or a deadline. */
+  #use = { index: -1, isUsed: false }
 
   constructor(context: HostContext, options: IdleOptions) {
     this.#context = context
@@ -86,6 +120,11 @@ export class Idle {
     return this.#mode !== 'awake' && this.#context.raft.role === 'leader'
   }
 
+  /** The time until this follower doubts its idle leader unless a heartbeat comes, ms. May be `Infinity`. */
+  get doubtIn(): number {
+    return this.#doubtAt - this.#context.now.monotonic
+  }
+
   /** Something was asked or has arrived, so the room is awake for a while. */
   noteActivity(): void {
     this.#activeAt = this.#context.now.monotonic
@@ -98,6 +137,7 @@ export class Idle {
     this.#activeAt = this.#context.now.monotonic
     this.#agreedWith = null
     this.#waitingSince = null
+    this.#doubtAt = Number.POSITIVE_INFINITY
     this.#wake()
     // The others may not know yet that the leader is gone. As long as they follow it, they would
     // refuse this peer their votes.
@@ -107,9 +147,11 @@ export class Idle {
 
   /** A heartbeat of the leader arrives. Returns true if this peer agrees that the room is idle. */
   heartbeat(message: MessageOf<'heartbeat'>): boolean {
-    const { raft } = this.#context
+    const { raft, now } = this.#context
     this.#isIdle = message.quiet === true
     if (!this.#isIdle) this.#waitingSince = null
+    const lateAfter = (message.electionTicks / beatsToElection) * beatsToDoubt
+    this.#doubtAt = this.#isIdle && this.#isUsed() ? now.monotonic + lateAfter : Number.POSITIVE_INFINITY
     const agrees = this.#isIdle && !this.#options.isWaiting()
     const agreed = agrees && raft.stepQuiet(message)
     if (!agrees) raft.step(message)
@@ -144,7 +186,12 @@ export class Idle {
    * ms.
    */
   review(patience: number): void {
-    if (this.#context.raft.role === 'leader') this.#reviewLeader()
+    const { raft, now } = this.#context
+    if (now.monotonic >= this.#doubtAt) {
+      this.#doubtAt = Number.POSITIVE_INFINITY
+      this.asked()
+    }
+    if (raft.role === 'leader') this.#reviewLeader()
     else this.#reviewWaiting(patience)
   }
 
@@ -156,7 +203,9 @@ export class Idle {
     if (!this.isOffering) return awake
     const followers = this.#offer?.members.length ?? 0
     const wanted = Math.max(beatEvery, followers * beatEveryPerFollower)
-    const beat = Math.max(awake.heartbeatTicks, Math.min(wanted, Math.floor(lease / beatsPerLease)))
+    const claimedLease = this.#offer?.claimedLease ?? Number.POSITIVE_INFINITY
+    const allowed = Math.floor(Math.min(lease / beatsPerLease, claimedLease / beatsPerClaim))
+    const beat = Math.max(awake.heartbeatTicks, Math.min(wanted, allowed))
     const electionTicks = Math.max(awake.electionTicks, Math.round(beat * beatsToElection))
     const electionTicksMax = Math.round((electionTicks * awake.electionTicksMax) / awake.electionTicks)
     // The longer time-out comes before the slower heartbeats: a member that has not agreed yet
@@ -196,10 +245,15 @@ export class Idle {
    * always one, and that does not mean that the room is in use.
    */
   #ask(laggards: readonly PeerId[]): void {
-    const { raft, now, peers } = this.#context
+    const { raft, now, peers, machine } = this.#context
+    const claimedLease = shortestClaimedLease(machine)
+    if (claimedLease < idleLeaseMin || (machine.version < idleClaimsSince && this.#isUsed())) {
+      this.noteActivity()
+      return
+    }
     const isThere = (peerId: PeerId) => !laggards.includes(peerId) || peers.isReachable(peerId)
     const members = raft.status().progress.flatMap(({ peerId }) => (isThere(peerId) ? [peerId] : []))
-    this.#offer = { round: raft.currentRound + 1, since: now.monotonic, members, agreed: new Set() }
+    this.#offer = { round: raft.currentRound + 1, since: now.monotonic, members, agreed: new Set(), claimedLease }
     this.#mode = members.length === 0 ? 'idle' : 'offering'
   }
 
@@ -211,10 +265,18 @@ export class Idle {
     } else if (monotonic - offer.since >= agreeWithin) this.noteActivity()
   }
 
-  /** The leader looks at its own machine: what other peers wait for is in it, or about to be. */
+  /** The leader's page waits for an answer, or something is about to end. */
   #isBusy(): boolean {
+    const { machine, clusterTime } = this.#context
+    const deadline = nextDeadline(machine) ?? Number.POSITIVE_INFINITY
+    return deadline - clusterTime < wakeBefore || this.#options.isLeaseEnding() || this.#options.isWaiting()
+  }
+
+  #isUsed(): boolean {
     const { machine } = this.#context
-    return isUsed(machine) || nextDeadline(machine) !== null || this.#options.isWaiting()
+    const index = machine.appliedIndex
+    if (index !== this.#use.index) this.#use = { index, isUsed: isUsed(machine) || nextDeadline(machine) !== null }
+    return this.#use.isUsed
   }
 
   /**

@@ -15,6 +15,7 @@ function leading() {
   const timing = new HostTiming(context, founded, {
     after: Number.POSITIVE_INFINITY,
     isWaiting: () => false,
+    isLeaseEnding: () => false,
     woke: () => {},
   })
   const settle = () => {

@@ -1,7 +1,7 @@
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { SessionId } from '../command.js'
 import type { Outcome } from '../outcome.js'
-import { leasesOf } from '../registry.js'
+import { claimsOf, leasesOf } from '../registry.js'
 import { type MachineState, type Session, settingsOf } from '../state.js'
 
 /** A living session as hosts see it. */
@@ -49,6 +49,23 @@ export function longestLease(state: MachineState, session: SessionId): number {
  */
 export function nextLease(state: MachineState, session: SessionId): number {
   return leasesOf(state, session).reduce((a, b) => Math.min(a, b), longestLease(state, session))
+}
+
+/**
+ * The shortest lease of all that sessions hold or wait for, ms; `Infinity` if there is nothing. A
+ * single wait at a barrier has a lease of 0, which means none.
+ */
+export function shortestClaimedLease(state: MachineState): number {
+  const claims = [...state.sessions.keys()].flatMap((session) => claimsOf(state, session))
+  return claims.reduce(
+    (shortest, { lease }) => (lease > 0 ? Math.min(shortest, lease) : shortest),
+    Number.POSITIVE_INFINITY,
+  )
+}
+
+/** Whether the session holds something under a lease. */
+export function isHolding(state: MachineState, session: SessionId): boolean {
+  return leasesOf(state, session).length > 0
 }
 
 /**
