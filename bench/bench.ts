@@ -67,7 +67,7 @@ async function main(args: BenchArguments): Promise<void> {
   let releasedSite: Site | null = null
   try {
     if (args.cores.includes('raft')) add(benchRaft())
-    if (args.cores.includes('replica')) add(benchReplica())
+    if (args.cores.includes('replica')) add(await benchReplica(args.beside))
     if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
     if (args.cores.includes('signaling')) add(await benchSignaling(args.seconds))
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))

@@ -1,38 +1,51 @@
-/** Measures the cost of variables that many page lives have set, without a browser or a disk. */
+/** Measures the cost of variables that many page loads have set, without a browser or a disk. */
+import { deltaFor } from '../src/replica/delta.js'
 import { encodeMessage, type Message } from '../src/replica/message.js'
+import { findingsOf, firstOutline, nextOutline } from '../src/replica/ranges.js'
 import { apply, emptyReplica, join, printOf, type Replica, stateFor } from '../src/replica/replica.js'
+import type { Release } from '../test/released/builds.js'
+import { beside } from './beside.js'
+import { importRelease } from './release.js'
 import type { Part } from './result.js'
 import { median } from './samples.js'
 
-const runs = 21
-/** Numbers of page lives. Above 4,096, a clock drops the oldest authors without a current value. */
-const lives = [1, 1_000, 4_096, 10_000] as const
+const runs = 11
+/** Numbers of page loads. Above 4,096, a clock of 0.2.0 drops the oldest authors without a current value. */
+const loads = [1, 1_000, 4_096, 5_000] as const
 /** The length of the library's author ids, in code units. */
 const authorLength = 17
 const value = new TextEncoder().encode('Untitled 42')
 const begun = Date.now()
 
-/** Each page in turn sets a variable, replacing the value that it has seen. */
-function setBy(pages: number, nameOf: (page: number) => string): Replica {
-  const replica = emptyReplica()
-  const standing = new Map<string, string>()
-  for (let page = 0; page < pages; page += 1) {
-    const author = authorOf(page)
-    const name = nameOf(page)
-    const over = standing.get(name)
-    standing.set(name, `${author}:1`)
-    const update = { name, at: begun + page * 60_000, value, over: over === undefined ? [] : [over] }
-    apply(replica, { author, number: 1, after: [...replica.tips], updates: [update] })
+const present = { apply, emptyReplica, encodeMessage, join, printOf, stateFor }
+type Code = typeof present
+/** The questions and answers by which the asker gets what the answerer has, in their order. */
+type Comparison = (asker: Replica, answerer: Replica) => Message[]
+
+const byRanges: Comparison = (asker, answerer) => {
+  const messages: Message[] = []
+  for (let outline = firstOutline(asker); ; ) {
+    messages.push({ type: 'outline', outline })
+    const findings = findingsOf(answerer, outline)
+    if (!findings) return [...messages, { type: 'delta', delta: deltaFor(answerer, outline) }]
+    messages.push({ type: 'findings', round: outline.round, findings })
+    outline = nextOutline(asker, outline.round, findings)
   }
-  return replica
 }
 
-function authorOf(page: number): string {
-  return `page ${page}`.padEnd(authorLength, '.')
+function byClocks(code: Code): Comparison {
+  return (asker, answerer) => [
+    { type: 'ask', print: code.printOf(asker), clock: asker.clock },
+    { type: 'state', state: code.stateFor(answerer, asker.clock) },
+  ]
 }
 
-function bytes(message: Message): string {
-  return encodeMessage(message).byteLength.toLocaleString('en')
+/** A page load with an author of its own sets a variable. Returns the new version. */
+function set(code: Code, replica: Replica, load: number, name: string, replaced: string | undefined): string {
+  const author = `page ${load}`.padEnd(authorLength, '.')
+  const update = { name, at: begun + load * 60_000, value, over: replaced === undefined ? [] : [replaced] }
+  code.apply(replica, { author, number: 1, after: [...replica.tips], updates: [update] })
+  return `${author}:1`
 }
 
 function ms(run: () => void): string {
@@ -44,38 +57,48 @@ function ms(run: () => void): string {
   return median(samples).toFixed(2)
 }
 
-function row(title: string, pages: number, nameOf: (page: number) => string): string[] {
-  const replica = setBy(pages, nameOf)
-  const { clock } = replica
-  const print = printOf(replica)
-  const state = stateFor(replica, new Map())
+function row(
+  code: Code,
+  compare: Comparison,
+  title: string,
+  count: number,
+  nameOf: (load: number) => string,
+): string[] {
+  const [behind, ahead] = [code.emptyReplica(), code.emptyReplica()]
+  const standing = new Map<string, string>()
+  for (let load = 0; load < count; load += 1)
+    standing.set(nameOf(load), set(code, behind, load, nameOf(load), standing.get(nameOf(load))))
+  code.join(ahead, behind)
+  set(code, ahead, count, nameOf(0), standing.get(nameOf(0)))
+  const bytes = (messages: readonly Message[]) =>
+    messages.reduce((sum, message) => sum + code.encodeMessage(message).byteLength, 0).toLocaleString('en')
+  const messages = compare(behind, ahead)
+  const prints = [behind, ahead].map((replica): Message => ({ type: 'print', print: code.printOf(replica) }))
   return [
-    title,
-    pages.toLocaleString('en'),
-    bytes({ type: 'ask', print, clock }),
-    bytes({ type: 'state', state: stateFor(replica, clock) }),
-    bytes({ type: 'state', state }),
-    ms(() => printOf(replica)),
-    ms(() => join(emptyReplica(), state)),
+    `${title}, ${count.toLocaleString('en')} loads`,
+    bytes(messages.filter((_, i) => i % 2 === 0)),
+    bytes(messages.filter((_, i) => i % 2 === 1)),
+    bytes([...prints, ...messages, ...compare(ahead, behind)]),
+    String(messages.length / 2),
+    ms(() => bytes(compare(behind, ahead))),
+    bytes(compare(code.emptyReplica(), ahead)),
   ]
 }
 
-export function benchReplica(): Part {
-  return {
-    id: 'replica',
-    title:
-      'variables after many page lives that have each set one once, to a short text: messages between replicas, in bytes',
-    rows: [],
-    tables: [
-      {
-        head: ['they set', 'lives', 'ask', 'state, nothing missing', 'state, all missing', 'print, ms', 'join, ms'],
-        rows: [
-          ...lives.map((pages) => row('the same variable', pages, () => 'title')),
-          ...lives.slice(1, 3).map((pages) => row('one of its own', pages, (page) => `item ${page}`)),
-        ],
-      },
-    ],
-    notes: ['a print is made for each write, and once a second for the neighbours; a join is what a new page does'],
-    problems: [],
-  }
+function measure(code: Code, compare: Comparison): Pick<Part, 'tables'> {
+  const head = ['they set', 'asked', 'answered', 'in all', 'round trips', 'computing, ms', 'to a new browser']
+  const rows = [
+    ...loads.map((count) => row(code, compare, 'the same variable', count, () => 'title')),
+    ...loads.slice(1, 3).map((count) => row(code, compare, 'one of its own', count, (load) => `item ${load}`)),
+  ]
+  return { tables: [{ head, rows }] }
+}
+
+/** `release`: measured too, unless it has no variables. */
+export async function benchReplica(release: Release | null): Promise<Part> {
+  const title = 'two replicas that differ in one value, after page loads that have each set a short text: bytes'
+  const part = { id: 'replica', title, rows: [], notes: [], problems: [], ...measure(present, byRanges) }
+  if (release !== '0.2.0') return part
+  const code = await importRelease<Code>(release, ['src/replica/replica.ts', 'src/replica/message.ts'])
+  return { ...part, ...beside(part, release, measure(code, byClocks(code))) }
 }

@@ -1,6 +1,6 @@
 /**
- * One life of a page that sets variables. The id is random and never stored, so no two updates
- * share a dot.
+ * Numbers its updates 1, 2, 3. The id is random, and only one life of a page has it at a time, so no
+ * two updates share a dot.
  */
 export type Author = string
 

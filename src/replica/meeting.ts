@@ -1,4 +1,5 @@
 import type { Author, Batch, Dot } from './batch.js'
+import { detached } from './gaps.js'
 import {
   apply,
   hasSeen,
@@ -31,17 +32,20 @@ export function meet(mine: Replica, there: State, left: readonly Batch[]): Meeti
     clock: new Map(there.clock),
     tips: new Set(there.tips),
     versions: new Map(there.versions),
-    authorsMax: mine.authorsMax,
   }
-  // If the disk has seen the batch, the worker has saved it after all. The updates before it are
-  // there: a page leaves everything that its worker has not confirmed.
+  // If the disk has seen the batch, the worker has saved it after all. A page leaves everything that
+  // its worker has not confirmed, so the updates before it are there, unless the disk has lost them.
   for (const batch of inOrder(left)) {
-    if (hasSeenBatch(next, batch)) continue
-    // A leftover may be found late, and must not replace what was set after it.
-    apply(
-      next,
-      replaceUnread(batch, versionsOf(next, mine), (update, version) => version.at <= update.at),
-    )
+    const isNext = (next.clock.get(batch.author)?.number ?? 0) >= batch.number - 1
+    if (!isNext && hasSeenBatch(mine, batch)) continue
+    for (const one of isNext ? [batch] : detached(batch)) {
+      if (hasSeenBatch(next, one)) continue
+      // A leftover may be found late, and must not replace what was set after it.
+      apply(
+        next,
+        replaceUnread(one, versionsOf(next, mine), (update, version) => version.at <= update.at),
+      )
+    }
   }
   join(next, stateFor(mine, next.clock))
   const missing = [...next.versions].flatMap(([dot, version]) => (version || hasSeen(mine.clock, dot) ? [] : [dot]))

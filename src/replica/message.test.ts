@@ -1,7 +1,9 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changed, cut, repeated, weight } from '../../test/damage.js'
+import { deltaFor } from './delta.js'
 import { decodeMessage, encodeMessage, type Message } from './message.js'
+import { firstOutline, lineEnd } from './ranges.js'
 import { emptyReplica, join, printOf, stateFor } from './replica.js'
 import { contentOf, Writer } from './test-replicas.js'
 
@@ -28,11 +30,23 @@ const state = fc
 const clock = fc
   .uniqueArray(author)
   .map((authors) => new Map(authors.map((author, i) => [author, { number: 2 ** i, at: 0 }])))
+/** A replica that this many authors have written to. */
+const aged = fc.nat(80).map((authors) => {
+  const replica = emptyReplica()
+  for (let i = 0; i < authors; i++) new Writer(`page ${i}`).set(replica, { [i % 7]: `${i}` }, i)
+  return replica
+})
+const findings = fc
+  .array(fc.constantFrom('equal' as const, 'different' as const, 'listed' as const), { minLength: 1 })
+  .map((all) => all.map((is, i) => ({ is, end: lineEnd - (all.length - 1 - i) * 1_000 })))
 const message: fc.Arbitrary<Message> = fc.oneof(
   batch.map((batch) => ({ type: 'batch' as const, batch })),
   fc.maxSafeNat().map((print) => ({ type: 'print' as const, print })),
   fc.record({ type: fc.constant('ask' as const), print: fc.maxSafeNat(), clock }),
   fc.record({ type: fc.constant('state' as const), state }),
+  aged.map((replica) => ({ type: 'outline' as const, outline: firstOutline(replica) })),
+  fc.record({ type: fc.constant('findings' as const), round: fc.nat(10), findings }),
+  fc.tuple(aged, aged).map(([a, b]) => ({ type: 'delta' as const, delta: deltaFor(a, firstOutline(b)) })),
   fc.record({ type: fc.constantFrom('has-saved' as const, 'saved' as const), from: text, to: text, dot }),
 )
 
@@ -73,6 +87,7 @@ describe('a message', () => {
     ['a batch without an author', [0, 0, 1, 0, 0]],
     ['a batch without updates', [0, 1, 1, 97, 1, 0, 0]],
     ['a version that the clock does not include', [3, 1, 1, 97, 1, 0, 0, 1, 0, 2, 0]],
+    ['ranges that do not cover all places', [7, 0, 1, 5, 0]],
     ['a list that is longer than its bytes', [0, 255, 255, 255, 255, 15]],
   ])('is refused: %s', (_what, bytes) => {
     expect(() => decodeMessage(Uint8Array.from(bytes))).toThrow()

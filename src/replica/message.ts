@@ -18,7 +18,9 @@ import {
   written,
 } from '../shared/bytes.js'
 import { type Author, authorOf, type Batch, type Dot, dotOf, numberOf, type Update } from './batch.js'
+import { type Advance, type Delta, isInAdvance } from './delta.js'
 import { nameMax, timeMax } from './limits.js'
+import { type Finding, lineEnd, type Outline } from './ranges.js'
 import { hasSeen, type Seen, type State, type Version } from './replica.js'
 
 export type Message =
@@ -28,9 +30,13 @@ export type Message =
    * state.
    */
   | { readonly type: 'print'; readonly print: number }
-  /** What the sender has seen. The answer is a state with everything else. */
+  /** What the sender has seen. The answer is a state with everything else. Sent to peers of wire 4. */
   | { readonly type: 'ask'; readonly print: number; readonly clock: State['clock'] }
   | { readonly type: 'state'; readonly state: State }
+  /** From wire 5 on, these replace `ask` and `state`. An outline is answered by findings or by a delta. */
+  | { readonly type: 'outline'; readonly outline: Outline }
+  | { readonly type: 'findings'; readonly round: number; readonly findings: readonly Finding[] }
+  | { readonly type: 'delta'; readonly delta: Delta }
   /**
    * `has-saved` asks whether `to` has this update on its disk; `saved` says that `from` has it. A
    * peer that is linked with both passes them on.
@@ -38,10 +44,20 @@ export type Message =
   | { readonly type: 'has-saved' | 'saved'; readonly from: string; readonly to: string; readonly dot: Dot }
 
 /** A code is never used again. A receiver ignores codes that it does not know. */
-const codeOf = { batch: 0, print: 1, ask: 2, state: 3, 'has-saved': 4, saved: 5 } as const satisfies Record<
-  Message['type'],
-  number
->
+const codeOf = {
+  batch: 0,
+  print: 1,
+  ask: 2,
+  state: 3,
+  'has-saved': 4,
+  saved: 5,
+  outline: 6,
+  findings: 7,
+  delta: 8,
+} as const satisfies Record<Message['type'], number>
+
+/** What a finding says, by its code. */
+const verdicts = ['equal', 'different', 'listed'] as const
 
 /** Longest id of an author, in UTF-16 code units. */
 const authorMax = 64
@@ -77,6 +93,16 @@ export function encodeMessage(message: Message): Uint8Array {
       case 'state':
         writeState(writer, message.state)
         break
+      case 'outline':
+        writeOutline(writer, message.outline)
+        break
+      case 'findings':
+        writeCount(writer, message.round)
+        writeRanges(writer, message.findings, ({ is }) => verdicts.indexOf(is))
+        break
+      case 'delta':
+        writeDelta(writer, message.delta)
+        break
       case 'has-saved':
       case 'saved':
         writeText(writer, message.from)
@@ -108,6 +134,16 @@ function readMessage(reader: MessageReader): Message | null {
       return { type: 'ask', print: readCount(reader), clock: readClock(reader, () => 0) }
     case codeOf.state:
       return { type: 'state', state: readState(reader) }
+    case codeOf.outline:
+      return { type: 'outline', outline: readOutline(reader) }
+    case codeOf.findings:
+      return {
+        type: 'findings',
+        round: readCount(reader),
+        findings: readRanges(reader, (end, code) => ({ end, is: verdicts[code] ?? refuse('an unknown finding') })),
+      }
+    case codeOf.delta:
+      return { type: 'delta', delta: readDelta(reader) }
     case codeOf['has-saved']:
       return { type: 'has-saved', ...readReceipt(reader) }
     case codeOf.saved:
@@ -162,12 +198,7 @@ function readBatch(reader: MessageReader): Batch {
 
 function writeState(writer: ByteWriter, { clock, tips, versions }: State): void {
   const places = placesOf([...clock.keys()])
-  writeCount(writer, clock.size)
-  for (const [author, { number, at }] of clock) {
-    writeText(writer, author)
-    writeCount(writer, number)
-    writeCount(writer, at)
-  }
+  writeClock(writer, clock)
   writeDots(writer, [...tips], places)
   writeDots(writer, [...versions.keys()], places)
   for (const version of versions.values()) {
@@ -191,6 +222,95 @@ function readState(reader: MessageReader): State {
   for (const dot of [...tips, ...versions.keys()])
     if (!hasSeen(clock, dot)) refuse('a version or tip that the clock does not include')
   return { clock, tips, versions }
+}
+
+function writeOutline(writer: ByteWriter, { round, ranges, listed }: Outline): void {
+  writeCount(writer, round)
+  writeRanges(writer, ranges, ({ digest }) => (digest === null ? 0 : digest + 1))
+  writeClock(writer, listed.clock)
+  writeDotLists(writer, listed.clock, [[...listed.tips], [...listed.versions]])
+}
+
+function readOutline(reader: MessageReader): Outline {
+  const round = readCount(reader)
+  const ranges = readRanges(reader, (end, code) => ({ end, digest: code === 0 ? null : code - 1 }))
+  const clock = readClock(reader, () => readAt(reader))
+  const authors = readAuthorsAfter(reader, clock)
+  const tips = new Set(readDots(reader, authors))
+  return { round, ranges, listed: { clock, tips, versions: new Set(readDots(reader, authors)) } }
+}
+
+function writeDelta(writer: ByteWriter, { print, clock, tips, versions, goneTips, goneVersions }: Delta): void {
+  writeCount(writer, print)
+  writeClock(writer, clock)
+  for (const { from } of clock.values()) writeCount(writer, from)
+  writeDotLists(writer, clock, [goneTips, goneVersions, [...tips], [...versions.keys()]])
+  for (const { name, at, value } of versions.values()) {
+    writeText(writer, name)
+    writeCount(writer, at)
+    writeBytes(writer, value)
+  }
+}
+
+function readDelta(reader: MessageReader): Delta {
+  const print = readCount(reader)
+  const clock = new Map<Author, Advance>()
+  for (const [author, seen] of readClock(reader, () => readAt(reader)))
+    clock.set(author, { ...seen, from: readCount(reader) })
+  const authors = readAuthorsAfter(reader, clock)
+  const goneTips = readDots(reader, authors)
+  const goneVersions = readDots(reader, authors)
+  const tips = new Set(readDots(reader, authors))
+  const versions = new Map<Dot, Version>()
+  for (const dot of readDots(reader, authors))
+    versions.set(dot, { name: readText(reader, nameMax), at: readAt(reader), value: readBytes(reader) })
+  for (const dot of [...tips, ...versions.keys()])
+    if (!isInAdvance(clock, dot)) refuse('a version or tip that the clock does not include')
+  return { print, clock, tips, versions, goneTips, goneVersions }
+}
+
+/** Writes the width of each range, and a number that describes it. */
+function writeRanges<R extends { readonly end: number }>(
+  writer: ByteWriter,
+  ranges: readonly R[],
+  codeOf: (range: R) => number,
+): void {
+  writeCount(writer, ranges.length)
+  for (const [i, range] of ranges.entries()) {
+    writeCount(writer, range.end - (ranges[i - 1]?.end ?? 0))
+    writeCount(writer, codeOf(range))
+  }
+}
+
+function readRanges<R>(reader: MessageReader, rangeOf: (end: number, code: number) => R): R[] {
+  let end = 0
+  const ranges = readList(reader, () => {
+    end += readCount(reader)
+    return rangeOf(end, readCount(reader))
+  })
+  return end === lineEnd ? ranges : refuse('ranges that do not cover all places')
+}
+
+/** Writes the authors of these dots that the clock does not list, and then the dots. */
+function writeDotLists(writer: ByteWriter, clock: State['clock'], lists: readonly (readonly Dot[])[]): void {
+  const others = [...new Set(lists.flat().map(authorOf))].filter((author) => !clock.has(author))
+  writeCount(writer, others.length)
+  for (const author of others) writeText(writer, author)
+  const places = placesOf([...clock.keys(), ...others])
+  for (const dots of lists) writeDots(writer, dots, places)
+}
+
+function readAuthorsAfter(reader: MessageReader, clock: State['clock']): Author[] {
+  return [...clock.keys(), ...readList(reader, () => readAuthor(reader))]
+}
+
+function writeClock(writer: ByteWriter, clock: State['clock']): void {
+  writeCount(writer, clock.size)
+  for (const [author, { number, at }] of clock) {
+    writeText(writer, author)
+    writeCount(writer, number)
+    writeCount(writer, at)
+  }
 }
 
 function readClock(reader: MessageReader, readAt: () => number): Map<Author, Seen> {

@@ -32,8 +32,8 @@ class History {
   #pages = 0
   #time = 0
 
-  constructor(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[], authorsMax?: number) {
-    this.replicas = Array.from({ length: replicas }, () => emptyReplica(authorsMax))
+  constructor(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[]) {
+    this.replicas = Array.from({ length: replicas }, () => emptyReplica())
     this.#writers = this.replicas.map(() => this.#newPage())
     for (const one of steps) {
       const replica = this.replicas[one.at] as Replica
@@ -146,57 +146,15 @@ it('updates that were set together count as one step', () => {
   expect(replica.clock.get('ann')?.number).toBe(3)
 })
 
-describe('a full clock', () => {
-  it('forgets the same authors on every replica, so that replicas become equal and lose nothing', () => {
-    fc.assert(
-      fc.property(histories, (steps) => {
-        const { replicas, batches } = new History(steps, 2)
-        // The replicas exchange their states until nothing changes any more.
-        for (let round = 0; round < 2 * replicas.length; round++)
-          for (const a of replicas) for (const b of replicas) join(a, stateFor(b, a.clock))
-        const [first, ...others] = replicas as [Replica, ...Replica[]]
-        for (const other of others) expect(contentOf(other)).toEqual(contentOf(first))
-        const replaced = new Set(batches.flatMap(({ updates }) => updates.flatMap(({ over }) => over)))
-        for (const { author, number, updates } of batches)
-          for (const [i, { value }] of updates.entries())
-            if (value && !replaced.has(`${author}:${number + i}`))
-              expect([...first.versions.keys()]).toContain(`${author}:${number + i}`)
-        expect(first.clock.size).toBeLessThanOrEqual(2 + first.versions.size + first.tips.size)
-      }),
-    )
-  })
-
-  it('keeps the author of an old value that was replaced just now', () => {
-    const [a, b] = [emptyReplica(2), emptyReplica(2)]
-    const past = [new Writer('old').set(a, { x: 'old' }, 1)]
-    for (const [i, name] of ['p', 'q', 'r'].entries()) past.push(new Writer(name).set(a, { y: name }, 10 + i))
-    for (const batch of past) apply(b, batch)
-    new Writer('new').set(a, { x: 'new' }, 20)
-    // The second replica is a moment behind, and still has the old value.
-    join(a, stateFor(b, a.clock))
-    join(b, stateFor(a, b.clock))
-    expect([valuesOf(a, 'x'), valuesOf(b, 'x')]).toEqual([['new'], ['new']])
-  })
-})
-
-describe('two groups that were apart for longer than clocks remember', () => {
-  it('agree on what was deleted, even if each has replaced another value of the same old author', () => {
-    const groups = [0, 1].map(() => [emptyReplica(4), emptyReplica(4)] as const)
-    const all = groups.flat()
-    const past = new Writer('old').set(all[0] as Replica, { x: 'old', y: 'old' }, 1)
-    for (const replica of all.slice(1)) apply(replica, past)
-    for (const [i, [one, other]] of groups.entries()) {
-      const batches = [new Writer(`first ${i}`).set(one, { [i === 0 ? 'x' : 'y']: 'new' }, 2)]
-      for (let n = 0; n < 9; n++) batches.push(new Writer(`later ${i} ${n}`).set(one, { z: `${n}` }, 10 + n))
-      for (const batch of batches) apply(other, batch)
-    }
-    for (let round = 0; round < 3; round++)
-      for (const a of all) for (const b of all) if (a !== b) join(a, stateFor(b, a.clock))
-    expect(new Set(all.map(printOf)).size).toBe(1)
-    expect(all.map((replica) => [valuesOf(replica, 'x'), valuesOf(replica, 'y')])).toEqual(
-      Array(4).fill([['new'], ['new']]),
-    )
-  })
+it('a replaced value does not come back from a replica that was away for 5,000 authors', () => {
+  const [away, here] = [emptyReplica(), emptyReplica()]
+  apply(here, new Writer('old').set(away, { x: 'old', y: 'old' }, 1))
+  new Writer('new').set(here, { x: 'new', y: null }, 2)
+  for (let i = 0; i < 5_000; i++) new Writer(`page ${i}`).set(here, { z: `${i}` }, 10 + i)
+  join(here, stateFor(away, here.clock))
+  join(away, stateFor(here, away.clock))
+  expect([valuesOf(here, 'x'), valuesOf(here, 'y')]).toEqual([['new'], []])
+  expect(printOf(away)).toBe(printOf(here))
 })
 
 describe('a fingerprint', () => {

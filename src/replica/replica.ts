@@ -18,13 +18,14 @@ export interface Seen {
   readonly number: number
   /**
    * The time of the newest update that the author made, or that replaced one of its versions. In ms
-   * since 1970.
+   * since 1970. Peers of wire 4 forget authors by it (`wire4.ts`).
    */
   readonly at: number
 }
 
 /** What one replica tells another about itself. */
 export interface State<V = Version> {
+  /** Never loses an author. Otherwise a replica that was away would bring back that author's replaced values. */
   readonly clock: ReadonlyMap<Author, Seen>
   /**
    * The updates that no later one refers to. A replica that has seen these has seen everything that
@@ -39,19 +40,10 @@ export interface Replica<V = Version> extends State<V> {
   readonly clock: Map<Author, Seen>
   readonly tips: Set<Dot>
   readonly versions: Map<Dot, V>
-  /** How many authors the clock remembers that have neither a version nor a tip. */
-  readonly authorsMax: number
 }
 
-/**
- * The default of `authorsMax`. Part of the protocol: replicas that forget by different rules never
- * become equal. A replica that comes back after more new authors than this may bring back a value
- * that was replaced.
- */
-const authorsMaxDefault = 4_096
-
-export function emptyReplica<V = Version>(authorsMax = authorsMaxDefault): Replica<V> {
-  return { clock: new Map(), tips: new Set(), versions: new Map(), authorsMax }
+export function emptyReplica<V = Version>(): Replica<V> {
+  return { clock: new Map(), tips: new Set(), versions: new Map() }
 }
 
 export function hasSeen(clock: State['clock'], dot: Dot): boolean {
@@ -81,15 +73,13 @@ export function apply(replica: Replica<Version | null>, { author, number, after,
     last += 1
     for (const dot of over) {
       versions.delete(dot)
-      // Treats the old version's author as if it had written now, so that the clock remembers it.
-      // Otherwise a replica that is behind, and still has the old version, would bring it back.
+      // Treats the old version's author as if it had written now, so that peers of wire 4 remember it.
       if (clock.has(authorOf(dot))) raise(clock, authorOf(dot), { number: 0, at })
     }
     if (value) versions.set(dotOf(author, last), { name, at, value })
     raise(clock, author, { number: last, at })
   }
   tips.add(dotOf(author, last))
-  forget(replica)
 }
 
 /**
@@ -98,31 +88,15 @@ export function apply(replica: Replica<Version | null>, { author, number, after,
  * and idempotent.
  */
 export function join<V>(mine: Replica<V>, theirs: State<V>): void {
-  /** Authors of versions or tips that one of the two has, and that the other has seen disappear. */
-  const settled = new Set<Author>()
   for (const [own, others] of [
     [mine.versions, theirs.versions],
     [mine.tips, theirs.tips],
-  ] as const) {
-    for (const dot of own.keys())
-      if (!others.has(dot) && hasSeen(theirs.clock, dot)) {
-        own.delete(dot)
-        settled.add(authorOf(dot))
-      }
-    for (const dot of others.keys()) if (!own.has(dot) && hasSeen(mine.clock, dot)) settled.add(authorOf(dot))
-  }
+  ] as const)
+    for (const dot of own.keys()) if (!others.has(dot) && hasSeen(theirs.clock, dot)) own.delete(dot)
   for (const [dot, version] of theirs.versions)
     if (version !== null && !hasSeen(mine.clock, dot)) mine.versions.set(dot, version)
   for (const dot of theirs.tips) if (!hasSeen(mine.clock, dot)) mine.tips.add(dot)
   for (const [author, seen] of theirs.clock) raise(mine.clock, author, seen)
-  if (mine.clock.size > mine.authorsMax) {
-    // Treats these authors as if they had written now. Two groups that were apart for long may each
-    // have replaced another value of one old author. If that author were forgotten when they meet,
-    // each group would bring back its value to the other, for ever.
-    const newest = Math.max(...[...mine.clock.values()].map(({ at }) => at))
-    for (const author of settled) raise(mine.clock, author, { number: 0, at: newest })
-  }
-  forget(mine)
 }
 
 /**
@@ -134,24 +108,11 @@ export function stateFor({ clock, tips, versions }: Replica, seen: State['clock'
   return { clock, tips, versions: new Map(needed) }
 }
 
-function raise(clock: Map<Author, Seen>, author: Author, { number, at }: Seen): void {
+/** Raises an author's entry to at least that number and time. */
+export function raise(clock: Map<Author, Seen>, author: Author, { number, at }: Seen): void {
   const known = clock.get(author)
   if (known && known.number >= number && known.at >= at) return
   clock.set(author, { number: Math.max(known?.number ?? 0, number), at: Math.max(known?.at ?? 0, at) })
-}
-
-/**
- * Forgets old authors if the clock is too large. Uses only data that equal replicas share, so that
- * they forget the same authors.
- */
-function forget({ clock, tips, versions, authorsMax }: Replica<unknown>): void {
-  if (clock.size <= authorsMax) return
-  const needed = new Set([...versions.keys(), ...tips].map(authorOf))
-  // This is the usual case once a clock is full.
-  if (clock.size - needed.size <= authorsMax) return
-  const spare = [...clock].filter(([author]) => !needed.has(author))
-  spare.sort(([a, { at }], [b, other]) => other.at - at || (a < b ? -1 : 1))
-  for (const [author] of spare.slice(authorsMax)) clock.delete(author)
 }
 
 interface Hashes {
@@ -167,7 +128,7 @@ const lowStart = 0x9e3779b9
  */
 const hashesOfSeen = new WeakMap<Seen, Hashes>()
 
-function hashesOf(author: Author, seen: Seen): Hashes {
+export function hashesOf(author: Author, seen: Seen): Hashes {
   const known = hashesOfSeen.get(seen)
   if (known?.author === author) return known
   const text = `c${author}:${seen.number}:${seen.at}`

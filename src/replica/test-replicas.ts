@@ -40,7 +40,7 @@ function bytesOf(text: string): Uint8Array {
 
 /** Joins the replicas in this order. */
 export function joined(...replicas: readonly Replica[]): Replica {
-  const result = emptyReplica(replicas[0]?.authorsMax)
+  const result = emptyReplica()
   for (const replica of replicas) join(result, stateFor(replica, result.clock))
   return result
 }

@@ -12,6 +12,10 @@ interface Schema extends DBSchema {
   /** By dot. */
   versions: { key: string; value: StoredVersion }
 }
+/** Further records of `summary`, which 0.2.0 does not read: the next turn of each author that was continued. */
+interface Turns extends DBSchema {
+  summary: { key: `turn:${string}`; value: number }
+}
 type StoreName = 'summary' | 'clock' | 'versions'
 type Transaction = IDBPTransaction<Schema, StoreName[], 'readwrite'>
 
@@ -50,10 +54,26 @@ export class IndexedDbVariables implements VariableStorage {
     return new IndexedDbVariables(database)
   }
 
-  async exchange(visitor: Visitor): Promise<Exchanged | null> {
+  exchange(visitor: Visitor): Promise<Exchanged | null> {
+    return this.#attempt(() => this.#exchange(visitor))
+  }
+
+  claimTurn(author: string, turn: number): Promise<boolean> {
+    return this.#attempt(async () => {
+      const database = this.#database as unknown as IDBPDatabase<Turns>
+      const { store, done } = database.transaction('summary', 'readwrite', { durability: 'strict' })
+      done.catch(() => {})
+      const isNext = ((await store.get(`turn:${author}`)) ?? 0) === turn
+      if (isNext) await store.put(turn + 1, `turn:${author}`)
+      await done
+      return isNext
+    })
+  }
+
+  async #attempt<T>(use: () => Promise<T>): Promise<T> {
     if (this.#failure) throw this.#failure
     try {
-      return await this.#exchange(visitor)
+      return await use()
     } catch (error) {
       // The reason why the connection closed says more than the error of the transaction.
       this.#failure ??= storageFaultOf(error)
@@ -73,7 +93,7 @@ export class IndexedDbVariables implements VariableStorage {
 
   async #exchange(visitor: Visitor): Promise<Exchanged | null> {
     // A power cut may undo this. Then the other peers have the updates, or these are lost as if
-    // they had never been set, which is safe: no author continues after a restart.
+    // they had never been set, which is safe: an author continues only on a disk that has all its updates.
     const transaction = this.#database.transaction(stores, 'readwrite', { durability: 'relaxed' })
     // The end is awaited below. This avoids an unhandled rejection if a request fails first.
     transaction.done.catch(() => {})

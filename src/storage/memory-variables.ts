@@ -7,6 +7,7 @@ export class MemoryVariables implements VariableStorage {
   #there: StoredReplica = { clock: new Map(), tips: new Set(), versions: new Map() }
   readonly #values = new Map<string, StoredVersion>()
   #print: number | null = null
+  readonly #turns = new Map<string, number>()
 
   async exchange(visitor: Visitor): Promise<Exchanged | null> {
     if (this.#print !== null && this.#print === visitor.print()) return null
@@ -20,6 +21,12 @@ export class MemoryVariables implements VariableStorage {
       return version ? [[dot, version] as const] : []
     })
     return { next, read: new Map(read) }
+  }
+
+  async claimTurn(author: string, turn: number): Promise<boolean> {
+    if ((this.#turns.get(author) ?? 0) !== turn) return false
+    this.#turns.set(author, turn + 1)
+    return true
   }
 
   /** Memory is never lost. */

@@ -15,6 +15,10 @@ export class OpeningVariables implements VariableStorage {
     return (await this.#opening).exchange(visitor)
   }
 
+  async claimTurn(author: string, turn: number): Promise<boolean> {
+    return (await this.#opening).claimTurn(author, turn)
+  }
+
   whenLost(tell: (fault: StorageFault) => void): void {
     this.#opening.then(
       (storage) => storage.whenLost(tell),

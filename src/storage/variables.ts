@@ -59,6 +59,11 @@ export interface VariableStorage {
    */
   exchange(visitor: Visitor): Promise<Exchanged | null>
   /**
+   * Resolves with true if the author's next turn is that one, and then counts it. Turns begin at 0.
+   * The count survives a power cut. Rejects with a `StorageFault`.
+   */
+  claimTurn(author: string, turn: number): Promise<boolean>
+  /**
    * Calls `tell` once if the database is gone while no tab is writing; at once if that has happened
    * already.
    */

@@ -57,6 +57,34 @@ test('a variable that is set and read offline, where no server answers and no ot
   expect(await get(page, 'n')).toBe(5)
 })
 
+test('[V2] reloads and new tabs continue an author, and two open tabs never share one', async ({ context }) => {
+  const write = (page: Page, value: string) =>
+    page.evaluate(async (value) => (await window.kit.room.variable('x').set(value)).version, value)
+  const page = await enter(context, 'authors')
+  const [author] = (await write(page, 'first')).split(':')
+  for (const load of [1, 2]) {
+    // The worker has no time to save this one.
+    await Promise.all([
+      page.waitForEvent('load'),
+      page.evaluate(() => {
+        void window.kit.room.variable('x').set('last')
+        location.reload()
+      }),
+    ])
+    await page.waitForFunction(() => 'kit' in window)
+    await page.evaluate(() => window.kit.join('authors', { until: 'local' }))
+    expect(await write(page, 'reloaded')).toBe(`${author}:${2 * load + 1}`)
+  }
+  const second = await enter(context, 'authors')
+  const [other] = (await write(second, 'second')).split(':')
+  expect(other).not.toBe(author)
+  await second.goto('about:blank')
+  const third = await enter(context, 'authors')
+  expect(await write(third, 'third')).toBe(`${other}:2`)
+  await until('the last value', async () => (await get(page, 'x')) === 'third')
+  expect(await page.evaluate(() => window.kit.room.variable('x').clock.size)).toBe(2)
+})
+
 test('what is set in the task that ends the page is seen in a tab that stays, and in the next one', async ({
   context,
 }) => {

@@ -2,7 +2,7 @@
 import type { Batch } from '../../src/replica/batch.js'
 import { meet, stateOfDisk } from '../../src/replica/meeting.js'
 import { emptyReplica, join, printOf, type Replica } from '../../src/replica/replica.js'
-import { contentOf, valuesOf, Writer } from '../../src/replica/test-replicas.js'
+import { contentOf, joined, valuesOf, Writer } from '../../src/replica/test-replicas.js'
 import type { VariableStorage } from '../../src/storage/variables.js'
 import { equal } from './storage-cases.js'
 
@@ -140,6 +140,33 @@ export const variablesCases: readonly VariablesCase[] = [
       equal([valuesOf(tab.replica, 'x'), valuesOf(tab.replica, 'y')], [['2'], ['3']])
       const other = await Tab.open(disk)
       equal(contentOf(other.replica), contentOf(tab.replica))
+    },
+  },
+  {
+    title: 'each turn of an author is granted once, also to tabs that ask at the same time',
+    async run(disk) {
+      const [a, b] = [await disk.open(), await disk.open()]
+      const granted = await Promise.all([a.claimTurn('ann', 0), b.claimTurn('ann', 0)])
+      equal(granted.sort(), [false, true])
+      equal(
+        [await a.claimTurn('ann', 2), await a.claimTurn('bob', 1), await b.claimTurn('ann', 1)],
+        [false, false, true],
+      )
+      equal((await Tab.open(disk)).replica.clock.size, 0)
+    },
+  },
+  {
+    title: 'what a page left on a disk that has lost its earlier updates deletes none of those',
+    async run(disk) {
+      const [ann, elsewhere] = [new Writer('ann'), emptyReplica()]
+      ann.set(elsewhere, { x: 'acknowledged' }, 1)
+      const page = joined(elsewhere)
+      const left = [ann.set(page, { y: '1' }, 2), ann.set(page, { y: '2' }, 3)]
+      const tab = await Tab.open(disk)
+      await tab.exchange(left)
+      await tab.exchange(left)
+      const all = joined(elsewhere, tab.replica)
+      equal([valuesOf(all, 'x'), valuesOf(all, 'y')], [['acknowledged'], ['2']])
     },
   },
   {

@@ -13,7 +13,7 @@ interface Made {
 
 export class Judge {
   readonly #room: Room
-  /** False: clocks forget authors, and with them what was replaced. */
+  /** False: workers of 0.2.0 forget authors, and with them what was replaced. */
   readonly #isStrict: boolean
   readonly #made = new Map<Dot, Made>()
   /** By batch, all that its page's worker had seen when it took it. */
@@ -143,8 +143,7 @@ export class Judge {
   checkEnd(): void {
     const [first] = this.#room.tabs
     if (!first) return
-    const { clock, versions, tips, authorsMax } = first.replica
-    if (clock.size > authorsMax + versions.size + tips.size) this.#report('clock', `it has ${clock.size} authors`)
+    const { clock, versions } = first.replica
     if (!this.#isStrict) return
     const known = [...this.#made].filter(([dot]) => hasSeen(clock, dot))
     const replaced = new Set(known.flatMap(([, { over }]) => over))

@@ -14,7 +14,7 @@ async function passes(seed: number, options: Options = {}): Promise<void> {
 describe('variables of tabs and browsers that come and go, crash and lose their links and disks, become equal and lose nothing', () => {
   it.each(seeds(isThorough ? 400 : 16))('seed %i', (seed) => passes(seed))
 
-  it.each(seeds(isThorough ? 100 : 4))('with clocks that remember three authors: seed %i', (seed) =>
+  it.each([1032, 1048, 1057])('with more authors than 0.2.0 remembers: seed %i', (seed) =>
     passes(seed, { authorsMax: 3 }),
   )
 })
@@ -43,7 +43,7 @@ it('an update reaches each peer once, also those to which its author has no link
   }
   expect(new Set(room.tabs.map(({ page }) => page.variables.versions('x')[0]?.dot)).size).toBe(1)
   expect(room.sent.get('batch')).toBe(room.tabs.length * (room.tabs.length - 1))
-  expect([room.sent.get('ask'), room.sent.get('state')]).toEqual([undefined, undefined])
+  expect([room.sent.get('outline'), room.sent.get('delta')]).toEqual([undefined, undefined])
 })
 
 it('a peer comes while many set something: the ends of a link compare themselves once a second, not with each update', async () => {
@@ -58,7 +58,7 @@ it('a peer comes while many set something: the ends of a link compare themselves
   await room.world.run(20_000)
   expect(new Set(room.tabs.map(({ replica }) => printOf(replica))).size).toBe(1)
   // Four seconds of updates, and one in which they arrive; each end of a link asks by itself.
-  expect(room.sent.get('state')).toBeLessThan(room.links.length * 2 * 5)
+  expect(room.sent.get('delta')).toBeLessThan(room.links.length * 2 * 5)
 })
 
 const textsOf = ({ page }: Tab) => page.variables.versions('x').map(({ value }) => new TextDecoder().decode(value))

@@ -4,6 +4,7 @@
  */
 import type { Leftover } from '../../src/client/variables/leftovers.js'
 import { PageVariables } from '../../src/client/variables/page-variables.js'
+import type { Baton } from '../../src/host/variables/messages.js'
 import { type Neighbours, Variables } from '../../src/host/variables/variables.js'
 import type { Lane } from '../../src/network/link.js'
 import type { Batch, Dot } from '../../src/replica/batch.js'
@@ -14,6 +15,7 @@ import type { Clock } from '../../src/shared/instant.js'
 import { World } from '../../src/simulation/world.js'
 import { MemoryVariables } from '../../src/storage/memory-variables.js'
 import type { Exchanged, StoredReplica, VariableStorage, Visitor } from '../../src/storage/variables.js'
+import type { ReleasedVariables } from '../released/variables.js'
 import { Judge } from './judge.js'
 
 /** What the clocks of the platform show at the beginning, ms since 1970. */
@@ -27,12 +29,18 @@ export const names = ['x', 'y', 'z', 'clicks'] as const
 const bridgeDelay = 0.1
 /** A link counts each byte as so many: it is full after some 40 small messages. */
 const fullness = 500
+/** The messages that 0.2.0 knows. */
+const wire4: readonly Message['type'][] = ['batch', 'print', 'ask', 'state', 'has-saved', 'saved']
 
 export interface Options {
   /** Between browsers, ms; none: drawn. */
   readonly latency?: number
-  /** How many authors clocks remember; none: as in the product. */
+  /** As how many a link counts each byte; none: `fullness`. */
+  readonly fullness?: number
+  /** How many authors the workers of 0.2.0 remember; none: as in that release. */
   readonly authorsMax?: number
+  /** The code of 0.2.0. With it, half of the tabs have a worker of that release. */
+  readonly released?: ReleasedVariables
 }
 
 export class Room {
@@ -44,6 +52,7 @@ export class Room {
   links: TestLink[] = []
   /** Messages sent, by their kind. */
   readonly sent = new Map<Message['type'], number>()
+  sentBytes = 0
   /** Between browsers, typically, and of a transaction, ms. Each run is of another kind: tabs of one desk, or continents. */
   readonly latency: number
   readonly writeMs: number
@@ -54,7 +63,7 @@ export class Room {
   constructor(seed: string, options: Options = {}) {
     this.world = new World(seed)
     this.options = options
-    this.judge = new Judge(this, options.authorsMax === undefined)
+    this.judge = new Judge(this, !options.released || options.authorsMax === undefined)
     this.latency = options.latency ?? 10 ** this.world.prng.between(-0.7, 2.1)
     this.writeMs = 10 ** this.world.prng.between(-0.5, 1.5)
     this.isAbrupt = this.world.prng.chance(0.5)
@@ -105,6 +114,14 @@ export class Browser {
   left: readonly Leftover[] = []
   readonly watchers = new Set<(leftover: Leftover) => void>()
 
+  /** The batons of its pages. A new page may get one that another page has had, as a duplicated tab does. */
+  batons: Baton[] = []
+
+  takeBaton(): Baton | null {
+    const { prng } = this.room.world
+    return (prng.chance(0.2) ? this.batons.at(-1) : this.batons.pop()) ?? null
+  }
+
   watchLeftovers(found: (leftover: Leftover) => void): () => void {
     for (const leftover of this.left) found(leftover)
     this.watchers.add(found)
@@ -115,7 +132,7 @@ export class Browser {
     return this.room.tabs.filter(({ browser }) => browser === this)
   }
 
-  /** Its data are cleared: no tab survives that. */
+  /** Its data are cleared: no tab survives that. Batons do, as `sessionStorage` may. */
   clear(): void {
     for (const tab of this.tabs) tab.end(false)
     this.disk = new MemoryVariables()
@@ -143,7 +160,12 @@ export class Browser {
         })
       })
     }
-    return { exchange, whenLost() {}, close() {} }
+    const claimTurn = (author: string, turn: number): Promise<boolean> =>
+      new Promise((resolve) => {
+        const { disk } = this
+        world.after(writeMs, `turn of ${tab.id}`, () => resolve(disk.claimTurn(author, turn)))
+      })
+    return { exchange, claimTurn, whenLost() {}, close() {} }
   }
 }
 
@@ -170,7 +192,7 @@ export class TestLink {
   }
 
   buffered(from: Tab): number {
-    return (this.#waiting.get(from) ?? 0) * fullness
+    return (this.#waiting.get(from) ?? 0) * (this.#room.options.fullness ?? fullness)
   }
 
   send(from: Tab, lane: Lane, body: Uint8Array): void {
@@ -178,6 +200,8 @@ export class TestLink {
     const to = this.other(from)
     const { type = 'print' } = decodeMessage(body) ?? {}
     sent.set(type, (sent.get(type) ?? 0) + 1)
+    this.#room.sentBytes += body.byteLength
+    if (to.isOld && !wire4.includes(type)) world.convict('wire', `${from.id} sends ${type} to a peer of 0.2.0`)
     const key = `${from.id} ${lane}`
     const due = Math.max(this.#due.get(key) ?? 0, world.now + this.#latency * world.prng.between(0.7, 1.3))
     const bytes = body.slice()
@@ -221,9 +245,11 @@ export class Tab {
   readonly page: Page
   readonly replica: Replica
   readonly variables: Variables
+  /** Its worker is of 0.2.0. */
+  readonly isOld: boolean
   isAlive = true
 
-  constructor(browser: Browser, page = new Page(browser.room)) {
+  constructor(browser: Browser, page = new Page(browser.room), isOld?: boolean) {
     const { room } = browser
     const { world, judge } = room
     this.room = room
@@ -232,8 +258,12 @@ export class Tab {
     this.id = room.nextId('tab')
     room.tabs.push(this)
     world.note(`${this.id} opens in ${browser.id} with ${page.id}`)
-    this.replica = emptyReplica(room.options.authorsMax)
-    this.variables = new Variables({
+    const { released, authorsMax } = room.options
+    this.isOld = isOld ?? (released !== undefined && world.prng.chance(0.5))
+    const code = this.isOld && released ? released : { Variables, emptyReplica }
+    this.replica = code.emptyReplica(authorsMax)
+    this.variables = new code.Variables({
+      ...(authorsMax !== undefined && { wire4AuthorsMax: authorsMax }),
       replica: this.replica,
       storage: browser.storageFor(this),
       clock: this.#clock(),
@@ -245,9 +275,11 @@ export class Tab {
       onFailed: (error) => world.convict('failed', `${this.id}: ${error}`),
     })
     this.variables.attach(this.#neighbours())
-    page.variables.begin({
+    void page.variables.begin({
       mark: '',
+      batons: { put: (baton) => void browser.batons.push(baton), take: () => browser.takeBaton() },
       post: (notice) => {
+        if (this.isOld && (notice.type === 'claim' || notice.type === 'flush')) return
         if (notice.type === 'set') judge.made(this, notice.batch)
         this.#later('tells', () => {
           if (notice.type === 'set') judge.took(this, notice.batch)
@@ -315,6 +347,7 @@ export class Tab {
       buffered: (to) => linkTo(to)?.buffered(this) ?? 0,
       hears: () => true,
       isReceiving: () => false,
+      knowsRanges: (to) => !linkTo(to)?.other(this).isOld,
       isLinked: (a, b) => room.linked(a, b),
     }
   }

@@ -7,6 +7,7 @@ import { errorOf } from '../error-of.js'
 import { pageTimelines } from '../holds/timeline.js'
 import { type Joining, localNameOf } from '../options.js'
 import { randomAuthor } from '../variables/author.js'
+import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { Leftovers } from '../variables/leftovers.js'
 import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './condition.js'
 import { postTabGoodbyes } from './goodbye.js'
@@ -37,6 +38,7 @@ export const browserPlatform: PagePlatform = {
   postTabGoodbyes,
   warn: (text) => console.warn(text),
   leftovers: (room) => new Leftovers(room),
+  batons: (room) => new BrowserBatons(room),
 
   async startWorker({ urls, links, worker, keys }) {
     // A chunk of its own, loaded while the worker starts. A room of tabs alone does not need it.
@@ -93,6 +95,7 @@ export async function forgetRoom(joining: Joining): Promise<void> {
   const forgotten = await started.value.forget(room).finally(() => started.value.close())
   if (!forgotten.ok) throw errorOf(forgotten.failure)
   forgetIdentity(room)
+  forgetBaton(room)
   const leftovers = new Leftovers(room)
   await leftovers.opened
   leftovers.watch(({ key }) => leftovers.forget([key]))()

@@ -17,6 +17,7 @@ import { type Joining, localNameOf } from '../options.js'
 import type { RoomHandle, SharedRoom } from '../room-handle.js'
 import { PageUnmerged } from '../unmerged.js'
 import { authorMarkOf } from '../variables/author.js'
+import type { Batons } from '../variables/batons.js'
 import { PageVariables, type VariablesPort } from '../variables/page-variables.js'
 import { RoomConnection } from './connection.js'
 import { startDebugLog } from './debug-log.js'
@@ -42,6 +43,8 @@ const badDiskWithin = 60_000
  * usually answer sooner, and a later answer costs a founder a second start.
  */
 const lookUpWithin = 2_000
+/** Longest delay of a `join` by the claim of an earlier author of variables, ms. It takes a read and a write. */
+const claimWithin = 2_000
 
 export class PagePeer implements SharedRoom {
   readonly connection: RoomConnection
@@ -63,6 +66,7 @@ export class PagePeer implements SharedRoom {
   #life: PageLife | null = null
   /** The port through which the connection calls its host. */
   #calls: PatientPort | null = null
+  #batons: Batons | undefined
   #unlisten: () => void = () => {}
   /** The highest token of histories that have ended here (T1). */
   #tokenFloor = 0
@@ -279,16 +283,20 @@ export class PagePeer implements SharedRoom {
     }
     try {
       const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.localName)
+      this.#batons = leftovers ? this.#platform.batons?.(this.localName) : undefined
       const [started] = await Promise.all([life.start(this.#joining, () => lost(null)), leftovers?.opened])
       if (this.#life !== life) return
       const { port, claimed } = started
+      const isFirst = !this.#claimed
       this.#claimed = claimed
       life.members = []
       this.waiting.workerStarted()
       this.#startLinks(life, started, waitsForServers)
-      this.#startVariables(life, started, leftovers)
+      const claim = this.#startVariables(life, started, leftovers)
       void this.#begin(life, port)
       port.whenLost(lost)
+      // `join` resolves after this, so that the app's first `set` has the earlier author.
+      if (claim && isFirst) await this.#within(claimWithin, claim)
       for (const tell of this.#peerChanged) tell()
     } catch (error) {
       if (this.#life !== life) return
@@ -318,14 +326,27 @@ export class PagePeer implements SharedRoom {
     else this.#end(errorOf(begun.failure))
   }
 
-  #startVariables(life: PageLife, { claimed, port }: StartedLife, leftovers: VariablesPort['leftovers']): void {
+  #startVariables(
+    life: PageLife,
+    { claimed, port }: StartedLife,
+    leftovers: VariablesPort['leftovers'],
+  ): Promise<void> | null {
     port.onvariables = (event) => {
       if (this.#life === life) this.variables.hear(event)
     }
-    this.variables.begin({
+    return this.variables.begin({
       post: (notice) => port.noticeVariables(notice),
       mark: authorMarkOf(claimed.browserId),
       leftovers: claimed.storage === 'indexeddb' ? leftovers : null,
+      batons: this.#batons,
+    })
+  }
+
+  /** Resolves with the promise, or after that many ms. */
+  #within(ms: number, promise: Promise<void>): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#platform.clock.after(ms, resolve)
+      void promise.then(() => resolve(timer.cancel()))
     })
   }
 
@@ -403,6 +424,7 @@ export class PagePeer implements SharedRoom {
 
   #disconnect(): void {
     this.variables.endLife()
+    this.#batons?.close()
     this.#life?.end()
     this.#life = null
   }

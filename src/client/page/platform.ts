@@ -7,6 +7,7 @@ import type { Clock } from '../../shared/instant.js'
 import type { DocumentCopies } from '../documents/documents.js'
 import type { Timelines } from '../holds/metrics.js'
 import type { Joining } from '../options.js'
+import type { Batons } from '../variables/batons.js'
 import type { VariablesPort } from '../variables/page-variables.js'
 import type { RoomConnection } from './connection.js'
 import type { PageNetwork, PageNetworkEvents } from './network.js'
@@ -52,6 +53,8 @@ export interface PagePlatform {
   /** Shows a warning to the developer. */
   warn(text: string): void
   leftovers(room: string): VariablesPort['leftovers']
+  /** Where the authors of variables pass from page to page. Absent if there are no further pages. */
+  batons?(room: string): Batons
   /** Passes the events of the page's life cycle to the peer. Returns a function that ends this. */
   listen(peer: PagePeer): () => void
 }

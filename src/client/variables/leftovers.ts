@@ -70,7 +70,9 @@ export class Leftovers {
     }
     addEventListener('storage', onStorage)
     try {
-      for (const key of Object.keys(localStorage)) look(key, localStorage.getItem(key))
+      // An author's updates in their order: the keys end in its number.
+      const keys = Object.keys(localStorage).sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
+      for (const key of keys) look(key, localStorage.getItem(key))
     } catch {
       // The browser does not allow storage for this page.
     }

@@ -4,6 +4,7 @@
  * exactly what the page was shown. Uses no browser API.
  */
 import type {
+  Baton,
   ShownVersion,
   VariablesEvent,
   VariablesNews,
@@ -13,6 +14,7 @@ import type {
 import type { Dot } from '../../replica/batch.js'
 import { timeMax, variablesBytesMax, variablesMax } from '../../replica/limits.js'
 import { LimitExceededError, StorageError } from '../errors.js'
+import type { Batons } from './batons.js'
 import type { Leftovers } from './leftovers.js'
 import { SavedByPeers } from './saved-by-peers.js'
 import { isSuccessor, noteSuccessor } from './successors.js'
@@ -26,6 +28,8 @@ export interface VariablesPort {
   readonly mark: string
   /** Where the page itself saves updates when its worker ends. Null if nothing can be stored. */
   readonly leftovers: (Pick<Leftovers, 'leave' | 'watch' | 'forget'> & { readonly opened?: Promise<void> }) | null
+  /** Where authors pass from page to page. Without it, only a later life of this page continues one. */
+  readonly batons?: Pick<Batons, 'put' | 'take'> | undefined
 }
 
 /** What a page follows: `=` and the name of a variable, or `*` and the prefix of a list. */
@@ -66,11 +70,16 @@ export class PageVariables {
   #unwatchLeftovers: (() => void) | undefined
   #mark = ''
   /**
-   * The id of the author in this life of the page. Each life has a new one, so that no two updates
-   * have the same id.
+   * The id of the author in this life of the page. Each life begins with a new one, and changes to
+   * an earlier one if that is granted before its first update (V2).
    */
   #author = ''
   #number = 0
+  /** The turn that this life has been granted, with the number at that time. */
+  #granted: Baton | null = null
+  /** The baton that the worker is asked for or, between two lives, that of the last one. */
+  #baton: Baton | null = null
+  #claimEnded: () => void = () => {}
   /** By variable, the versions that the worker has sent. */
   readonly #received = new Map<string, readonly ShownVersion[]>()
   /** By variable, the versions that the page is shown: those of the worker, changed by `#unsaved`. */
@@ -112,8 +121,11 @@ export class PageVariables {
     this.#random = random
   }
 
-  /** Connects to the first worker, or to the next one. */
-  begin(port: VariablesPort): void {
+  /**
+   * Connects to the first worker, or to the next one. If an earlier author may be continued, returns
+   * a promise that resolves when that is decided. A `set` before then has a new author.
+   */
+  begin(port: VariablesPort): Promise<void> | null {
     this.#port = port
     this.#leftovers = port.leftovers
     this.#mark = port.mark
@@ -123,6 +135,13 @@ export class PageVariables {
     if (this.#isSynced !== null) port.post({ type: 'watch-sync' })
     for (const task of this.#unsaved) if (task !== this.#task) port.post({ type: 'set', batch: task.batch })
     this.savedByPeers.askAgain()
+    const baton = this.#number === 0 ? (port.batons?.take() ?? this.#baton) : null
+    this.#baton = baton?.author.startsWith(this.#mark) ? baton : null
+    if (!this.#baton) return null
+    port.post({ type: 'claim', baton: this.#baton })
+    return new Promise((resolve) => {
+      this.#claimEnded = resolve
+    })
   }
 
   /**
@@ -141,7 +160,9 @@ export class PageVariables {
     // versions.
     for (const [name, versions] of this.#shown) this.#received.set(name, versions)
     const left = this.#unsaved
-    const isStored = this.#number === 0 || this.#storeLeftover(`${this.#author}:${this.#number}`, left)
+    const hasWritten = this.#number > (this.#granted?.number ?? 0)
+    const isStored = !hasWritten || this.#storeLeftover(`${this.#author}:${this.#number}`, left)
+    this.#passBaton(this.#port)
     this.#unsaved = []
     this.#task = null
     this.#author = this.#mark + this.#random()
@@ -151,6 +172,27 @@ export class PageVariables {
     this.#port = null
     this.#unwatchLeftovers?.()
     if (!isStored) this.#repeat(left)
+  }
+
+  /** Offers this life's author, or else the baton that it has claimed without an answer. */
+  #passBaton({ batons }: VariablesPort): void {
+    const turn = this.#granted ? this.#granted.turn + 1 : 0
+    if (this.#number > 0) this.#baton = { author: this.#author, number: this.#number, turn }
+    if (this.#baton) batons?.put(this.#baton)
+    this.#granted = null
+    this.#claimEnded()
+  }
+
+  #hearClaim(isGranted: boolean): void {
+    const baton = this.#baton
+    if (baton && isGranted && this.#number === 0) {
+      this.#granted = baton
+      this.#author = baton.author
+      this.#number = baton.number
+      this.#included = baton.number
+    }
+    this.#baton = null
+    this.#claimEnded()
   }
 
   /** The room has failed or was left, and nothing is saved any more. */
@@ -274,6 +316,7 @@ export class PageVariables {
   hear(event: VariablesNews): void {
     if ('taken' in event) this.#leftovers?.forget(event.taken)
     else if ('dot' in event) this.savedByPeers.hear(event)
+    else if ('isGranted' in event) this.#hearClaim(event.isGranted)
     else if ('flushed' in event) {
       for (const { number, resolve } of this.#confirmations) if (number <= event.flushed) resolve()
       this.#confirmations = this.#confirmations.filter(({ number }) => number > event.flushed)

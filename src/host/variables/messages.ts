@@ -11,6 +11,15 @@ export type VariablesWatch =
   | { readonly type: 'watch'; readonly name: string }
   | { readonly type: 'watch-all'; readonly prefix: string }
 
+/** The author of a life that has ended, which one later life may continue (V2). */
+export interface Baton {
+  readonly author: Author
+  /** The number of its last update. */
+  readonly number: number
+  /** How many lives have continued it. The disk grants each turn once. */
+  readonly turn: number
+}
+
 export type VariablesNotice =
   | VariablesWatch
   | { readonly type: 'unwatch'; readonly watch: VariablesWatch }
@@ -18,6 +27,8 @@ export type VariablesNotice =
   | { readonly type: 'watch-sync' }
   /** Asks for `Flushed` once all that the page was sent is on the disk. The numbers grow. */
   | { readonly type: 'flush'; readonly number: number }
+  /** Asks whether the page may continue that author. Sent after the leftovers, and answered by `Granted`. */
+  | { readonly type: 'claim'; readonly baton: Baton }
   /** Updates of the page. The worker fills in `after`. */
   | { readonly type: 'set'; readonly batch: Batch }
   /**
@@ -58,7 +69,12 @@ export interface Flushed {
   readonly flushed: number
 }
 
-export type VariablesNews = VariablesEvent | SavedElsewhere | Taken | Synced | Flushed
+/** Answers `claim`. */
+export interface Granted {
+  readonly isGranted: boolean
+}
+
+export type VariablesNews = VariablesEvent | SavedElsewhere | Taken | Synced | Flushed | Granted
 
 export interface VariablesEvent {
   /** The present versions of each watched variable that has changed. */

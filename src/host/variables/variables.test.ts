@@ -78,6 +78,7 @@ it('sends each update at once, but combines those of a few ms into one write and
     send,
     hears: () => true,
     isReceiving: () => false,
+    knowsRanges: () => true,
     buffered: () => 0,
     isLinked: () => false,
   })

@@ -6,7 +6,9 @@
 import type { Lane } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Author, type Batch, lastNumberOf } from '../../replica/batch.js'
+import { deltaFor, joinDelta } from '../../replica/delta.js'
 import { decodeMessage, encodeMessage, type Message } from '../../replica/message.js'
+import { type Finding, findingsOf, firstOutline, nextOutline, type Outline } from '../../replica/ranges.js'
 import {
   apply,
   emptyReplica,
@@ -20,12 +22,13 @@ import {
   stateFor,
 } from '../../replica/replica.js'
 import { replaceUnread } from '../../replica/unread.js'
+import { renewAuthors, wire4PrintOf } from '../../replica/wire4.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'
 import { type Exchange, VariablesDisk } from './disk.js'
 import { VariablesFeed } from './feed.js'
-import type { VariablesNews, VariablesNotice } from './messages.js'
+import type { Baton, VariablesNews, VariablesNotice } from './messages.js'
 import { type Receipt, Receipts } from './receipts.js'
 import { Sync } from './sync.js'
 import { SyncTurns } from './sync-turns.js'
@@ -40,11 +43,15 @@ export interface Neighbours extends KnownLinks {
   hears(peerId: PeerId): boolean
   /** True while a large message arrives in parts. */
   isReceiving(): boolean
+  /** False for a peer of wire 4, which compares whole clocks and forgets old authors. */
+  knowsRanges(peerId: PeerId): boolean
 }
 
 export interface VariablesOptions {
   /** An empty replica, for tests that look into it. */
   readonly replica?: Replica
+  /** How many authors the peers of wire 4 remember, for tests with a small number. */
+  readonly wire4AuthorsMax?: number
   readonly storage: VariableStorage
   readonly clock: Clock
   readonly tell: (event: VariablesNews) => void
@@ -87,6 +94,8 @@ interface Seen {
   readonly ownNumber: number
   /** The number of the page's last `flush`. */
   readonly flush: number
+  /** The baton that the page has claimed. */
+  readonly baton: Baton | null
   /** Questions of other peers about updates. */
   readonly questions: readonly Receipt[]
 }
@@ -104,6 +113,8 @@ export class Variables {
   #waiting: { readonly batch: Batch; readonly from: PeerId }[] = []
   /** The page's author id, and how many updates the page has made. */
   #own: { readonly author: Author; readonly number: number } | null = null
+  /** The page's claim, until the disk has been read. */
+  #baton: Baton | null = null
   /** How many updates of the page are on the disk. */
   #saved = 0
   /**
@@ -151,6 +162,7 @@ export class Variables {
       seen: () => ({
         ownNumber: this.#own?.number ?? 0,
         flush: this.#flush.asked,
+        baton: this.#baton,
         questions: this.#receipts.questions((dot) => hasSeen(this.#replica.clock, dot)),
       }),
       exchanged: (exchange) => this.#exchanged(exchange),
@@ -183,7 +195,10 @@ export class Variables {
     else if (notice.type === 'ask') this.#receipts.ask(notice.dot, notice.peers)
     else if (notice.type === 'unwatch') this.#feed.unwatch(notice.watch)
     else if (notice.type === 'watch-sync') this.#sync.watch()
-    else if (notice.type === 'flush') {
+    else if (notice.type === 'claim') {
+      this.#baton = notice.baton
+      this.#disk.compare()
+    } else if (notice.type === 'flush') {
       this.#flush.asked = notice.number
       this.#disk.save()
     } else {
@@ -225,13 +240,26 @@ export class Variables {
       case 'batch':
         return this.#take(message.batch, from)
       case 'state':
-        return this.#takeState(message.state, from)
+        return this.#takeAnswer(from, message.state.clock, printOf(message.state), () => {
+          renewAuthors(this.#replica, message.state, this.#options.wire4AuthorsMax)
+          join(this.#replica, message.state)
+        })
+      case 'delta':
+        return this.#takeAnswer(from, message.delta.clock, message.delta.print, () =>
+          joinDelta(this.#replica, message.delta),
+        )
+      case 'outline':
+        this.#answerOutline(from, message.outline)
+        return true
+      case 'findings':
+        this.#askFurther(from, message.round, message.findings)
+        return true
       case 'print':
-        if (message.print !== printOf(this.#replica)) this.#ask(from, message.print)
+        if (message.print !== this.#printFor(from)) this.#ask(from, message.print)
         else this.#sync.caughtUp(from)
         return true
       case 'ask':
-        if (message.print !== printOf(this.#replica)) this.#answer(from, message.clock)
+        if (message.print !== this.#printFor(from)) this.#answer(from, message.clock)
         return true
       case 'has-saved':
       case 'saved':
@@ -276,12 +304,13 @@ export class Variables {
     return true
   }
 
-  #takeState(state: State, from: PeerId): boolean {
-    const own = this.#own && state.clock.get(this.#own.author)
+  /** Handles a state or a delta. `print`: the fingerprint of its sender. */
+  #takeAnswer(from: PeerId, clock: State['clock'], print: number, merge: () => void): boolean {
+    const own = this.#own && clock.get(this.#own.author)
     if (this.#own && own && this.#isBeyondOwn(this.#own.author, own.number)) return false
-    if (this.#join(state)) this.#tellJoined(from)
+    if (this.#isChangedBy(merge)) this.#tellJoined(from)
     this.#sync.caughtUp(from)
-    for (const peerId of this.#syncTurns.answered(from, printOf(state))) this.#sync.caughtUp(peerId)
+    for (const peerId of this.#syncTurns.answered(from, print)) this.#sync.caughtUp(peerId)
     return true
   }
 
@@ -293,10 +322,9 @@ export class Variables {
     return this.#own?.author === author && number > this.#own.number
   }
 
-  /** Returns true if the state had something new. */
-  #join(state: State): boolean {
+  #isChangedBy(merge: () => void): boolean {
     const before = printOf(this.#replica)
-    join(this.#replica, state)
+    merge()
     return printOf(this.#replica) !== before
   }
 
@@ -383,8 +411,14 @@ export class Variables {
     if (this.#early) return
     this.#paced('print', to, () => {
       if (this.#isFull(to)) this.#sendFingerprint(to)
-      else this.#send(to, encodeMessage({ type: 'print', print: printOf(this.#replica) }))
+      else this.#send(to, encodeMessage({ type: 'print', print: this.#printFor(to) }))
     })
+  }
+
+  /** The fingerprint that the neighbour has if it is up to date. */
+  #printFor(peerId: PeerId): number {
+    if (this.#neighbours?.knowsRanges(peerId) ?? true) return printOf(this.#replica)
+    return wire4PrintOf(this.#replica, this.#options.wire4AuthorsMax)
   }
 
   /** `theirs`: the neighbour's fingerprint, if that is the reason to ask. */
@@ -392,11 +426,35 @@ export class Variables {
     if (this.#syncTurns.postpones(from, theirs)) return
     this.#paced('ask', from, () => {
       if (this.#syncTurns.postpones(from, null)) return
-      const { clock } = this.#replica
-      const print = this.#sync.asking(from) ? noPrint : printOf(this.#replica)
-      if (print === noPrint) this.#syncTurns.asked(from)
-      this.#send(from, encodeMessage({ type: 'ask', print, clock }))
+      const isSync = this.#sync.asking(from)
+      if (isSync) this.#syncTurns.asked(from)
+      const question: Message = this.#neighbours?.knowsRanges(from)
+        ? { type: 'outline', outline: firstOutline(this.#replica) }
+        : { type: 'ask', print: isSync ? noPrint : this.#printFor(from), clock: this.#replica.clock }
+      this.#send(from, encodeMessage(question))
     })
+  }
+
+  /** Continues a comparison, unless a large answer is arriving, which may have the same values. */
+  #askFurther(from: PeerId, round: number, findings: readonly Finding[]): void {
+    if (this.#neighbours?.isReceiving()) {
+      this.#ask(from)
+      return
+    }
+    if (this.#sync.asking(from)) this.#syncTurns.asked(from)
+    this.#send(from, encodeMessage({ type: 'outline', outline: nextOutline(this.#replica, round, findings) }))
+  }
+
+  #answerOutline(to: PeerId, outline: Outline): void {
+    if (this.#isFull(to)) {
+      this.#sendFingerprint(to)
+      return
+    }
+    const findings = findingsOf(this.#replica, outline)
+    const answer: Message = findings
+      ? { type: 'findings', round: outline.round, findings }
+      : { type: 'delta', delta: deltaFor(this.#replica, outline) }
+    this.#send(to, encodeMessage(answer))
   }
 
   #answer(to: PeerId, clock: State['clock']): void {
@@ -447,13 +505,26 @@ export class Variables {
   #exchanged({ seen, state, taken }: Exchange<Seen>): void {
     this.#saved = seen.ownNumber
     this.#receipts.answer(seen.questions)
-    if (state && this.#join(state)) this.#tellJoined(null)
+    if (state && this.#isChangedBy(() => join(this.#replica, state))) this.#tellJoined(null)
     else this.#tellPage()
+    if (this.#disk.isReady && seen.baton) void this.#claim(seen.baton)
     if (this.#disk.isReady) this.#takeWaiting()
     if (seen.flush > this.#flush.told) this.#options.tell({ flushed: seen.flush })
     this.#flush.told = seen.flush
     if (taken.length > 0) this.#options.tell({ taken })
     if (state) this.#options.onExchanged?.()
+  }
+
+  /** Grants the author if the replica has exactly its updates, and no other life has had that turn. */
+  async #claim({ author, number, turn }: Baton): Promise<void> {
+    const { storage, tell } = this.#options
+    this.#baton = null
+    try {
+      const isGranted = this.#replica.clock.get(author)?.number === number && (await storage.claimTurn(author, turn))
+      if (!this.#isStopped) tell({ isGranted })
+    } catch (error) {
+      this.#fail(error)
+    }
   }
 
   /** Handles what has waited for the disk: first of the page, then of other peers. */

@@ -8,7 +8,7 @@ import { type Connection, type Connections, isThroughPeer } from './connections.
 import type { Item } from './frame.js'
 import type { FrameOutbox } from './outbox.js'
 import type { Peer, Self } from './peer.js'
-import { dialectOf, type Protocol } from './versions.js'
+import { dialectOf, type Protocol, rangesVersion } from './versions.js'
 
 /** A message whose parts stop for this long, ms, is not waited for. SCTP repairs several losses in a row in less. */
 const stalledAfter = 5_000
@@ -42,6 +42,13 @@ export class ReplicaLinks {
       const isHeard = connection.stranger !== null || this.#connections.isFresh(connection)
       if (isHeard && this.peerAt(connection)?.peerId === peerId) return true
     }
+    return false
+  }
+
+  /** True if that peer compares its variables by ranges. */
+  knowsRanges(peerId: PeerId): boolean {
+    for (const connection of this.#connections.to(peerId))
+      if (connection.version >= rangesVersion && this.peerAt(connection)?.peerId === peerId) return true
     return false
   }
 

@@ -34,6 +34,8 @@ export const partsVersion = 5
 export const channelsVersion = 5
 /** The first version that tells of changes to long lists of links and members. */
 export const changesVersion = 5
+/** The first version in which replicas of variables compare by ranges, and forget no author. */
+export const rangesVersion = 5
 
 function isInVersion4({ type }: Item): boolean {
   if (type === 'full' || type === 'linksChanged') return false

@@ -1,4 +1,4 @@
-/** A room's variables in a directory: a `summary`, the `clock` by author, and each `version` by its dot. */
+/** A room's variables in a directory: a `summary`, the `clock` and the next `turn` by author, and each `version` by its dot. */
 import { StorageFault } from '../../shared/storage-fault.js'
 import type { Exchanged, StoredReplica, StoredVersion, VariableStorage, Visitor } from '../variables.js'
 import type { Directory } from './directory.js'
@@ -34,6 +34,16 @@ export class LmdbVariables implements VariableStorage {
       this.#failure ??= error
       throw error
     }
+  }
+
+  async claimTurn(author: string, turn: number): Promise<boolean> {
+    if (this.#failure) throw this.#failure
+    const key = this.#keyOf('turn', author)
+    return this.#directory.transact(this.#key, (records) => {
+      if ((records.get<number>(key) ?? 0) !== turn) return false
+      records.put(key, turn + 1)
+      return true
+    })
   }
 
   /** A directory shows a failure only when it is used. */
@@ -79,7 +89,7 @@ export class LmdbVariables implements VariableStorage {
     records.put([...this.#key, 'summary'], { print, tips: next.tips })
   }
 
-  #keyOf(part: 'clock' | 'version', name: string): Key {
+  #keyOf(part: 'clock' | 'version' | 'turn', name: string): Key {
     return [...this.#key, part, keyPartOf(name)]
   }
 }
