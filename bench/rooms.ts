@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
 import type { BrowserContext, Page } from '@playwright/test'
 import type { Place } from './place.js'
-import type { Part } from './result.js'
+import type { Growth, Part } from './result.js'
 import { clock, sleep, within } from './waiting.js'
 
 const counts = [2, 20] as const
@@ -27,11 +27,12 @@ interface Cost {
 }
 
 /** Watches each of its five states for half of `seconds`. */
-export async function benchRooms(place: Place, seconds: number): Promise<Pick<Part, 'tables' | 'notes'>> {
+export async function benchRooms(place: Place, seconds: number): Promise<Pick<Part, 'tables' | 'growth' | 'notes'>> {
   const [first, second] = place.contexts
   if (!first || !second) throw new Error('the section rooms needs two browsers')
   const rows: string[][] = []
   const notes = [`each for ${seconds / 2} s; CPU is of all processes of the measured page's browser`]
+  const growth: Growth[] = []
   let floor: Cost | null = null
   for (const contexts of [[first], [first, second]]) {
     const label = contexts.length === 1 ? 'alone' : 'with a second browser'
@@ -52,13 +53,14 @@ export async function benchRooms(place: Place, seconds: number): Promise<Pick<Pa
         costs.push(cost)
         rows.push(lineOf(`${count} rooms, ${label}`, cost, floor))
       }
+      growth.push(...growthOf(contexts.length === 1 ? 'alone' : 'shared', costs))
       notes.push(verdictOf(label, costs as [Cost, Cost], floor))
     } finally {
       await Promise.all(pages.map((page) => page.close()))
     }
   }
   const head = ['idle rooms of one page', 'workers', 'sockets', 'heap MB', 'CPU ms/s', 'above the floor']
-  return { tables: [{ head, rows }], notes }
+  return { tables: [{ head, rows }], growth, notes }
 }
 
 async function open(context: BrowserContext, url: string): Promise<Page> {
@@ -167,6 +169,16 @@ function threadTimesOf(pid: number): [string, number][] | null {
 
 function lineOf(label: string, { workers, sockets, heap, cpu }: Cost, floor: Cost): string[] {
   return [label, `${workers}`, `${sockets}`, heap.toFixed(1), cpu.toFixed(1), (cpu - floor.cpu).toFixed(1)]
+}
+
+/** `costs`: one for each of `counts`. */
+function growthOf(kind: 'alone' | 'shared', costs: readonly Cost[]): Growth[] {
+  const size = kind === 'alone' ? 'rooms of a lone page' : 'rooms of two browsers'
+  const of = (key: 'heap' | 'cpu', title: string, unit: string): Growth => {
+    const points = counts.map((count, i) => [count, costs[i]?.[key] ?? Number.NaN] as const)
+    return { id: `rooms-${kind}-${key}`, title, size, unit, points }
+  }
+  return [of('heap', 'Heap of a page and its workers', 'MB'), of('cpu', 'CPU time of an idle browser', 'ms a second')]
 }
 
 function verdictOf(label: string, [few, many]: readonly [Cost, Cost], floor: Cost): string {
