@@ -20,6 +20,11 @@ const memberWithin = 5_000
 const keeperWithin = 5_000
 /** Time between two looks meanwhile, ms: a fraction of a hand-over. */
 const keeperLookEvery = 20
+/**
+ * The longest wait if timers are late, ms. The delay of a timer does not count for `keeperWithin`,
+ * since an overloaded machine delays the hand-over as much.
+ */
+const keeperWithinMax = 30_000
 
 const onDiskOnly =
   "this browser has the room on its disk, and no member is online that could pass it to a tab in memory: join without storage: 'memory', or forget() the room first"
@@ -75,9 +80,12 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
 /** M7: a page that writes and closes at once would else take a new room away with it. */
 async function untilKept(peer: PagePeer, { locks }: Pick<Room, 'locks'>): Promise<void> {
   const { clock } = peer.connection
-  const end = clock.now().monotonic + keeperWithin
+  const end = clock.now().monotonic + keeperWithinMax
   const left = () => Math.max(0, end - clock.now().monotonic)
-  while (peer.awaitsKeeper && left() > 0) await new Promise<void>((resolve) => clock.after(keeperLookEvery, resolve))
+  for (let waited = 0; peer.awaitsKeeper; waited += keeperLookEvery) {
+    if (waited >= keeperWithin || left() === 0) return
+    await new Promise<void>((resolve) => clock.after(keeperLookEvery, resolve))
+  }
   // A read is answered after the keeper's first commit. Until then it cannot go on without this page.
   await new Promise<void>((resolve) => {
     const timer = clock.after(left(), resolve)
