@@ -24,8 +24,8 @@ export const seat: number = await takeSeat(Number(sessionStorage.getItem(locatio
 export const me = `Tab ${seat}`
 /** Set by `serve.ts`. */
 declare const SIGNALING_URL: string
-/** Tabs find each other without a server. Only a page with a place for the command of a Node worker uses one. */
-export const signaling: string[] = document.getElementById('worker') ? [SIGNALING_URL] : []
+/** Tabs find each other without a server. Only a page that other browsers or Node workers may join uses one. */
+export const signaling: string[] = document.querySelector('#worker, [data-signaling]') ? [SIGNALING_URL] : []
 export const room: Room = await join(roomName, { state: me, signaling })
 document.title = `${me} · ${document.title}`
 

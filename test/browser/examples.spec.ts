@@ -192,6 +192,45 @@ test('leader: only an accepted nominee leads, after the old leader has stopped',
   await allShow([a, b], '#outcome', 'Tab 2 leads as a caretaker')
 })
 
+test('hierarchy: all rounds pass once, although the coordinator that leads the parent room crashes', async ({
+  index,
+  browser,
+}) => {
+  // Each tab has a browser of its own, so that no other tab can take over its votes. Odd seats are team Red.
+  const [contexts, errors] = [await Promise.all([1, 2, 3, 4].map(() => browser.newContext())), [] as string[]]
+  try {
+    const tabs: Page[] = []
+    for (const [i, context] of contexts.entries()) {
+      context.on('weberror', (error) => errors.push(String(error.error())))
+      await context.addInitScript((seat) => sessionStorage.setItem('/hierarchy/', seat), '1235'.charAt(i))
+      const tab = await context.newPage()
+      await tab.goto(`${index}hierarchy/?room=crash`)
+      await tab.locator('#start').waitFor()
+      tabs.push(tab)
+    }
+    const [coordinator, blue, ...red] = tabs as [Page, Page, Page, Page]
+    await press(blue, 'Start')
+    await expect(blue.locator('#rows tr').first()).toBeVisible()
+    await allShow([blue], '#coordinators', /Tab 1 for Red.*Tab 2 for Blue/)
+    const crashed = coordinator.waitForEvent('crash')
+    // It never answers.
+    ;(await coordinator.context().newCDPSession(coordinator)).send('Page.crash').catch(() => {})
+    await crashed
+    await allShow([blue], '#coordinators', /Tab [35] for Red/)
+    expect(await finish(blue, ...red)).toBe('12 of 12 rounds have passed')
+    const rows = await rowsOf(blue)
+    expect(rows.map(([round]) => Number(round))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1])
+    for (const tab of red) expect(await rowsOf(tab)).toEqual(rows)
+    // The last round has the die of each living tab, once.
+    const diceOf = async (team: string) => (await blue.locator(team).innerText()).match(/\d(?= in round 12)/g) ?? []
+    const sumOf = async (team: string) => String((await diceOf(team)).reduce((sum, die) => sum + Number(die), 0))
+    await expect.poll(async () => [await sumOf('#Red'), await sumOf('#Blue')]).toEqual(rows[0]?.slice(1, 3))
+    expect(errors).toEqual([])
+  } finally {
+    await Promise.all(contexts.map((context) => context.close()))
+  }
+})
+
 test('what a member writes is shown as text, and is never markup or an address', async ({ index, page }) => {
   const markup = '</title></text><image href="/none" onerror="document.title = `ran`" />'
   const member = await page.context().newPage()
