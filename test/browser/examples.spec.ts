@@ -202,8 +202,9 @@ test('hierarchy: all rounds pass once, although the coordinator that leads the p
     const tabs: Page[] = []
     for (const [i, context] of contexts.entries()) {
       context.on('weberror', (error) => errors.push(String(error.error())))
-      await context.addInitScript((seat) => sessionStorage.setItem('/hierarchy/', seat), '1235'.charAt(i))
       const tab = await context.newPage()
+      await tab.goto(index)
+      await tab.evaluate((seat) => sessionStorage.setItem('/hierarchy/', seat), '1235'.charAt(i))
       await tab.goto(`${index}hierarchy/?room=crash`)
       await tab.locator('#start').waitFor()
       tabs.push(tab)
