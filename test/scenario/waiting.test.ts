@@ -1,7 +1,8 @@
 /** A page that finds too few members: what it hears, what it can read, and when it goes on. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { createNetwork } from '../../src/testing/index.js'
 import { abroad, accepted, allInOne, lease, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -52,6 +53,18 @@ describe('[N6] a page says why it waits', () => {
     expect([joined.at, alone.page.warnings]).toEqual([null, []])
     visit(story, {}, a)
     await ready(story, alone)
+  })
+
+  it('does not ask for onWaiting when a page that had passed it leaves', async () => {
+    await using network = createNetwork()
+    using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    const { heard, onWaiting } = listening()
+    const room = await network.page().join('empty', { create: false, until: 'local', onWaiting })
+    await network.advance(3_000)
+    expect(heard.at(-1)?.reason).toBe('no-member')
+    await room.leave()
+    await network.advance(3_000)
+    expect(warn.mock.calls).toEqual([])
   })
 
   it('warns once on the console without onWaiting, and only while a call waits', async () => {

@@ -101,6 +101,7 @@ export class PagePeer implements SharedRoom {
       leaseIfContinuing: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
       goOn: () => this.recover('at-once'),
       warn,
+      isLeft: () => this.isIdle,
     })
     this.connection.listen({
       merges: (merges) => {

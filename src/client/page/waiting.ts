@@ -47,6 +47,8 @@ export interface WaitWatchOptions {
   /** Begins a new history with the peers in reach. */
   goOn(): Promise<unknown>
   warn(text: string): void
+  /** True if all handles have left, and the peer only lingers. */
+  isLeft(): boolean
 }
 
 /** A page hears why it waits this long after its start, ms. An ordinary join takes less. */
@@ -158,7 +160,8 @@ export class WaitWatch {
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer
     // Without a copy of the room, `loaded` and `synced` wait too.
-    if (connection.isWaiting || surroundings.others.length === 0) this.#act(wait, why)
+    const holdsUp = connection.isWaiting || surroundings.others.length === 0
+    if (holdsUp && !this.#options.isLeft()) this.#act(wait, why)
     const text = JSON.stringify(why)
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
