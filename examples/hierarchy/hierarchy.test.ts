@@ -217,6 +217,7 @@ describe.each(['red', 'blue'])('the coordinator of %s crashes', (team) => {
       void story.crash(crashed)
     }
     expect(await story.end()).toEqual({ [team]: ['111', '111', without(crashed)], [other]: whole })
+    if (team === 'red') expect(story.coordinators().some(({ parent }) => parent?.status === 'ready')).toBe(false)
   })
 })
 

@@ -30,7 +30,7 @@ export interface Hierarchy {
   /** All teams, the same in every page. A team without an open page holds up the others. */
   teams: readonly string[]
   /** Calls `join` for the parent room, with these options and your own, such as `signaling`. */
-  joinParent(options: Pick<JoinOptions, 'until' | 'signal' | 'onWaiting'>): Promise<Room<Value, Report>>
+  joinParent(options: Pick<JoinOptions, 'until' | 'signal'>): Promise<Room<Value, Report>>
   /** Called in the coordinator's page with the teams that a round waits for, and with none when it has passed. */
   onWaiting(round: number, teams: readonly string[]): void
 }
@@ -87,7 +87,7 @@ export async function coordinate(room: Room, hierarchy: Hierarchy): Promise<void
 async function represent(room: Room, hierarchy: Hierarchy, leadership: Leadership): Promise<never> {
   const { team, teams } = hierarchy
   // Without `until: 'local'`, `join` would wait for a majority of the former coordinators.
-  await using parent = await hierarchy.joinParent({ until: 'local', signal: leadership.signal, onWaiting: () => {} })
+  await using parent = await hierarchy.joinParent({ until: 'local', signal: leadership.signal })
   // If the parent room fails here, as on a full disk, this page steps down.
   const failed = new AbortController()
   parent.addEventListener('statuschange', () => parent.status === 'failed' && failed.abort(parent.error))
