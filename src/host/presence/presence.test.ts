@@ -166,6 +166,22 @@ describe('presence without a link', () => {
     expect(c.sight).toEqual({})
   })
 
+  it.each([
+    ['has greeted it again', ({ b, c }: Row) => b.presence.met(c)],
+    ['has lost one of two links to it', ({ b }: Row) => b.presence.parted('c')],
+  ])('ends for a peer that has got its own link to the page, after the neighbour %s', (_title, happen) => {
+    const peers = row()
+    const { a, b, c, mesh } = peers
+    a.declare('here')
+    mesh.link(a, c)
+    happen(peers)
+    mesh.pass(50)
+    expect(c.sight).toEqual({ a: 'here' })
+    mesh.silent.add('a')
+    mesh.pass(1_100)
+    expect([b.sight, c.sight]).toEqual([{}, {}])
+  })
+
   it('is not passed on twice', () => {
     const { mesh, a, c } = row()
     const [d] = mesh.add('d') as [Node]

@@ -77,6 +77,14 @@ class Page implements PageLife {
     this.peerId = peerId
     this.life = life
   }
+
+  /**
+   * That neighbour may lack what it was sent. It stays in `told`: it may count this peer as a witness,
+   * and would show the page for good unless it hears that the page is gone.
+   */
+  tellAgain(peerId: PeerId): void {
+    if (this.told.has(peerId)) this.told.set(peerId, -1)
+  }
 }
 
 export class Presence {
@@ -115,7 +123,7 @@ export class Presence {
   met({ peerId, life }: PageLife): void {
     this.ended({ peerId, life: life - 1 }, false)
     for (const page of this.#all()) {
-      page.told.delete(peerId)
+      page.tellAgain(peerId)
       this.#offer(page, peerId)
     }
   }
@@ -125,8 +133,10 @@ export class Presence {
    * be lost.
    */
   parted(peerId: PeerId): void {
+    const isLinked = this.#options.links.all().includes(peerId)
     for (const page of this.#all()) {
-      page.told.delete(peerId)
+      if (isLinked) page.tellAgain(peerId)
+      else page.told.delete(peerId)
       page.witnesses.delete(peerId)
     }
     this.#mustOffer = true
