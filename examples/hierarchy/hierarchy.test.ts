@@ -43,8 +43,11 @@ class Story {
     for (const team of this.teams) for (let i = 0; i < size; i++) await this.open(team, i)
     await this.network.settle()
     const releases = this.teams.map((team) => this.hold(team, 1))
-    for (const member of this.members) this.run(member)
-    await this.network.settle()
+    // One team after the other, so that the first one's coordinator founds and leads the parent room.
+    for (const team of this.teams) {
+      for (const member of this.of(team)) this.run(member)
+      await this.network.settle()
+    }
     for (const release of releases) release()
   }
 
@@ -191,8 +194,10 @@ describe.each(['red', 'blue'])('the coordinator of %s crashes', (team) => {
   it.each(steps)('when it is about to %s', async (step) => {
     const story = new Story(['red', 'blue'])
     let dead: Member | undefined
+    let hasLed = false
     story.at(team, 2, step, (member) => {
       dead = member
+      hasLed = member.parent?.leader === member.parent?.peerId
       // In the steps between, it crashes below: when the other coordinator has heard of its arrival.
       return step === 'arrive' || step === 'go on' ? story.crash(member) : new Promise(() => {})
     })
@@ -217,7 +222,8 @@ describe.each(['red', 'blue'])('the coordinator of %s crashes', (team) => {
       void story.crash(crashed)
     }
     expect(await story.end()).toEqual({ [team]: ['111', '111', without(crashed)], [other]: whole })
-    if (team === 'red') expect(story.coordinators().some(({ parent }) => parent?.status === 'ready')).toBe(false)
+    expect(hasLed).toBe(team === 'red')
+    if (hasLed) expect(story.coordinators().some(({ parent }) => parent?.status === 'ready')).toBe(false)
   })
 })
 
@@ -277,10 +283,11 @@ describe('a deposed coordinator wakes up late', () => {
     await story.until(() => story.roundOf('red') === 3 && story.waiting.get('red')?.join() === 'blue')
     const { room } = story.of('red').find((member) => member !== sleeper) as Member
     const before = await room.store.entries('passed/')
-    // It acts before it has heard that it is deposed.
+    await story.network.advance(5 * lease)
+    // Its page has a new session by now, so only the fence can refuse the write.
+    await sleeper?.room.store.set('awake', true)
     wake()
-    await story.network.advance(6 * lease)
-    expect(sleeper?.room.status).toBe('ready')
+    await story.network.settle()
     expect(sleeper?.parent?.status).toBe('left')
     expect([...(await room.store.entries('passed/'))]).toEqual([...before])
     expect(story.waiting.get('red')).toEqual(['blue'])

@@ -56,7 +56,9 @@ void coordinate(room, {
   onWaiting: (round, missing) =>
     show({
       coordinating:
-        missing.length > 0 ? `has reported round ${round}, and waits for team ${missing.join()}` : 'waits for its team',
+        missing.length > 0
+          ? `has reported round ${round}, and waits for team ${missing.join()}`
+          : `has seen round ${round} pass`,
     }),
 })
 

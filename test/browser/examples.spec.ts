@@ -219,6 +219,7 @@ test('hierarchy: all rounds pass once, although the coordinator that leads the p
     await crashed
     await allShow([blue], '#coordinators', /Tab [35] for Red/)
     expect(await finish(blue, ...red)).toBe('12 of 12 rounds have passed')
+    await expect(blue.locator('#Red')).not.toContainText('Tab 1')
     const rows = await rowsOf(blue)
     expect(rows.map(([round]) => Number(round))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1])
     for (const tab of red) expect(await rowsOf(tab)).toEqual(rows)
