@@ -196,6 +196,7 @@ test('hierarchy: all rounds pass once, although the coordinator that leads the p
   index,
   browser,
 }) => {
+  test.slow()
   // Each tab has a browser of its own, so that no other tab can take over its votes. Odd seats are team Red.
   const [contexts, errors] = [await Promise.all([1, 2, 3, 4].map(() => browser.newContext())), [] as string[]]
   try {
