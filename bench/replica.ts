@@ -63,35 +63,40 @@ function row(
   title: string,
   count: number,
   nameOf: (load: number) => string,
-): string[] {
+): { cells: string[]; inAll: number } {
   const [behind, ahead] = [code.emptyReplica(), code.emptyReplica()]
   const standing = new Map<string, string>()
   for (let load = 0; load < count; load += 1)
     standing.set(nameOf(load), set(code, behind, load, nameOf(load), standing.get(nameOf(load))))
   code.join(ahead, behind)
   set(code, ahead, count, nameOf(0), standing.get(nameOf(0)))
-  const bytes = (messages: readonly Message[]) =>
-    messages.reduce((sum, message) => sum + code.encodeMessage(message).byteLength, 0).toLocaleString('en')
+  const sizeOf = (messages: readonly Message[]) =>
+    messages.reduce((sum, message) => sum + code.encodeMessage(message).byteLength, 0)
+  const bytes = (messages: readonly Message[]) => sizeOf(messages).toLocaleString('en')
   const messages = compare(behind, ahead)
   const prints = [behind, ahead].map((replica): Message => ({ type: 'print', print: code.printOf(replica) }))
-  return [
+  const inAll = sizeOf([...prints, ...messages, ...compare(ahead, behind)])
+  const cells = [
     `${title}, ${count.toLocaleString('en')} loads`,
     bytes(messages.filter((_, i) => i % 2 === 0)),
     bytes(messages.filter((_, i) => i % 2 === 1)),
-    bytes([...prints, ...messages, ...compare(ahead, behind)]),
+    inAll.toLocaleString('en'),
     String(messages.length / 2),
     ms(() => bytes(compare(behind, ahead))),
     bytes(compare(code.emptyReplica(), ahead)),
   ]
+  return { cells, inAll }
 }
 
-function measure(code: Code, compare: Comparison): Pick<Part, 'tables'> {
+function measure(code: Code, compare: Comparison): Pick<Part, 'tables' | 'growth'> {
   const head = ['they set', 'asked', 'answered', 'in all', 'round trips', 'computing, ms', 'to a new browser']
-  const rows = [
-    ...loads.map((count) => row(code, compare, 'the same variable', count, () => 'title')),
-    ...loads.slice(1, 3).map((count) => row(code, compare, 'one of its own', count, (load) => `item ${load}`)),
-  ]
-  return { tables: [{ head, rows }] }
+  const same = loads.map((count) => ({ count, ...row(code, compare, 'the same variable', count, () => 'title') }))
+  const own = loads.slice(1, 3).map((count) => row(code, compare, 'one of its own', count, (load) => `item ${load}`))
+  const points = same.map(({ count, inAll }) => [count, inAll] as const)
+  return {
+    tables: [{ head, rows: [...same, ...own].map(({ cells }) => cells) }],
+    growth: [{ id: 'replica-sync', title: 'Sync of one differing value', size: 'page loads', unit: 'bytes', points }],
+  }
 }
 
 /** `release`: measured too, unless it has no variables. */
