@@ -2,7 +2,7 @@
  * Measures locks in a room without faults, and the machine's own trips and writes. They alternate
  * in short runs, so that a changing load affects both alike.
  */
-import type { PageState } from './page/protocol.js'
+import type { Arrival, PageState } from './page/protocol.js'
 import type { Place } from './place.js'
 import type { Limit, Part, Row } from './result.js'
 import type { BenchRoom } from './room.js'
@@ -40,6 +40,7 @@ export async function benchSteady(
   const rested = { trips: [] as number[], writes: [] as number[] }
   const ofLeader: Locked = { acquire: [], release: [], cost: '' }
   const ofFollower: Locked = { acquire: [], release: [], cost: '' }
+  const barrier: number[] = []
   const problems: string[] = []
   const count = Math.ceil(sequential / blocks)
   // A warm-up: caches fill, databases open, code is compiled.
@@ -50,6 +51,7 @@ export async function benchSteady(
     writes.push(...(await asks.call('writes', count, 0)))
     rested.trips.push(...(await asks.call('roundTrips', 1, count, rest)))
     rested.writes.push(...(await asks.call('writes', count, rest)))
+    barrier.push(...(await passTogether(room, Math.ceil(handOvers / blocks / 3) * 3)))
     writesAtOnce.push(...(await Promise.all(room.tabs.map((tab) => tab.call('writes', count, 0)))).flat())
     for (const [role, of] of [
       ['leader', ofLeader],
@@ -60,7 +62,6 @@ export async function benchSteady(
     }
   }
   const handOver = await passAround(room, handOvers)
-  const barrier = await passTogether(room, handOvers)
   const states = await room.states()
   const both = ({ acquire, release }: Locked) => acquire.map((ms, i) => ms + (release[i] ?? 0))
   const limit = (t: number, w: number): Limit => ({
@@ -75,16 +76,27 @@ export async function benchSteady(
     { id: 'write-rested', label: `machine: write after ${rest} ms of rest`, samples: rested.writes },
     { id: 'acquire-leader', label: 'acquire, leader', samples: ofLeader.acquire, limit: limit(1, 1) },
     { id: 'release-leader', label: 'release, leader', samples: ofLeader.release, limit: limit(1, 1) },
-    { id: 'both-leader', label: 'acquire + release, leader', samples: both(ofLeader), limit: limit(2, 2) },
+    {
+      id: 'both-leader',
+      label: 'acquire + release, leader',
+      samples: both(ofLeader),
+      limit: limit(2, 2),
+      aim: { timesLimit: 2 },
+    },
     {
       id: 'acquire-follower',
       label: 'acquire, follower',
       samples: ofFollower.acquire,
       limit: limit(2, 2),
-      aim: { timesLimit: 2 },
     },
     { id: 'release-follower', label: 'release, follower', samples: ofFollower.release, limit: limit(2, 2) },
-    { id: 'both-follower', label: 'acquire + release, follower', samples: both(ofFollower), limit: limit(4, 4) },
+    {
+      id: 'both-follower',
+      label: 'acquire + release, follower',
+      samples: both(ofFollower),
+      limit: limit(4, 4),
+      aim: { timesLimit: 1.3 },
+    },
     { id: 'hand-over', label: 'hand-over, release here to grant there', samples: handOver, limit: limit(2, 2) },
     {
       id: 'barrier',
@@ -155,20 +167,13 @@ async function passAround({ tabs }: BenchRoom, count: number): Promise<number[]>
  * all pages know that the phase has passed.
  */
 async function passTogether({ tabs }: BenchRoom, count: number): Promise<number[]> {
-  const samples: number[] = []
-  for (let i = 0; i < count; i += 1) {
-    const last = tabs[i % tabs.length]
-    const phase = await Promise.all(
-      tabs.map(async (tab) => {
-        const { arrivedAt, passedAt } = await tab.call('arrive', 'together', tab === last ? tabs.length - 1 : 0)
-        return { arrivedAt: tab.here(arrivedAt), passedAt: tab.here(passedAt) }
-      }),
-    )
-    const arrivedAt = Math.max(...phase.map((times) => times.arrivedAt))
-    samples.push(Math.max(...phase.map(({ passedAt }) => passedAt)) - arrivedAt)
-  }
-  // The first phase waited for the parties to join.
-  return samples.slice(1)
+  // One call for all phases: a page's answer to this process would take CPU time from the pages that still wait.
+  const pages = await Promise.all(
+    tabs.map(async (tab, turn) => ({ tab, arrivals: await tab.call('passPhases', turn, count) })),
+  )
+  const latest = (phase: number, time: keyof Arrival): number =>
+    Math.max(...pages.map(({ tab, arrivals }) => tab.here(arrivals[phase]?.[time] ?? Number.NaN)))
+  return Array.from({ length: count }, (_, phase) => latest(phase, 'passedAt') - latest(phase, 'arrivedAt'))
 }
 
 /** Heartbeats and housekeeping of that time are counted too: they are few. */

@@ -2,11 +2,12 @@
  * A tab of the benchmark: the library as a user has it, and the stop watch. All times are taken
  * here, in the page.
  */
-import { join, type Lock, type Party, type Room } from '../../src/index.js'
+import { type Barrier, join, type Lock, type Party, type Room } from '../../src/index.js'
 import { claim, type EndClaim } from './claims.js'
+
 import { BareLine, channelOf, type Line, throughWorkers } from './lines.js'
 import { Probe } from './probe.js'
-import type { BenchApi, Failover, Hold, Means, PageJoinOptions, Rejoined, TurnPlan } from './protocol.js'
+import type { Arrival, BenchApi, Failover, Hold, Means, PageJoinOptions, Rejoined, TurnPlan } from './protocol.js'
 import { type SharedValues, StopWatch, variablesOf } from './shared-values.js'
 import { fill, timeExport, timeImport, untilFilled } from './transfer.js'
 import type { YjsValues } from './yjs.js'
@@ -26,7 +27,6 @@ const askEvery = 5
 const clock = () => performance.timeOrigin + performance.now()
 const scriptAt = clock()
 const held = new Map<string, Lock>()
-const parties = new Map<string, Party>()
 const queued = new Map<string, Promise<number>>()
 const probe = new Probe()
 let joined: Room | null = null
@@ -86,6 +86,27 @@ async function acquireAndRelease(count: number): Promise<{ acquire: number[]; re
     release.push(performance.now() - granted)
   }
   return { acquire, release }
+}
+
+async function passPhases(turn: number, count: number): Promise<Arrival[]> {
+  const barrier = room().barrier('together', { parties: 3 })
+  const party = await barrier.join()
+  // This phase waits for the parties to join.
+  await party.arrive()
+  const arrivals: Arrival[] = []
+  while (arrivals.length < count) {
+    if (arrivals.length % 3 === turn) await untilOthersWait(barrier, party)
+    const arrivedAt = clock()
+    await party.arrive()
+    arrivals.push({ arrivedAt, passedAt: clock() })
+  }
+  await party.release()
+  return arrivals
+}
+
+async function untilOthersWait(barrier: Barrier, party: Party): Promise<void> {
+  for await (const { phase, parties } of barrier.observe())
+    if (phase === party.phase && parties.filter(({ state }) => state === 'arrived').length === 2) return
 }
 
 async function takeTurns({ locks: which, users }: TurnPlan): Promise<Hold[]> {
@@ -233,18 +254,7 @@ window.bench = {
     await lock.release()
     return calledAt
   },
-  async arrive(name, others) {
-    const barrier = room().barrier(name, { parties: 3 })
-    const party = parties.get(name) ?? (await barrier.join())
-    parties.set(name, party)
-    for await (const { phase, parties } of barrier.observe()) {
-      const arrived = parties.filter(({ state }) => state === 'arrived')
-      if (phase === party.phase && arrived.length >= others) break
-    }
-    const arrivedAt = clock()
-    await party.arrive()
-    return { arrivedAt, passedAt: clock() }
-  },
+  passPhases,
   watchFailover(leader) {
     failover = untilServed(leader)
     failover.catch(() => {})

@@ -36,10 +36,10 @@ export interface BenchApi {
   /** When `release` was called; resolves when the room has agreed. */
   release(name: string): Promise<number>
   /**
-   * Joins that barrier of three on the first call, and arrives after `others` parties. Returns when
-   * this page arrived, and when it saw the phase pass.
+   * Passes `count` phases of a barrier of three. This page arrives last in every third phase,
+   * beginning with number `turn` (0 to 2).
    */
-  arrive(name: string, others: number): Promise<{ arrivedAt: number; passedAt: number }>
+  passPhases(turn: number, count: number): Promise<Arrival[]>
   /**
    * Runs users that each take locks in sequence. Resolves with all holds, in the order of their
    * ends.
@@ -206,4 +206,10 @@ export type FromProbe = { readonly id: number; readonly samples: number[] } | { 
 /** From one page to another, through both probes. It gets no answer. */
 export interface Text {
   readonly text: string
+}
+
+/** When a page arrived at a barrier, and when it saw the phase pass. */
+export interface Arrival {
+  readonly arrivedAt: number
+  readonly passedAt: number
 }

@@ -3,6 +3,7 @@
  * What it needs of a later one, it gets as a function, which it may not call while it is created.
  */
 
+import { peersAtBarriers } from '../machine/barrier/view.js'
 import type { MachineState } from '../machine/machine.js'
 import { defaultSettings } from '../machine/settings.js'
 import type { Network } from '../network/link.js'
@@ -116,7 +117,7 @@ export class HostParts {
 
     const writeDelay = new WriteDelay()
     this.writeQueue = new WriteQueue(this.proof, clock, {
-      lingerFor: () => writeDelay.lingerFor(this.role),
+      lingerFor: () => writeDelay.lingerFor(this.role, this.#awaitsCommit),
       written: (_group, first) => writeDelay.written(this.role, this.raft.commitIndex >= first),
       together: (run) => this.turns.run(run),
       durable: (_group, ready) => this.outputs.durable(ready),
@@ -263,6 +264,13 @@ export class HostParts {
   /** A snapshot replaces it, so do not keep it for longer than a turn. */
   get machine(): MachineState {
     return this.stateMachine.machine
+  }
+
+  /** The log has entries that are not committed, and this peer's page may be waiting for one of them. */
+  get #awaitsCommit(): boolean {
+    const { raft, page, machine, options } = this
+    if (raft.lastIndex === raft.commitIndex) return false
+    return page.isWaiting || peersAtBarriers(machine).includes(options.self.peerId)
   }
 
   get role(): GroupRole {

@@ -24,8 +24,8 @@ export function canDelayNotice(state: RaftState, leading: Leading, progress: Pro
   return isReplicating && !needsEntries && mayDelay
 }
 
-function isAwaited({ awaitsCommit, lastProposed, sentCommit }: Progress): boolean {
-  return awaitsCommit || lastProposed > sentCommit
+function isAwaited({ awaitsCommit, lastAwaited, sentCommit }: Progress): boolean {
+  return awaitsCommit || lastAwaited > sentCommit
 }
 
 /** Leader: a client at that member waits for committed entries. */

@@ -117,3 +117,9 @@ export function compareIds(a: PeerId, b: PeerId): number {
 function sortedUnique(peerIds: readonly PeerId[]): PeerId[] {
   return [...new Set(peerIds)].sort(compareIds)
 }
+
+/** True if these two peers are a quorum, as any two are of two or three voters. */
+export function isPairQuorum(configuration: Configuration, one: PeerId, other: PeerId): boolean {
+  const { voters, outgoing } = configuration
+  return outgoing.length === 0 && voters.length <= 3 && isVoter(configuration, one) && isVoter(configuration, other)
+}

@@ -118,8 +118,9 @@ export function advanceCommit(state: RaftState, leading: Leading): void {
     if (entry !== undefined) leading.uncommittedBytes -= proposalBytes(entry)
   }
   assert(leading.uncommittedBytes >= 0, 'uncommittedBytes must match the log')
+  const first = log.commit + 1
   log.commit = index
-  updateReserve(state, leading)
+  updateReserve(state, leading, first)
   answerReads(state, leading)
   leading.dirty = true
   if (configurationIndexOf(log) > index) return

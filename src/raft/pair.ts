@@ -1,24 +1,25 @@
-import { isVoter } from './configuration.js'
+/**
+ * In a group of two or three voters, the leader and one follower are a quorum. A follower that
+ * knows what is durable at its leader can then see by itself what is committed. It does not have to
+ * wait until the leader says so, which saves its clients one of two round trips. Reads at the
+ * leader have to take this into account: `Leading.maybeCommitted` is the last index that a follower
+ * may already treat as committed.
+ */
+import { isPairQuorum } from './configuration.js'
 import type { PeerId } from './entry.js'
 import { hearLeader } from './follower.js'
-import { configurationOf, termAt } from './log.js'
+import { configurationOf, lastIndex, termAt } from './log.js'
 import type { MessageOf } from './message.js'
 import { isInReserve } from './reserve.js'
 import { type Leading, type RaftState, send } from './state.js'
 
-/**
- * True if these two peers are a quorum, as the leader and one follower are in a group of two or
- * three voters.
- *
- * A follower that knows what is durable at its leader can then see by itself what is committed. It
- * does not have to wait until the leader says so, which saves its clients one of two round trips.
- * Reads at the leader have to take this into account: `Leading.maybeCommitted` is the last index
- * that a follower may already treat as committed.
- */
-export function isPairQuorum({ log }: RaftState, one: PeerId, other: PeerId): boolean {
-  const configuration = configurationOf(log)
-  const { voters, outgoing } = configuration
-  return outgoing.length === 0 && voters.length <= 3 && isVoter(configuration, one) && isVoter(configuration, other)
+/** Leader: a client at that member waits for the entries that are in the log now, as a proposer does. */
+export function noteAwaited({ log, peerId }: RaftState, leading: Leading, member: PeerId): void {
+  const progress = leading.progress.get(member)
+  if (progress === undefined || !isPairQuorum(configurationOf(log), peerId, member)) return
+  progress.lastAwaited = lastIndex(log)
+  progress.lateCommits = 0
+  leading.dirty = true
 }
 
 /**
@@ -30,8 +31,8 @@ export function sendStableIndex(state: RaftState, leading: Leading): void {
   if (index <= log.commit || termAt(log, index) !== term) return
   for (const progress of leading.progress.values()) {
     const { peerId: to } = progress
-    const isAwaiting = progress.lastProposed > log.commit && progress.sentStable < index
-    if (!isAwaiting || progress.state !== 'replicate' || !isPairQuorum(state, from, to)) continue
+    const isAwaiting = progress.lastAwaited > log.commit && progress.sentStable < index
+    if (!isAwaiting || progress.state !== 'replicate' || !isPairQuorum(configurationOf(log), from, to)) continue
     if (isInReserve(state, progress)) continue
     send(state, { type: 'stable', from, to, term, index })
     progress.sentStable = index
@@ -56,5 +57,5 @@ export function advanceCommitByPair(state: RaftState): void {
   if (leaderStable === null) return
   const index = Math.min(log.stable, leaderStable.index)
   if (index <= log.commit || termAt(log, index) !== term) return
-  if (isPairQuorum(state, peerId, leaderStable.peerId)) log.commit = index
+  if (isPairQuorum(configurationOf(log), peerId, leaderStable.peerId)) log.commit = index
 }

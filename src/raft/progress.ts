@@ -36,8 +36,8 @@ export interface Progress {
   mustSend: boolean
   /** The highest commit index that the leader has sent to this member for entries that it has. */
   sentCommit: number
-  /** The newest entry that this member proposed. The member waits for its commit. */
-  lastProposed: number
+  /** The newest entry that this member proposed, or waits for with another reason (`Raft.awaitedBy`). */
+  lastAwaited: number
   /**
    * When the leader last sent a new commit index to this member, on its `clock`
    * (commit-notices.ts).
@@ -55,6 +55,8 @@ export interface Progress {
   round: number
   /** How many commits in a row needed no acknowledgement of this member (reserve.ts). */
   lateCommits: number
+  /** For how many commits in a row this member has waited, and no other one (reserve.ts). */
+  ownCommits: number
   /**
    * 0, or the index of the configuration that removed this member. The leader serves it until it
    * knows of its removal.
@@ -75,7 +77,7 @@ export function createProgress(peerId: PeerId, next: number, active: boolean, wi
     stream: null,
     mustSend: false,
     sentCommit: 0,
-    lastProposed: 0,
+    lastAwaited: 0,
     noticeSentAt: Number.NEGATIVE_INFINITY,
     awaitsCommit: false,
     sentStable: 0,
@@ -83,6 +85,7 @@ export function createProgress(peerId: PeerId, next: number, active: boolean, wi
     priority: 0,
     round: 0,
     lateCommits: 0,
+    ownCommits: 0,
     departing: 0,
     inflight: createInflight(window),
   }

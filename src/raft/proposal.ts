@@ -52,7 +52,7 @@ export function propose(state: RaftState, time: number, data: readonly Uint8Arra
     })
   }
   const progress = leading.progress.get(proposer)
-  if (progress !== undefined) progress.lastProposed = lastIndex(log)
+  if (progress !== undefined) progress.lastAwaited = lastIndex(log)
   return { accepted: true, firstIndex, lastIndex: lastIndex(log) }
 }
 

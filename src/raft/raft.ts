@@ -9,6 +9,7 @@ import { stepDown } from './leader.js'
 import { compactLog, configurationOf, entriesBetween, lastIndex, lastTime, termAt } from './log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
 import { checkOptions, checkTiming, type RaftOptions, type RaftTiming } from './options.js'
+import { noteAwaited } from './pair.js'
 import { noteUnderWay } from './progress.js'
 import { promiseVote, revokePromise } from './promise.js'
 import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './proposal.js'
@@ -263,6 +264,15 @@ export class Raft {
    */
   tell(peerId: PeerId): void {
     if (this.#state.leading !== null) requestNotice(this.#state.leading, peerId)
+  }
+
+  /**
+   * Leader only: a client at that member waits for the entries that were just proposed. With two or
+   * three voters, a voter then sees their commit as soon as it has written them, as their proposer
+   * does. That costs one message, and ends its time in reserve. In other groups nothing changes.
+   */
+  awaitedBy(peerId: PeerId): void {
+    if (this.#state.leading !== null) noteAwaited(this.#state, this.#state.leading, peerId)
   }
 
   /** Messages to this peer were lost, or its connection is broken. */

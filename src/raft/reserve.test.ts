@@ -134,6 +134,39 @@ describe('a voter in reserve', () => {
     expect(drain(raft).filter(({ to }) => to === 'c')).toEqual([])
   })
 
+  it('changes places with the other follower after eight commits that only it has waited for', () => {
+    const raft = busy()
+    for (let i = 0; i < 8; i += 1) {
+      expect(propose(raft, 'c')).toEqual(['b'])
+      acknowledge(raft, 'b')
+      drain(raft)
+    }
+    expect(propose(raft, 'c')).toEqual(['c'])
+    raft.tick(reserveDelayTicks)
+    expect(appended(raft)).toEqual(['b'])
+  })
+
+  it.each([
+    ['another follower proposes too', three, ['b'], ['b', 'c']],
+    ['it is no quorum with the leader', five, ['b', 'd'], ['c']],
+  ])('keeps its place if %s', (_why, voters, needed, proposers) => {
+    const raft = leader({ entries: log(voters, [1]) }, voters.slice(1))
+    work(raft, 8, needed, [])
+    for (let i = 0; i < 20; i += 1) {
+      expect(propose(raft, proposers[i % proposers.length])).toEqual(needed)
+      for (const from of needed) acknowledge(raft, from)
+      drain(raft)
+    }
+  })
+
+  it('gets an entry at once, and is told when the leader has it, if a client there waits for it', () => {
+    const raft = busy()
+    raft.propose(0, [bytes('x')])
+    raft.awaitedBy('c')
+    const told = drain(raft).filter(({ to }) => to === 'c')
+    expect(told).toMatchObject([{ type: 'append' }, { type: 'stable', index: raft.lastIndex }])
+  })
+
   it('always leaves a quorum of other voters', () => {
     let most = 0
     const stretch = fc.record({

@@ -1,4 +1,4 @@
-import { isVoter } from './configuration.js'
+import { isPairQuorum, isVoter } from './configuration.js'
 import { configurationOf, lastIndex } from './log.js'
 import type { Progress } from './progress.js'
 import type { Leading, RaftState } from './state.js'
@@ -11,7 +11,7 @@ import type { Leading, RaftState } from './state.js'
  * link.
  *
  * The voters that are not in reserve are always a quorum, because each of these commits had a
- * quorum without the reserve.
+ * quorum without the reserve, or because one follower is a quorum with the leader.
  */
 const lateCommitsForReserve = 8
 /**
@@ -24,13 +24,33 @@ export function isInReserve({ leading }: RaftState, { peerId, lateCommits }: Pro
   return lateCommits >= lateCommitsForReserve && leading?.transfer?.to !== peerId
 }
 
-/** Called when the commit index has advanced. */
-export function updateReserve({ log }: RaftState, leading: Leading): void {
+/** Called when the entries from `first` on have been committed. */
+export function updateReserve(state: RaftState, leading: Leading, first: number): void {
+  const { log } = state
   leading.withheldSince = null
   const configuration = configurationOf(log)
   for (const progress of leading.progress.values()) {
     const isLate = progress.match < log.commit && isVoter(configuration, progress.peerId)
     progress.lateCommits = isLate ? progress.lateCommits + 1 : 0
+  }
+  preferOnlyClient(state, leading, first)
+}
+
+/**
+ * A follower that is a quorum with the leader sees its commits after one round trip (pair.ts), but
+ * in reserve only after two. So if the last commits were all for one such follower, the third voter
+ * is in reserve, even if it is the faster one.
+ */
+function preferOnlyClient(state: RaftState, leading: Leading, first: number): void {
+  const members = [...leading.progress.values()]
+  const waiting = members.filter(({ lastAwaited }) => lastAwaited >= first)
+  const client = waiting.length === 1 ? waiting[0] : undefined
+  for (const progress of members) progress.ownCommits = progress === client ? progress.ownCommits + 1 : 0
+  if (client?.state !== 'replicate' || client.ownCommits < lateCommitsForReserve) return
+  if (!isPairQuorum(configurationOf(state.log), state.peerId, client.peerId)) return
+  for (const progress of members) {
+    const isThird = progress !== client && isVoter(configurationOf(state.log), progress.peerId)
+    progress.lateCommits = isThird ? lateCommitsForReserve : 0
   }
 }
 
@@ -48,6 +68,7 @@ export function endReserve(leading: Leading): void {
   for (const progress of leading.progress.values()) {
     if (progress.lateCommits >= lateCommitsForReserve) leading.dirty = true
     progress.lateCommits = 0
+    progress.ownCommits = 0
   }
 }
 

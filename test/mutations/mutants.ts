@@ -1056,7 +1056,7 @@ const commitNotices: readonly Mutant[] = [
   {
     name: 'the commit notice to a proposer is delayed',
     file: 'commit-notices.ts',
-    find: 'return awaitsCommit || lastProposed > sentCommit',
+    find: 'return awaitsCommit || lastAwaited > sentCommit',
     replace: 'return awaitsCommit',
     cites: [],
   },
@@ -1159,6 +1159,13 @@ const reserves: readonly Mutant[] = [
     file: 'reserve.ts',
     find: 'progress.lateCommits = isLate ? progress.lateCommits + 1 : 0',
     replace: 'progress.lateCommits += isLate ? 1 : 0',
+    cites: [],
+  },
+  {
+    name: 'the only client of five voters puts all others in reserve',
+    file: 'reserve.ts',
+    find: '  if (!isPairQuorum(configurationOf(state.log), state.peerId, client.peerId)) return\n',
+    replace: '',
     cites: [],
   },
   {

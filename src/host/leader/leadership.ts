@@ -2,6 +2,7 @@
  * What only the leader does besides replicating: it lets time pass in the log, ends silent
  * sessions, and decides which peers vote.
  */
+import { peersAtBarriers } from '../../machine/barrier/view.js'
 import type { Instruction } from '../../machine/command.js'
 import { nextDeadline } from '../../machine/deadlines.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
@@ -152,7 +153,7 @@ export class Leadership {
   }
 
   #append(read: readonly Read[], proposer: PeerId): boolean {
-    const { raft, clusterTime } = this.#context
+    const { raft, clusterTime, machine } = this.#context
     const bytes = read.map((one) => one.bytes)
     const result = raft.propose(clusterTime, bytes, proposer)
     if (!result.accepted) return false
@@ -161,6 +162,8 @@ export class Leadership {
       this.#decoded.set(bytes, instruction)
       this.#noteEnding(instruction, result.firstIndex + i)
     })
+    // Any arrival may be the last one, for which all parties wait.
+    if (read.some(isArrival)) for (const peerId of [proposer, ...peersAtBarriers(machine)]) raft.awaitedBy(peerId)
     return true
   }
 
@@ -358,4 +361,9 @@ function removesSilent(
     const candidate = candidates.get(peerId)
     return !members.includes(peerId) && candidate?.silent === true && !candidate.gone
   })
+}
+
+function isArrival({ instruction }: Read): boolean {
+  const type = instruction?.type === 'numbered' ? instruction.command?.type : undefined
+  return type === 'barrier.arrive' || type === 'barrier.wait'
 }

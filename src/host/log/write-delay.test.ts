@@ -23,6 +23,13 @@ it('a voter that was needed once writes at once again', () => {
   expect(delay.lingerFor(follower)).toBe(0)
 })
 
+it('a voter does not delay entries that its page waits for; a learner does', () => {
+  const delay = new WriteDelay()
+  unneeded(delay, 5)
+  expect(delay.lingerFor(follower, true)).toBe(0)
+  expect(delay.lingerFor({ ...follower, isVoter: false }, true)).toBe(50)
+})
+
 it('the count starts again with another leader', () => {
   const delay = new WriteDelay()
   unneeded(delay, 5)

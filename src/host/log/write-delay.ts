@@ -38,9 +38,13 @@ export class WriteDelay {
     this.#unneeded = isVoter && isCommitted ? this.#unneeded + 1 : 0
   }
 
-  /** How long entries may wait for more of them, ms. */
-  lingerFor({ isVoter, isFollower, leader }: GroupRole): number {
+  /**
+   * How long entries may wait for more of them, ms. `awaitsCommit`: this peer's page waits for one
+   * of them, and a voter's own write may be the quickest way to its commit (`raft/pair.ts`).
+   */
+  lingerFor({ isVoter, isFollower, leader }: GroupRole, awaitsCommit = false): number {
     if (!isVoter) return learnerLingers
+    if (awaitsCommit) return 0
     // What was learned under another leader does not count, since other voters may be the fast ones
     // now.
     return isFollower && leader === this.#leader && this.#unneeded >= unneededInARow ? reserveLingers : 0

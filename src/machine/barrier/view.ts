@@ -29,3 +29,9 @@ export function viewBarrier(
     clusterTime,
   }
 }
+
+/** The peers with a party that has arrived at a barrier and waits for the others. */
+export function peersAtBarriers({ parts, sessions }: MachineState): string[] {
+  const seats = [...(parts.get('barrier') as Barriers).values()].flatMap((one) => one.seats)
+  return seats.flatMap(({ session, at }) => (at === 'arrived' && sessions.get(session)?.peerId) || [])
+}
