@@ -1185,8 +1185,8 @@ const reserves: readonly Mutant[] = [
   {
     name: 'a commit does not reset the delay of the reserve',
     file: 'reserve.ts',
-    find: 'export function updateReserve({ log }: RaftState, leading: Leading): void {\n  leading.withheldSince = null',
-    replace: 'export function updateReserve({ log }: RaftState, leading: Leading): void {',
+    find: '  const { log } = state\n  leading.withheldSince = null',
+    replace: '  const { log } = state',
     cites: [],
   },
   {
@@ -1264,14 +1264,14 @@ const pairs: readonly Mutant[] = [
   },
   {
     name: 'a follower of five voters commits by itself',
-    file: 'pair.ts',
+    file: 'configuration.ts',
     find: 'voters.length <= 3',
     replace: 'voters.length <= 5',
     cites: [],
   },
   {
     name: 'a follower commits by itself during a joint change',
-    file: 'pair.ts',
+    file: 'configuration.ts',
     find: 'outgoing.length === 0 && ',
     replace: '',
     cites: [],
@@ -1285,7 +1285,7 @@ const pairs: readonly Mutant[] = [
   },
   {
     name: 'a learner commits by itself',
-    file: 'pair.ts',
+    file: 'configuration.ts',
     find: 'isVoter(configuration, one) && ',
     replace: '',
     cites: [],
