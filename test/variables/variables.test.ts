@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { printOf } from '../../src/replica/replica.js'
 import { isThorough } from '../thorough.js'
 import { runVariables } from './run.js'
@@ -59,6 +59,21 @@ it('a peer comes while many set something: the ends of a link compare themselves
   expect(new Set(room.tabs.map(({ replica }) => printOf(replica))).size).toBe(1)
   // Four seconds of updates, and one in which they arrive; each end of a link asks by itself.
   expect(room.sent.get('delta')).toBeLessThan(room.links.length * 2 * 5)
+})
+
+it('a peer that only receives 200 updates writes less than half as often as their author', async () => {
+  const room = new Room('writes', { latency: 1, writeMs: 0.5 })
+  const [author, other] = [new Tab(new Browser(room)), new Tab(new Browser(room))]
+  room.connect(author, other)
+  await room.world.run(2_000)
+  const [own, others] = [author, other].map(({ browser }) => vi.spyOn(browser.disk, 'exchange').mock.calls)
+  for (let i = 0; i < 200; i++) {
+    await set(author, 'x', `${i}`)
+    await room.world.run(1)
+  }
+  await room.world.run(100)
+  expect(printOf(other.browser.stored)).toBe(printOf(author.replica))
+  expect(others?.length).toBeLessThan((own?.length ?? 0) / 2)
 })
 
 const textsOf = ({ page }: Tab) => page.variables.versions('x').map(({ value }) => new TextDecoder().decode(value))

@@ -35,6 +35,8 @@ const wire4: readonly Message['type'][] = ['batch', 'print', 'ask', 'state', 'ha
 export interface Options {
   /** Between browsers, ms; none: drawn. */
   readonly latency?: number
+  /** Of a transaction, ms; none: drawn. */
+  readonly writeMs?: number
   /** As how many a link counts each byte; none: `fullness`. */
   readonly fullness?: number
   /** How many authors the workers of 0.2.0 remember; none: as in that release. */
@@ -65,7 +67,7 @@ export class Room {
     this.options = options
     this.judge = new Judge(this, !options.released || options.authorsMax === undefined)
     this.latency = options.latency ?? 10 ** this.world.prng.between(-0.7, 2.1)
-    this.writeMs = 10 ** this.world.prng.between(-0.5, 1.5)
+    this.writeMs = options.writeMs ?? 10 ** this.world.prng.between(-0.5, 1.5)
     this.isAbrupt = this.world.prng.chance(0.5)
   }
 

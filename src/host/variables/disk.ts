@@ -7,7 +7,7 @@ import { meet, stateOfDisk } from '../../replica/meeting.js'
 import { decodeMessage, encodeMessage } from '../../replica/message.js'
 import { printOf, type Replica, type State } from '../../replica/replica.js'
 import { hasUnread } from '../../replica/unread.js'
-import type { Clock } from '../../shared/instant.js'
+import type { Clock, Timer } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
 
 /** What a closed page has left behind under a key. */
@@ -20,7 +20,9 @@ export interface Leftover {
 export interface Exchange<Seen> {
   /** The last result of the option `seen`. */
   readonly seen: Seen
-  /** What the disk has. Null: it was equal to the replica already. */
+  /** False: the disk was equal to the replica already. */
+  readonly isChanged: boolean
+  /** What the disk has. Null: nothing that the replica lacks. */
   readonly state: State | null
   /** The keys of leftovers that are on the disk now. */
   readonly taken: readonly string[]
@@ -46,6 +48,11 @@ export interface VariablesDiskOptions<Seen> {
  * takes processor time from the pages that are about to show the change.
  */
 const writeAfter = 5
+/**
+ * The same for updates of other peers, for which no `set` waits, ms. Too short for a person to replace
+ * such a value and close the page before the disk has it.
+ */
+const writeOthersAfter = 25
 
 export class VariablesDisk<Seen> {
   readonly #options: VariablesDiskOptions<Seen>
@@ -55,7 +62,7 @@ export class VariablesDisk<Seen> {
   #isExchanging = false
   /** The disk and the replica may differ. */
   #isStale = false
-  #isWritePlanned = false
+  #write: { readonly timer: Timer; readonly isAwaited: boolean } | null = null
   #isStopped = false
 
   constructor(options: VariablesDiskOptions<Seen>) {
@@ -79,14 +86,15 @@ export class VariablesDisk<Seen> {
     if (!this.#isExchanging) void this.#exchangeAll()
   }
 
-  /** The replica has changed: plans a write. */
-  save(): void {
-    if (this.#isWritePlanned) return
-    this.#isWritePlanned = true
-    this.#options.clock.after(writeAfter, () => {
-      this.#isWritePlanned = false
+  /** The replica has changed: plans a write. `isAwaited`: a `set` of the page waits for it. */
+  save(isAwaited: boolean): void {
+    if (this.#write && (this.#write.isAwaited || !isAwaited)) return
+    this.#write?.timer.cancel()
+    const timer = this.#options.clock.after(isAwaited ? writeAfter : writeOthersAfter, () => {
+      this.#write = null
       this.compare()
     })
+    this.#write = { timer, isAwaited }
   }
 
   stop(): void {
@@ -110,6 +118,8 @@ export class VariablesDisk<Seen> {
     const { replica, storage, exchanged } = this.#options
     let left: readonly Leftover[] = []
     let seen = this.#options.seen()
+    /** The replica's fingerprint in the transaction, and that of the disk after it. */
+    const prints: { mine: number | null; merged?: number } = { mine: null }
     // The replica may change before the transaction begins, so this is repeated within it.
     const begin = () => {
       // An update of an unread variable needs the names on the disk, so it takes a second exchange.
@@ -120,18 +130,22 @@ export class VariablesDisk<Seen> {
     const result = await storage.exchange({
       print: () => {
         begin()
-        return left.length > 0 ? null : printOf(replica)
+        prints.mine = left.length > 0 ? null : printOf(replica)
+        return prints.mine
       },
       meet: (there) => {
         begin()
         const batches = left.flatMap((one) => one.batches)
-        return meet(replica, there, batches)
+        const meeting = meet(replica, there, batches)
+        prints.merged = meeting.print
+        return meeting
       },
     })
     if (this.#isStopped) return
     this.#left = this.#left.filter((one) => !left.includes(one))
     this.#isLoaded = true
-    exchanged({ seen, state: result && stateOfDisk(result.next, result.read), taken: left.map(({ key }) => key) })
+    const state = result && prints.merged !== prints.mine ? stateOfDisk(result.next, result.read) : null
+    exchanged({ seen, isChanged: result !== null, state, taken: left.map(({ key }) => key) })
   }
 }
 

@@ -31,8 +31,8 @@ export class VariablesFeed {
       if (!this.#names.has(name) && !this.#isListed(name)) this.#told.delete(name)
   }
 
-  /** Returns the next event, or null if nothing has changed. */
-  next(replica: Replica, saved: number): VariablesEvent | null {
+  /** Returns the next event, or null if nothing has changed. `advanced`: no other author has new updates. */
+  next(replica: Replica, saved: number, advanced: Iterable<Author> | null = null): VariablesEvent | null {
     if (this.#names.size + this.#prefixes.size === 0 && saved === this.#saved) return null
     // Begins with the names that the page knows, since some may have no value any more.
     const shown = new Map<string, Dot[]>()
@@ -53,7 +53,8 @@ export class VariablesFeed {
     const prefixes = this.#newPrefixes.filter((prefix) => this.#prefixes.has(prefix))
     this.#newPrefixes = []
     const clock: [Author, number][] = []
-    for (const [author, { number }] of replica.clock) {
+    for (const author of advanced ?? replica.clock.keys()) {
+      const number = replica.clock.get(author)?.number ?? 0
       if (number <= (this.#clock.get(author) ?? 0)) continue
       this.#clock.set(author, number)
       clock.push([author, number])

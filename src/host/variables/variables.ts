@@ -104,6 +104,8 @@ export class Variables {
   readonly #options: VariablesOptions
   readonly #replica: Replica
   readonly #feed = new VariablesFeed()
+  /** The authors with updates since the page's last event. Null after a join, which may advance any. */
+  #advanced: Set<Author> | null = null
   readonly #receipts: Receipts
   readonly #disk: VariablesDisk<Seen>
   #neighbours: Neighbours | null = null
@@ -200,7 +202,7 @@ export class Variables {
       this.#disk.compare()
     } else if (notice.type === 'flush') {
       this.#flush.asked = notice.number
-      this.#disk.save()
+      this.#disk.save(true)
     } else {
       this.#feed.watch(notice)
       this.#tellPageSoon()
@@ -279,7 +281,7 @@ export class Variables {
     // If the replica has the batch already, the page wrote it to the disk itself while it had no
     // worker.
     if (!hasSeenBatch(this.#replica, batch)) {
-      apply(this.#replica, batch)
+      this.#apply(batch)
       // Sent before it is written. No later life of the page can give another update the same dot.
       this.#sendBatch(batch, () => true)
     }
@@ -325,6 +327,7 @@ export class Variables {
   #isChangedBy(merge: () => void): boolean {
     const before = printOf(this.#replica)
     merge()
+    this.#advanced = null
     return printOf(this.#replica) !== before
   }
 
@@ -337,8 +340,13 @@ export class Variables {
     for (const peerId of this.#neighbours?.all() ?? []) if (peerId !== from) this.#sendFingerprint(peerId)
   }
 
-  #accept(batch: Batch, from: PeerId): void {
+  #apply(batch: Batch): void {
     apply(this.#replica, batch)
+    this.#advanced?.add(batch.author)
+  }
+
+  #accept(batch: Batch, from: PeerId): void {
+    this.#apply(batch)
     const neighbours = this.#neighbours
     if (neighbours) this.#sendBatch(batch, carriesFrom(neighbours, from))
   }
@@ -387,13 +395,15 @@ export class Variables {
       isMore = next !== undefined
     }
     if (isNewToPage) this.#tellPage()
-    this.#disk.save()
+    this.#disk.save(isKnown)
     this.#compareIn(compareEvery)
   }
 
   #tellPage(): void {
-    const event = this.#disk.isReady ? this.#feed.next(this.#replica, this.#saved) : null
-    if (event) this.#options.tell(event)
+    const event = this.#disk.isReady ? this.#feed.next(this.#replica, this.#saved, this.#advanced) : null
+    if (!event) return
+    this.#advanced = new Set()
+    this.#options.tell(event)
   }
 
   /** An event costs a pass over all versions, so watches that come together share one. */
@@ -502,7 +512,7 @@ export class Variables {
     )
   }
 
-  #exchanged({ seen, state, taken }: Exchange<Seen>): void {
+  #exchanged({ seen, isChanged, state, taken }: Exchange<Seen>): void {
     this.#saved = seen.ownNumber
     this.#receipts.answer(seen.questions)
     if (state && this.#isChangedBy(() => join(this.#replica, state))) this.#tellJoined(null)
@@ -512,7 +522,7 @@ export class Variables {
     if (seen.flush > this.#flush.told) this.#options.tell({ flushed: seen.flush })
     this.#flush.told = seen.flush
     if (taken.length > 0) this.#options.tell({ taken })
-    if (state) this.#options.onExchanged?.()
+    if (isChanged) this.#options.onExchanged?.()
   }
 
   /** Grants the author if the replica has exactly its updates, and no other life has had that turn. */
