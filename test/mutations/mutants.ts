@@ -1272,8 +1272,8 @@ const pairs: readonly Mutant[] = [
   {
     name: 'a follower commits by itself during a joint change',
     file: 'configuration.ts',
-    find: 'outgoing.length === 0 && ',
-    replace: '',
+    find: 'outgoing.length === 0 && voters.length <= 3',
+    replace: 'voters.length <= 3',
     cites: [],
   },
   {
