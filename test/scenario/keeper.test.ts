@@ -102,6 +102,8 @@ describe('[M7] a keeper', () => {
       const next = story.visit()
       const theme = next.page.room.variable('theme')
       await story.until(() => theme.current === 'dark', 2_000, 'the variable')
+      // The state comes on another lane than the variables, before or after them.
+      await story.until(() => next.page.room.members.current.length > 0, 500, 'the last state')
       expect(await story.keysOf(next, 'local')).toEqual(['last night'])
       const written = story.watch(next.page.room.store.set('morning', 1))
       await story.pass(5 * lease)
