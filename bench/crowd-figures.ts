@@ -3,7 +3,7 @@ import type { Growth, Part } from './result.js'
 
 /** The title and the unit of each figure. */
 const kinds = {
-  'all-join': ['All join at once', 'ms'],
+  'all-join': ['All join', 'ms'],
   'all-join-links': ['Links opened while all join', 'links'],
   join: ['One more peer joins', 'ms'],
   'join-page': ['One more page joins', 'ms'],

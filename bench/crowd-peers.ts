@@ -16,15 +16,12 @@ const rooms: Room[] = []
 const seen = new Map<number, { count: number; at: number }>()
 
 const orders = {
-  /** Joins with all directories at once. Resolves with the time of each join, ms. */
-  join: (name: string, signaling: string, directories: readonly string[]): Promise<number[]> =>
-    Promise.all(
-      directories.map(async (directory) => {
-        const began = performance.now()
-        rooms.push(await join(name, { signaling, directory, webrtc: true, onWaiting: () => {} }))
-        return performance.now() - began
-      }),
-    ),
+  /** Resolves with the time of the join, ms. */
+  async join(name: string, signaling: string, directory: string): Promise<number> {
+    const began = performance.now()
+    rooms.push(await join(name, { signaling, directory, webrtc: true, onWaiting: () => {} }))
+    return performance.now() - began
+  },
 
   async leaveLast(): Promise<void> {
     await rooms.pop()?.leave()

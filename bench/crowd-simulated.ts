@@ -4,11 +4,12 @@ import { ManyBrowsers } from '../test/scenario/many-browsers.js'
 import { crowdFigures, type Figures } from './crowd-figures.js'
 import type { Part } from './result.js'
 
-const sizes = [10, 25, 50, 100, membersMax]
 /** How long the idle leader is watched, ms: four of its heartbeats. */
 const idleWatched = 10_000
+/** A room is idle after this long, ms. Sooner than a real one, since each second of an awake crowd takes long to run. */
+const idleAfter = 2_000
 
-export async function benchSimulatedCrowd(): Promise<Part> {
+export async function benchSimulatedCrowd(sizes: readonly number[] = [10, 25, 50, 100, membersMax]): Promise<Part> {
   const bySize = new Map<number, Figures>()
   const notes: string[] = []
   for (const size of sizes) bySize.set(size, await measure(size, notes))
@@ -23,7 +24,7 @@ export async function benchSimulatedCrowd(): Promise<Part> {
 }
 
 async function measure(size: number, notes: string[]): Promise<Figures> {
-  const room = new ManyBrowsers(`crowd of ${size}`)
+  const room = new ManyBrowsers(`crowd of ${size}`, { idleAfter })
   const all = await room.costOf(() => room.fill(size - 1))
   await room.rest()
   const join = await room.join()

@@ -127,17 +127,16 @@ async function joinPage({ name, signaling, pages }: Crowd, page: Tab): Promise<n
   return joinMs
 }
 
-/** The share of one process in `size` peers joins. */
+/** The share of one process in `size` peers joins, one after the other. */
 async function joinPeers({ name, signaling, folder, groups }: Crowd, group: number, size: number): Promise<void> {
-  const numbers = Array.from({ length: size }, (_, i) => i).filter((i) => i % processes === group)
-  const directories = numbers.map((i) => join(folder, `peer-${i}`))
-  await groups[group]?.ask('join', name, signaling, directories)
+  for (let i = group; i < size; i += processes)
+    await groups[group]?.ask('join', name, signaling, join(folder, `peer-${i}`))
 }
 
 async function joinOneMore({ name, signaling, folder, groups: [group] }: Crowd): Promise<number> {
   const times: number[] = []
   for (let i = 0; i < joins; i++) {
-    times.push(...(await group.ask('join', name, signaling, [join(folder, `guest-${i}`)])))
+    times.push(await group.ask('join', name, signaling, join(folder, `guest-${i}`)))
     await group.ask('leaveLast')
   }
   return median(times)

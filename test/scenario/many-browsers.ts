@@ -2,6 +2,7 @@
  * A simulated room of many browsers, with a tab each and the links that pages choose, and what it
  * costs. `growth.test.ts` and the benchmark use it. Times are virtual.
  */
+import { votersWanted } from '../../src/host/leader/voters.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { metricsOf, Story } from './story.js'
@@ -62,15 +63,17 @@ export class ManyBrowsers {
     await this.story.until(isDone, 30_000, `${size} ready tabs`)
   }
 
-  /** Waits until newcomers have given up their contacts, and the room is idle (M6). */
+  /** Waits until the voters are chosen, newcomers have given up their contacts, and the room is idle (M6). */
   async rest(): Promise<void> {
     const frames = (): number => metricsOf(this.leader).framesSent
-    const hasContacts = (): boolean => {
+    const isChanging = (): boolean => {
       const { voters } = metricsOf(this.leader)
+      const wanted = votersWanted(this.tabs.length, this.tabs.length, this.leader.page.settings.limits.voters, false)
+      if (voters.length < wanted) return true
       return this.tabs.some((tab) => !voters.includes(tab.page.peerId) && this.linksOf(tab) > voters.length)
     }
     for (let waited = 0; waited < 60_000; waited += 400) {
-      const [before, wasChanging] = [frames(), hasContacts()]
+      const [before, wasChanging] = [frames(), isChanging()]
       await this.story.pass(400)
       if (frames() === before && !wasChanging) return
     }
