@@ -31,6 +31,7 @@ async function measure(size: number, notes: string[]): Promise<Figures> {
   const lock = await room.lock()
   const spread = await room.spreadVariable()
   const idle = await room.costOf(() => room.story.pass(idleWatched))
+  const [links, leaderLinks] = [room.links, room.linksOf(room.leader)]
   if (size === membersMax) notes.push(await oneTooMany(room))
   return {
     'all-join': all.ms,
@@ -40,8 +41,8 @@ async function measure(size: number, notes: string[]): Promise<Figures> {
     lock: lock.ms,
     'lock-messages': lock.leaderFrames,
     'idle-messages': (idle.leaderFrames * 1_000) / idleWatched,
-    'leader-links': room.linksOf(room.leader),
-    links: room.links,
+    'leader-links': leaderLinks,
+    links,
     spread: spread.ms,
     'spread-messages': spread.frames,
   }

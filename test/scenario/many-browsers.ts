@@ -3,6 +3,7 @@
  * costs. `growth.test.ts` and the benchmark use it. Times are virtual.
  */
 import { votersWanted } from '../../src/host/leader/voters.js'
+import { settled } from '../../src/simulation/macrotask.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { metricsOf, Story } from './story.js'
@@ -117,8 +118,10 @@ export class ManyBrowsers {
     // A page follows a variable from its first use on.
     for (const variable of variables) variable.subscribe(() => {})
     await this.rest()
-    return this.costOf(() => {
+    return this.costOf(async () => {
       void variables.at(-1)?.set(value)
+      // The page sends it in a microtask, which has to run before virtual time goes on.
+      await settled()
       return this.story.until(() => variables.every(({ current }) => current === value), 5_000, 'the variable')
     })
   }
