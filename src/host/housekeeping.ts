@@ -13,6 +13,7 @@ import type { PageConditions } from './members/page-condition.js'
 import type { Relay } from './members/relay.js'
 import type { HostOptions } from './options.js'
 import type { PageSide } from './page/calls.js'
+import { asksPerLease } from './page/lease.js'
 import type { Loading } from './page/loading.js'
 import type { Presence } from './presence/presence.js'
 import type { HostTiming } from './timing/timing.js'
@@ -22,7 +23,7 @@ import { Pings } from './wire/pings.js'
 
 /** Housekeeping runs this often, ms. */
 export const housekeepingEvery = 50
-/** The same in an idle room, where no request waits for it (M6). */
+/** The same in an idle room, where no request waits for it (M6), unless the room's lease is short. */
 const housekeepingEveryIdle = 1_000
 
 export interface HousekeepingParts {
@@ -41,6 +42,8 @@ export interface HousekeepingParts {
   readonly page: Pick<PageSide, 'beat' | 'tick'>
   readonly loading: Pick<Loading, 'tick'>
   readonly timing: Pick<HostTiming, 'idle' | 'trips'>
+  /** The room's lease, ms. */
+  lease(): number
   /** True if this peer leads and may append to its log. */
   isActingLeader(): boolean
   /** How that peer can be reached without the signaling servers. */
@@ -68,7 +71,8 @@ export class Housekeeping {
   }
 
   get #interval(): number {
-    return this.#parts.timing.idle.isCalm ? housekeepingEveryIdle : housekeepingEvery
+    if (!this.#parts.timing.idle.isCalm) return housekeepingEvery
+    return Math.max(housekeepingEvery, Math.min(housekeepingEveryIdle, this.#parts.lease() / asksPerLease))
   }
 
   /** Called at the end of each turn. */

@@ -217,6 +217,7 @@ export class HostParts {
       page,
       loading,
       timing: this.timing,
+      lease: () => (this.machine.settings ?? defaultSettings).timing.lease,
       isActingLeader,
       reachOf: (peerId) => reachOf(peerId, peers, relay),
     })

@@ -314,7 +314,7 @@ const locksOfTheBrowser: readonly RoomMutant[] = [
     name: 'an identity whose disk is lost is taken again',
     find: 'const lifeLock = last && (await holdWithin(locks, lifeLockName(peerId, last), clock, within))',
     replace:
-      'const lifeLock = last ? await holdWithin(locks, lifeLockName(peerId, last), clock, within) : { release() {}, onlost: null }',
+      'if (!last) return open(identities, peerId, lock)\n  const lifeLock = await holdWithin(locks, lifeLockName(peerId, last), clock, within)',
     cites: ['F2'],
   },
   {

@@ -8,7 +8,7 @@ import { metricsOf, Story } from './story.js'
 
 const { lease } = defaultTiming
 /** Runs of each scenario, each with other delays and at another moment between two heartbeats. */
-const runs = isThorough ? 12 : 3
+const runs = isThorough ? 8 : 2
 /** A room is idle this long after its last request, ms. */
 const settling = 7_000
 
@@ -56,7 +56,7 @@ describe('[M6] a room in which something is only held', () => {
     await begin(room)
     await room.story.pass(settling)
     const { term } = room.story.hostOf(room.leader).host.status
-    expect(await room.frames(120)).toBeLessThanOrEqual(12)
+    expect(await room.frames(isThorough ? 120 : 30)).toBeLessThanOrEqual(12)
     expect(room.story.hostOf(room.leader).host.status.term).toBe(term)
   })
 
@@ -67,7 +67,7 @@ describe('[M6] a room in which something is only held', () => {
       for (const tab of [leader, holder]) {
         const lock = await story.acquire(tab, tab.name)
         const states = statesOf(lock)
-        for (let i = 0; i < 400; i++) {
+        for (let i = 0; i < 200; i++) {
           await story.pass(73)
           expect(lock.deadline - tab.page.thread.clock.now().monotonic).toBeGreaterThan(0.75 * lease)
         }

@@ -201,12 +201,14 @@ describe('[M6] an idle room', () => {
     expect(tabs.filter((tab) => tab !== frozen).every((tab) => tab.page.room.status === 'ready')).toBe(true)
   })
 
-  it('keeps sessions with a short lease, and their pages stay certain of their locks', async () => {
-    const story = new Story('short lease', { registrar: true, ...withLease(2_000) })
+  it.each([600, 1_000, 2_000, 3_000])('keeps sessions with a lease of %i ms, as does an awake room', async (lease) => {
+    const story = new Story('short lease', { registrar: true, ...withLease(lease) })
     const tabs = await story.open(1, 1)
-    await story.pass(60_000)
     const sessions = tabs.map((tab) => metricsOf(tab).session)
-    await story.pass(60_000)
+    for (const tab of tabs) {
+      await story.settle(tab.page.room.store.set(tab.name, 1))
+      await story.pass(15_000)
+    }
     expect(tabs.map((tab) => metricsOf(tab).session)).toEqual(sessions)
   })
 })

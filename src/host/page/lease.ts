@@ -9,10 +9,12 @@ import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 
 /**
- * The page is asked for its time this often, ms, or ten times in its shortest lease if that is more
- * often.
+ * The page is asked for its time this often, ms, or ten times in the shortest lease of its requests
+ * if that is more often.
  */
 const askEvery = 1_000
+/** A page is heard at least this often within the room's lease, so that one late answer ends no session. */
+export const asksPerLease = 3
 
 /**
  * A holder in an idle room wakes it if its page was silent for this long, ms: two heartbeats and a
@@ -89,12 +91,15 @@ export class OwnLease {
 
   /**
    * A heartbeat of an idle room was sent or answered (M6). The page's latest time is sent with it,
-   * unless it was sent before: that would renew the lease of a blocked page for ever.
+   * unless the page is blocked: a time that was sent before would renew its lease for ever. A
+   * holder's time has been sent already.
    */
   beat(): void {
-    if (this.#session() === null) return
+    const session = this.#session()
+    if (session === null) return
     this.#hasMissedBeat = this.#unanswered && this.#latest === this.#forwarded
-    if (this.#latest !== this.#forwarded) this.#forward()
+    const isSent = this.#latest === this.#forwarded && isHolding(this.#context.machine, session)
+    if (!this.#hasMissedBeat && !isSent) this.#forward()
     this.ask()
   }
 
@@ -126,8 +131,9 @@ export class OwnLease {
   }
 
   #isDue(lease: number): boolean {
-    const heartbeat = this.#context.machine.settings?.timing.heartbeat ?? askEvery
-    const every = Math.max(heartbeat, Math.min(askEvery, lease / 10))
+    const timing = this.#context.machine.settings?.timing
+    const needed = Math.min(askEvery, lease / 10, timing ? timing.lease / asksPerLease : askEvery)
+    const every = Math.max(timing?.heartbeat ?? askEvery, needed)
     // Uses the smaller of two clocks, since a wall clock may be set back. Asking too often is
     // harmless.
     return !this.#askedAt || elapsedAtMost(this.#askedAt, this.#context.now) >= every
