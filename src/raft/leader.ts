@@ -37,6 +37,7 @@ export function becomeLeader(state: RaftState): void {
     snapshotSource: null,
     dirty: true,
     withheldSince: null,
+    ownCommits: 0,
     noticesDue: Number.POSITIVE_INFINITY,
     commitAtHeartbeat: 0,
     maybeCommitted: 0,

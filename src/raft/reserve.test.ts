@@ -57,8 +57,22 @@ describe('a voter in reserve', () => {
     const raft = leader()
     work(raft, 7, ['b'], ['c'])
     work(raft, 1, ['c'], ['b'])
-    work(raft, 7, ['b'], ['c'])
-    expect(propose(raft)).toEqual(['b', 'c'])
+    expect(propose(raft)).toEqual(['c'])
+  })
+
+  it.each([
+    ['a', ['c']],
+    ['b', ['b', 'c']],
+  ])('is one of two equally fast voters only if no follower waits: for the commands of %s', (by, served) => {
+    const raft = leader()
+    for (let i = 0; i < 7; i += 1) {
+      propose(raft, by)
+      for (const from of i % 2 === 0 ? ['c', 'b'] : ['b', 'c']) {
+        acknowledge(raft, from)
+        drain(raft)
+      }
+    }
+    expect(propose(raft, by)).toEqual(served)
   })
 
   it('gets entries and the commit index in one message', () => {

@@ -34,6 +34,18 @@ export function updateReserve(state: RaftState, leading: Leading, first: number)
     progress.lateCommits = isLate ? progress.lateCommits + 1 : 0
   }
   preferOnlyClient(state, leading, first)
+  spareLateVoters(leading, first)
+}
+
+/**
+ * Equally fast voters take turns at being late, so none is late often enough in a row. If no
+ * follower has waited for the last commits, those that were late for this one are in reserve.
+ */
+function spareLateVoters(leading: Leading, first: number): void {
+  const members = [...leading.progress.values()]
+  leading.ownCommits = members.some(({ lastAwaited }) => lastAwaited >= first) ? 0 : leading.ownCommits + 1
+  if (leading.ownCommits < lateCommitsForReserve) return
+  for (const progress of members) if (progress.lateCommits > 0) progress.lateCommits = lateCommitsForReserve
 }
 
 /**
@@ -65,6 +77,7 @@ export function noteWithheldEntries({ clock, log }: RaftState, leading: Leading)
  */
 export function endReserve(leading: Leading): void {
   leading.withheldSince = null
+  leading.ownCommits = 0
   for (const progress of leading.progress.values()) {
     if (progress.lateCommits >= lateCommitsForReserve) leading.dirty = true
     progress.lateCommits = 0

@@ -62,6 +62,8 @@ export interface Leading {
    * (reserve.ts).
    */
   withheldSince: number | null
+  /** For how many commits in a row no follower has waited (reserve.ts). */
+  ownCommits: number
   /**
    * When delayed commit notices are sent, on `clock` (commit-notices.ts). Infinity if there are
    * none.
