@@ -43,7 +43,9 @@ test('what the public suite asserts holds in a room of three tabs, in one that f
   const isLed = await follows.evaluate(() => window.locksPage.room.leader !== window.locksPage.room.peerId)
   expect(isLed).toBe(true)
   expect(await failed(follows, 'room')).toEqual([])
-  expect(await leads.evaluate(async () => (await window.locksPage.room.locks.query()).held)).toEqual([])
+  // `request` resolves before the room has its release. The follower's own query waits for that.
+  for (const page of [follows, leads])
+    expect(await page.evaluate(async () => (await window.locksPage.room.locks.query()).held)).toEqual([])
 })
 
 test('with the room in the place of the browser, the library still finds the browser', async ({ page }, info) => {
