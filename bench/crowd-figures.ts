@@ -12,7 +12,7 @@ const kinds = {
   'lock-messages': ['The leader sends for one lock', 'messages'],
   'idle-messages': ['The idle leader sends', 'messages a second'],
   'leader-links': ['Links of the leader', 'links'],
-  links: ['Links of the room', 'links'],
+  links: ['The whole room has', 'links'],
   spread: ['A variable spreads to all', 'ms'],
   'spread-messages': ['All peers send for one variable', 'messages'],
 } as const
