@@ -959,7 +959,7 @@ const goodbyes: readonly RoomMutant[] = [
   },
   {
     file: 'tabs/adopt.ts',
-    tests: { files: ['test/scenario/all-closed.test.ts'] },
+    tests: { files: ['test/scenario/departures.test.ts'], title: 'was the only voter' },
     name: 'a tab that reopens the log of a dead tab does not announce the death',
     find: "    this.#tell(dead)\n    return 'kept'",
     replace: "    return 'kept'",
@@ -1188,8 +1188,8 @@ const pace: readonly RoomMutant[] = [
     file: 'host/inbox.ts',
     tests: { files: ['test/scenario/departures.test.ts'], title: '[M5]' },
     name: 'a closed channel is taken for the goodbye of a session',
-    find: "if (reason === 'remote') raft.forgetLeader()",
-    replace: "if (reason === 'remote') this.departed(peer, 'goodbye', 0)",
+    find: 'if (raft.leader !== peerId) return',
+    replace: "if (reason === 'remote') this.departed(peer, 'goodbye', 0)\n    if (raft.leader !== peerId) return",
     cites: ['M5', 'L2'],
   },
   {
@@ -1263,8 +1263,8 @@ const pace: readonly RoomMutant[] = [
   {
     ...idleHolding('host/page/lease.ts', 'confirms at once'),
     name: 'a holder that runs again waits for the heartbeat of an idle room',
-    find: 'if (isIdleHolder && isBack && ',
-    replace: 'if (false && ',
+    find: "send(raft.leader, { type: 'wake' })",
+    replace: 'void send',
     cites: ['M6'],
   },
   {

@@ -161,7 +161,7 @@ describe('[M6] a room in which something is only held', () => {
 
   it('stays awake for a lease of less than 5 s, and is idle again after its release', async () => {
     const { story, holder, frames } = await roomOf('short lease')
-    const lock = await story.acquire(holder, 'doc', { lease: 500 })
+    const lock = await story.acquire(holder, 'doc', { lease: 2_000 })
     const states = statesOf(lock)
     await story.pass(settling)
     expect(await frames()).toBeGreaterThan(60)
