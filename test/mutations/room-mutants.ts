@@ -959,7 +959,7 @@ const goodbyes: readonly RoomMutant[] = [
   },
   {
     file: 'tabs/adopt.ts',
-    tests: { files: ['test/scenario/departures.test.ts'], title: 'was the only voter' },
+    tests: { files: ['test/scenario/all-closed.test.ts'] },
     name: 'a tab that reopens the log of a dead tab does not announce the death',
     find: "    this.#tell(dead)\n    return 'kept'",
     replace: "    return 'kept'",

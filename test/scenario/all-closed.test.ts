@@ -14,6 +14,7 @@ it.each([4, 33, 64, 85, 91, 112])(
     const [a, b] = tabs
     if (!a || !b) throw new Error('three tabs')
     const { token } = await story.acquire(a, 'paragraph 1')
+    for (const tab of tabs) await story.acquire(tab, tab.name)
     await story.settle(a.page.room.store.set('p1', 1))
     await story.settle(b.page.room.store.set('p2', 1))
     for (const tab of tabs) {
@@ -24,6 +25,7 @@ it.each([4, 33, 64, 85, 91, 112])(
     const alone = story.sim.openTab(a.browser)
     await story.until(() => alone.page.room.status === 'ready', 20_000, 'ready')
     expect((await story.acquire(alone, 'paragraph 1')).token).toBeGreaterThan(token)
+    for (const tab of tabs) await story.acquire(alone, tab.name)
     expect((await story.settle(alone.page.room.store.get('p2')))?.value).toBe(1)
   },
 )
