@@ -32,6 +32,7 @@ interface Size {
 rmSync(dist, { recursive: true, force: true })
 compile()
 referToDisposables()
+writeBytesForOlderCompilers()
 const worker = await writeWorker()
 if (!process.argv.includes('--unchecked')) await checkSizes(worker)
 
@@ -48,6 +49,20 @@ function compile(): void {
   const tsc = join(root, 'node_modules/typescript/bin/tsc')
   const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' })
   if (status !== 0) fail('the sources do not compile')
+}
+
+/**
+ * `Uint8Array` is generic only from TypeScript 5.7 on. These forms mean the same there, and also compile in 5.6.
+ */
+function writeBytesForOlderCompilers(): void {
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
+    if (!file.endsWith('.d.ts')) continue
+    const path = join(dist, file)
+    const text = readFileSync(path, 'utf8')
+      .replaceAll('Uint8Array<ArrayBufferLike>', 'Uint8Array')
+      .replaceAll('Uint8Array<ArrayBuffer>', "ReturnType<Uint8Array['slice']>")
+    writeFileSync(path, text)
+  }
 }
 
 /**
