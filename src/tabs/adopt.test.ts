@@ -19,6 +19,16 @@ const resident: Resident = {
   kill() {},
 }
 
+function locksOfSuspended(peerIds: readonly string[]): LockService {
+  const held = new Set(peerIds.flatMap((peerId) => [identityLockName('room', peerId), awakeLockName('room', peerId)]))
+  const hold: LockService['hold'] = async (name, options) => {
+    if (held.has(name) && !options?.steal) return null
+    held.add(name)
+    return { release: () => void held.delete(name), onlost: null }
+  }
+  return { hold, heldNames: async () => [...held] }
+}
+
 function identitiesOf(peerIds: readonly string[], open: IdentityStore['open']): IdentityStore {
   return {
     browserId: async () => 'browser',
@@ -75,17 +85,11 @@ describe('[L4] residents', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
     const voters = ['locked', 'suspended', 'suspended later']
-    const held = new Set(voters.flatMap((peerId) => [identityLockName('room', peerId), awakeLockName('room', peerId)]))
-    const hold: LockService['hold'] = async (name, options) => {
-      if (held.has(name) && !options?.steal) return null
-      held.add(name)
-      return { release: () => void held.delete(name), onlost: null }
-    }
     const opened: string[] = []
     const started: string[] = []
     const residents = new Residents({
       room: 'room',
-      locks: { hold, heldNames: async () => [...held] },
+      locks: locksOfSuspended(voters),
       identities: identitiesOf(voters, async (peerId) => {
         opened.push(peerId)
         return peerId === 'locked' ? new Promise<never>(() => {}) : new MemoryStorage(new MemoryDisk(), 'n')
@@ -110,5 +114,27 @@ describe('[L4] residents', () => {
     await vi.advanceTimersByTimeAsync(10_000)
     expect(started).toEqual(['suspended', 'suspended later'])
     expect(opened).toEqual(voters)
+  })
+
+  it('[N2] does not take over an identity that its tab has archived while it was asked', async () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const voters = ['archived', 'suspended']
+    const listed = [...voters]
+    const start = vi.fn((_peerId: string) => resident)
+    const residents = new Residents({
+      room: 'room',
+      locks: locksOfSuspended(voters),
+      identities: identitiesOf(listed, async () => new MemoryStorage(new MemoryDisk(), 'n')),
+      clock: systemClock,
+      onDead: () => {},
+      start,
+    })
+    const status = { leader: null, configuration: { ...emptyConfiguration, voters } }
+    void residents.look({ status, unreachableVoters: [], isHeard: () => false }, 5_000)
+    await vi.advanceTimersByTimeAsync(1_000)
+    listed.shift()
+    await vi.advanceTimersByTimeAsync(7_000)
+    expect(start.mock.calls.map(([peerId]) => peerId)).toEqual(['suspended'])
   })
 })

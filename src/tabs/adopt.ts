@@ -190,6 +190,8 @@ export class Residents {
       if (!(await held.take(keptLockName(room, peerId)))) return null
       if (!(await isStandingStill(locks, room, peerId, clock)) || !isSilent(peerId) || this.#closed) return null
       await held.takeAway(identityLockName(room, peerId))
+      // A database without a life was deleted, and its votes with it (F2).
+      if (!(await identities.lastIncarnation(peerId)) || !(await this.#isListed(peerId))) return null
       const storage = await identities.open(peerId)
       await held.take(lifeLockName(peerId, storage.incarnation))
       const taken = { peerId, storage, locks: held }
@@ -258,8 +260,7 @@ export class Residents {
 
   async #takeIn(dead: Dead): Promise<'kept' | 'done'> {
     const { identities } = this.#options
-    // Its history may have ended since it was listed (N2, N3).
-    if (!(await identities.list()).some(({ peerId }) => peerId === dead.peerId)) return 'done'
+    if (!(await this.#isListed(dead.peerId))) return 'done'
     const storage = await identities.open(dead.peerId).catch(() => null)
     // If the disk cannot be opened, the voter stays absent.
     if (!storage) return 'done'
@@ -277,6 +278,11 @@ export class Residents {
     // frees its locks (L2).
     this.#tell(dead)
     return 'kept'
+  }
+
+  /** False if the identity's history has ended since an earlier listing (N2, N3). */
+  async #isListed(peerId: PeerId): Promise<boolean> {
+    return (await this.#options.identities.list()).some((known) => known.peerId === peerId)
   }
 
   /** Returns null on a failure, which is thrown later, so that the other residents still start. */

@@ -7,8 +7,8 @@ const lease = 30_000
 /** The longest takeover, ms. docs/failures.md promises about 8 s. */
 const takeoverWithin = 10_000
 
-/** The only voter of two tabs holds a lock and stops. Resolves when the other tab runs its log. */
-async function takenOver(seed: string) {
+/** The only voter of two tabs holds a lock and stops. */
+async function standingStill(seed: string) {
   const story = new Story(seed, withLease(lease))
   const tabs = await story.open(2)
   await story.pass(6_000)
@@ -16,7 +16,14 @@ async function takenOver(seed: string) {
   const other = tabs.find((tab) => tab !== holder)
   if (!other) throw new Error('two tabs')
   const lock = await story.acquire(holder, 'doc')
+  const { peerId } = holder.page.room
   holder.freeze(10 * lease)
+  return { story, holder, other, lock, peerId }
+}
+
+/** Resolves when the other tab runs the log of the voter that stands still. */
+async function takenOver(seed: string) {
+  const { story, holder, other, lock } = await standingStill(seed)
   await story.until(() => story.sim.leader?.thread === other.page.worker?.thread, takeoverWithin, 'the takeover')
   return { story, holder, other, lock }
 }
@@ -49,4 +56,11 @@ describe('[L2][L4][S4] the lock of a page that stands still is free only after i
     await story.settle(other.page.room.locks.acquire('doc'), lease / 5)
     expect(lock.state).toBe('lost')
   })
+})
+
+it('[F2][L4] no tab votes for a tab that stands still and has lost its database', async () => {
+  const { story, holder, peerId } = await standingStill('deleted')
+  holder.browser.blank(peerId)
+  await story.pass(2 * takeoverWithin)
+  expect(story.sim.hosts.filter(({ self }) => self.resident)).toEqual([])
 })
