@@ -12,10 +12,10 @@ const bugs = plantedBugs.filter(({ within }) => within <= seedsMax)
 describe('a planted bug is caught', () => {
   it.each(bugs.map((bug) => [bug.rule, bug.name, bug.within, bug] as const))(
     '[%s] %s, within %i seeds',
-    async (_rule, _name, within, { surgery, faults = {}, users = {}, shows }) => {
+    async (_rule, _name, within, { surgery, faults = {}, users = {}, shows, besides = [] }) => {
       for (let seed = 1; seed <= within; seed++) {
         const { violation } = await runSeed(seed, { surgery, faults, users })
-        if (!violation) continue
+        if (!violation || besides.includes(violation.rule)) continue
         expect(shows).toContain(violation.rule)
         return
       }

@@ -53,6 +53,8 @@ export interface PlantedBug {
   readonly within: number
   /** The checks that may report it. */
   readonly shows: readonly string[]
+  /** Checks that report a lesser effect of the bug. The search goes on past their seeds. */
+  readonly besides?: readonly string[]
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
@@ -107,8 +109,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     rule: 'S5 R1',
     surgery: { network: selfConfirming },
     faults: { isolate: 60 },
-    within: 100,
+    within: 180,
     shows: ['belief', 'fence', 'linearizability'],
+    // A leader that hears nothing does not step down.
+    besides: ['progress'],
   },
   {
     name: 'frames of earlier lives are believed',
