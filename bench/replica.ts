@@ -1,5 +1,6 @@
 /** Measures the cost of variables that many page loads have set, without a browser or a disk. */
 import { deltaFor } from '../src/replica/delta.js'
+import { meet } from '../src/replica/meeting.js'
 import { encodeMessage, type Message } from '../src/replica/message.js'
 import { findingsOf, firstOutline, nextOutline } from '../src/replica/ranges.js'
 import { apply, emptyReplica, join, printOf, type Replica, stateFor } from '../src/replica/replica.js'
@@ -11,13 +12,13 @@ import { median } from './samples.js'
 
 const runs = 11
 /** Numbers of page loads. Above 4,096, a clock of 0.2.0 drops the oldest authors without a current value. */
-const loads = [1, 1_000, 4_096, 5_000] as const
+const loads = [1, 1_000, 4_096, 20_000] as const
 /** The length of the library's author ids, in code units. */
 const authorLength = 17
 const value = new TextEncoder().encode('Untitled 42')
 const begun = Date.now()
 
-const present = { apply, emptyReplica, encodeMessage, join, printOf, stateFor }
+const present = { apply, emptyReplica, encodeMessage, join, meet, printOf, stateFor }
 type Code = typeof present
 /** The questions and answers by which the asker gets what the answerer has, in their order. */
 type Comparison = (asker: Replica, answerer: Replica) => Message[]
@@ -48,7 +49,7 @@ function set(code: Code, replica: Replica, load: number, name: string, replaced:
   return `${author}:1`
 }
 
-function ms(run: () => void): string {
+function ms(run: () => unknown): string {
   const samples = Array.from({ length: runs }, () => {
     const begun = performance.now()
     run()
@@ -84,12 +85,22 @@ function row(
     String(messages.length / 2),
     ms(() => bytes(compare(behind, ahead))),
     bytes(compare(code.emptyReplica(), ahead)),
+    ms(() => [code.printOf(ahead), code.meet(ahead, behind, [])]),
   ]
   return { cells, inAll }
 }
 
 function measure(code: Code, compare: Comparison): Pick<Part, 'tables' | 'growth'> {
-  const head = ['they set', 'asked', 'answered', 'in all', 'round trips', 'computing, ms', 'to a new browser']
+  const head = [
+    'they set',
+    'asked',
+    'answered',
+    'in all',
+    'round trips',
+    'computing, ms',
+    'to a new browser',
+    'saving, ms',
+  ]
   const same = loads.map((count) => ({ count, ...row(code, compare, 'the same variable', count, () => 'title') }))
   const own = loads.slice(1, 3).map((count) => row(code, compare, 'one of its own', count, (load) => `item ${load}`))
   const points = same.map(({ count, inAll }) => [count, inAll] as const)
@@ -104,6 +115,10 @@ export async function benchReplica(release: Release | null): Promise<Part> {
   const title = 'two replicas that differ in one value, after page loads that have each set a short text: bytes'
   const part = { id: 'replica', title, rows: [], notes: [], problems: [], ...measure(present, byRanges) }
   if (release !== '0.2.0') return part
-  const code = await importRelease<Code>(release, ['src/replica/replica.ts', 'src/replica/message.ts'])
+  const code = await importRelease<Code>(release, [
+    'src/replica/replica.ts',
+    'src/replica/message.ts',
+    'src/replica/meeting.ts',
+  ])
   return { ...part, ...beside(part, release, measure(code, byClocks(code))) }
 }

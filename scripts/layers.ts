@@ -105,7 +105,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'storage, in a directory',
     files: ['storage/lmdb/**'],
-    may: ['storage/journal.ts', 'storage/new-identity.ts', 'shared/**'],
+    may: ['storage/journal.ts', 'storage/new-identity.ts', 'storage/variables.ts', 'shared/**'],
     mayTypes: ['raft/**', ...contracts],
     packages: ['lmdb', 'node:'],
   },

@@ -1,23 +1,30 @@
-import type { Author, Batch, Dot } from './batch.js'
+import { type Author, authorOf, type Batch, type Dot } from './batch.js'
 import { detached } from './gaps.js'
 import {
   apply,
   hasSeen,
   hasSeenBatch,
   join,
-  printOf,
+  printWith,
   type Replica,
+  type Seen,
   type State,
   stateFor,
+  sumsOf,
   type Version,
 } from './replica.js'
 import { replaceUnread } from './unread.js'
 
 /** The result of merging a peer's replica with its browser's disk. */
 export interface Meeting {
-  /** The new state of the disk. Null: the value is on the disk and was not read. */
+  /**
+   * The new state of the disk. Its clock leaves out authors without a version or tip on whom disk and
+   * replica agree. Null: the value is on the disk and was not read.
+   */
   readonly next: State
+  /** The fingerprints of the whole state of the disk, after and before. */
   readonly print: number
+  printBefore(): number
   /** Versions whose values only the disk has. */
   readonly missing: readonly Dot[]
 }
@@ -27,7 +34,13 @@ export interface Meeting {
  * peer has. Compares with the whole state of the disk, since another tab may have stored updates
  * that this one has not seen, or may have replaced them.
  */
-export function meet(mine: Replica, there: State, left: readonly Batch[]): Meeting {
+export function meet(whole: Replica, disk: State, left: readonly Batch[]): Meeting {
+  // A leftover may refer to any author. And if most authors have a version, few can be left out.
+  const authors = left.length > 0 || whole.clock.size <= 2 * whole.versions.size ? null : authorsAtStake(whole, disk)
+  const mine = authors ? { ...whole, clock: entriesOf(whole.clock, authors) } : whole
+  const there = authors ? { ...disk, clock: entriesOf(disk.clock, authors) } : disk
+  const [all, part] = [sumsOf(whole.clock), sumsOf(mine.clock)]
+  const rest = { high: all.high - part.high, low: all.low - part.low }
   const next: Replica<Version | null> = {
     clock: new Map(there.clock),
     tips: new Set(there.tips),
@@ -49,7 +62,32 @@ export function meet(mine: Replica, there: State, left: readonly Batch[]): Meeti
   }
   join(next, stateFor(mine, next.clock))
   const missing = [...next.versions].flatMap(([dot, version]) => (version || hasSeen(mine.clock, dot) ? [] : [dot]))
-  return { next, print: printOf(next), missing }
+  return { next, print: printWith(next, rest), printBefore: () => printWith(there, rest), missing }
+}
+
+/** The authors whose entries differ, or who have a version or a tip. An old room has thousands of others. */
+function authorsAtStake(mine: State, there: State): Set<Author> {
+  const authors = new Set<Author>()
+  let shared = 0
+  mine.clock.forEach((seen, author) => {
+    const theirs = there.clock.get(author)
+    if (theirs) shared += 1
+    if (theirs?.number !== seen.number || theirs.at !== seen.at) authors.add(author)
+  })
+  if (shared < there.clock.size)
+    for (const author of there.clock.keys()) if (!mine.clock.has(author)) authors.add(author)
+  for (const { tips, versions } of [mine, there])
+    for (const dots of [tips, versions]) for (const dot of dots.keys()) authors.add(authorOf(dot))
+  return authors
+}
+
+function entriesOf(clock: State['clock'], authors: ReadonlySet<Author>): Map<Author, Seen> {
+  const entries = new Map<Author, Seen>()
+  for (const author of authors) {
+    const seen = clock.get(author)
+    if (seen) entries.set(author, seen)
+  }
+  return entries
 }
 
 /**

@@ -43,7 +43,7 @@ export interface Replica<V = Version> extends State<V> {
 }
 
 export function emptyReplica<V = Version>(): Replica<V> {
-  return { clock: new Map(), tips: new Set(), versions: new Map() }
+  return { clock: new SummedClock(), tips: new Set(), versions: new Map() }
 }
 
 export function hasSeen(clock: State['clock'], dot: Dot): boolean {
@@ -137,25 +137,71 @@ export function hashesOf(author: Author, seen: Seen): Hashes {
   return hashes
 }
 
-/**
- * A fingerprint of the state: equal for equal replicas. Two different ones have the same in one
- * case of 2^53.
- */
-export function printOf({ clock, tips, versions }: State<unknown>): number {
-  let [high, low] = [0, 0]
-  const add = (text: string) => {
-    high += hashOf(text)
-    low += hashOf(text, lowStart)
+/** Sums of hashes, so that the order of the items does not matter. */
+export interface Sums {
+  readonly high: number
+  readonly low: number
+}
+
+/** A clock that keeps the sums of its entries, so that a fingerprint takes no longer in an old room. */
+class SummedClock extends Map<Author, Seen> {
+  #high = 0
+  #low = 0
+
+  get sums(): Sums {
+    return { high: this.#high, low: this.#low }
   }
-  // Adds up the hashes, so that the order does not matter.
+
+  override set(author: Author, seen: Seen): this {
+    this.#count(author, -1)
+    super.set(author, seen)
+    this.#count(author, 1)
+    return this
+  }
+
+  override delete(author: Author): boolean {
+    this.#count(author, -1)
+    return super.delete(author)
+  }
+
+  #count(author: Author, sign: 1 | -1): void {
+    const seen = this.get(author)
+    if (!seen) return
+    const { high, low } = hashesOf(author, seen)
+    this.#high += sign * high
+    this.#low += sign * low
+  }
+}
+
+export function sumsOf(clock: State['clock']): Sums {
+  if (clock instanceof SummedClock) return clock.sums
+  let [high, low] = [0, 0]
   for (const [author, seen] of clock) {
     const hashes = hashesOf(author, seen)
     high += hashes.high
     low += hashes.low
   }
+  return { high, low }
+}
+
+/**
+ * A fingerprint of the state: equal for equal replicas. Two different ones have the same in one
+ * case of 2^53.
+ */
+export function printOf(state: State<unknown>): number {
+  return printWith(state, { high: 0, low: 0 })
+}
+
+/** The fingerprint of a state whose clock has further entries with the sums `rest`. */
+export function printWith({ clock, tips, versions }: State<unknown>, rest: Sums): number {
+  let { high, low } = sumsOf(clock)
+  const add = (text: string) => {
+    high += hashOf(text)
+    low += hashOf(text, lowStart)
+  }
   for (const dot of tips) add(`t${dot}`)
   for (const dot of versions.keys()) add(`v${dot}`)
-  return (high % 2 ** 21) * 2 ** 32 + (low % 2 ** 32)
+  return ((high + rest.high) % 2 ** 21) * 2 ** 32 + ((low + rest.low) % 2 ** 32)
 }
 
 /**

@@ -2,11 +2,25 @@ import { type DBSchema, type IDBPDatabase, type IDBPTransaction, unwrap } from '
 import { variablesName } from '../shared/life.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { openDatabase, watchConnection } from './open.js'
-import type { Exchanged, StoredReplica, StoredVersion, VariableStorage, Visitor } from './variables.js'
+import {
+  advance,
+  type Exchanged,
+  type KnownReplica,
+  type Meeting,
+  type StoredReplica,
+  type StoredVersion,
+  type VariableStorage,
+  type Visitor,
+} from './variables.js'
+
+interface Summary {
+  readonly print: number
+  readonly tips: ReadonlySet<string>
+}
 
 interface Schema extends DBSchema {
   /** The fingerprint of the whole state. It shows a tab that another one has written. */
-  summary: { key: 'now'; value: { readonly print: number; readonly tips: ReadonlySet<string> } }
+  summary: { key: 'now'; value: Summary }
   /** By author. */
   clock: { key: string; value: { readonly number: number; readonly at: number } }
   /** By dot. */
@@ -25,7 +39,7 @@ const schemaVersion = 1
 export class IndexedDbVariables implements VariableStorage {
   readonly #database: IDBPDatabase<Schema>
   /** The state as this tab left it. It is valid while the fingerprint on the disk is the same. */
-  #known: { readonly print: number; readonly there: StoredReplica } | null = null
+  #known: { readonly print: number; readonly there: KnownReplica } | null = null
   /** Set by the first failure. Every later exchange fails too. */
   #failure: StorageFault | null = null
   #lost: StorageFault | null = null
@@ -110,20 +124,55 @@ export class IndexedDbVariables implements VariableStorage {
   async #meet(transaction: Transaction, visitor: Visitor): Promise<Exchanged | null> {
     const summary = await transaction.objectStore('summary').get('now')
     if (summary && summary.print === visitor.print()) return null
-    const known = this.#known?.print === summary?.print ? this.#known : null
-    const there = known?.there ?? (await readAll(transaction, summary?.tips))
-    const { next, print, missing } = visitor.meet(there)
+    const [there, { next, print, missing }] = await this.#show(transaction, summary, visitor)
     if (summary?.print !== print) write(unwrap(transaction), there, next, print)
     const read = new Map<string, StoredVersion>()
     for (const [dot, version] of await readVersions(transaction, missing)) if (version) read.set(dot, version)
     // If the transaction fails, this storage ends, and what it remembers is not used any more.
-    this.#known = { print, there: next }
+    this.#known = { print, there: advance(there, next) }
     return { next, read }
+  }
+
+  /** Shows the visitor the state of the disk. Reads as little of the clock as gives the stored fingerprint. */
+  async #show(
+    transaction: Transaction,
+    summary: Summary | undefined,
+    visitor: Visitor,
+  ): Promise<[KnownReplica, Meeting]> {
+    const known = this.#known
+    if (known && summary) {
+      const there =
+        known.print === summary.print ? known.there : await readChanges(transaction, known.there, summary.tips)
+      const meeting = visitor.meet(there)
+      if (there === known.there || meeting.printBefore() === summary.print) return [there, meeting]
+    }
+    const there = await readAll(transaction, summary?.tips)
+    return [there, visitor.meet(there)]
   }
 }
 
+/**
+ * Brings `known` up to date after a write of another tab. Reads only the authors of the tips and of
+ * changed versions, so it may miss one whose updates came and were all replaced meanwhile.
+ */
+async function readChanges(
+  transaction: Transaction,
+  known: KnownReplica,
+  tips: ReadonlySet<string>,
+): Promise<KnownReplica> {
+  const dots = await transaction.objectStore('versions').getAllKeys()
+  const there = { clock: known.clock, tips, versions: new Map(dots.map((dot) => [dot, null])) }
+  const added = dots.filter((dot) => !known.versions.has(dot))
+  const gone = [...known.versions.keys()].filter((dot) => !there.versions.has(dot))
+  const authors = new Set([...known.tips, ...tips, ...added, ...gone].map((dot) => dot.slice(0, dot.lastIndexOf(':'))))
+  const clock = transaction.objectStore('clock')
+  const entries = await Promise.all([...authors].map(async (author) => [author, await clock.get(author)] as const))
+  for (const [author, seen] of entries) if (seen) there.clock.set(author, seen)
+  return there
+}
+
 /** Reads everything except the values. */
-async function readAll(transaction: Transaction, tips: ReadonlySet<string> = new Set()): Promise<StoredReplica> {
+async function readAll(transaction: Transaction, tips: ReadonlySet<string> = new Set()): Promise<KnownReplica> {
   const clock = transaction.objectStore('clock')
   const [authors, seen, dots] = await Promise.all([
     clock.getAllKeys(),
@@ -160,7 +209,6 @@ function abort(transaction: Transaction): void {
 function write(transaction: IDBTransaction, there: StoredReplica, next: StoredReplica, print: number): void {
   const clock = transaction.objectStore('clock')
   for (const [author, seen] of next.clock) if (there.clock.get(author) !== seen) clock.put(seen, author)
-  for (const author of there.clock.keys()) if (!next.clock.has(author)) clock.delete(author)
   const versions = transaction.objectStore('versions')
   for (const [dot, version] of next.versions) if (!there.versions.has(dot)) versions.put(version, dot)
   for (const dot of there.versions.keys()) if (!next.versions.has(dot)) versions.delete(dot)

@@ -1,10 +1,17 @@
-import type { Exchanged, StoredReplica, StoredVersion, VariableStorage, Visitor } from './variables.js'
+import {
+  advance,
+  type Exchanged,
+  type KnownReplica,
+  type StoredVersion,
+  type VariableStorage,
+  type Visitor,
+} from './variables.js'
 
 /**
  * Variables in memory, which end with this object. In tests it stands for the disk of a browser.
  */
 export class MemoryVariables implements VariableStorage {
-  #there: StoredReplica = { clock: new Map(), tips: new Set(), versions: new Map() }
+  #there: KnownReplica = { clock: new Map(), tips: new Set(), versions: new Map() }
   readonly #values = new Map<string, StoredVersion>()
   #print: number | null = null
   readonly #turns = new Map<string, number>()
@@ -14,7 +21,10 @@ export class MemoryVariables implements VariableStorage {
     const { next, print, missing } = visitor.meet(this.#there)
     for (const dot of this.#values.keys()) if (!next.versions.has(dot)) this.#values.delete(dot)
     for (const [dot, version] of next.versions) if (version) this.#values.set(dot, version)
-    this.#there = { ...next, versions: new Map([...next.versions.keys()].map((dot) => [dot, null])) }
+    this.#there = {
+      ...advance(this.#there, next),
+      versions: new Map([...next.versions.keys()].map((dot) => [dot, null])),
+    }
     this.#print = print
     const read = missing.flatMap((dot) => {
       const version = this.#values.get(dot)

@@ -12,22 +12,41 @@ export interface StoredVersion {
   readonly value: Uint8Array
 }
 
+/** Like `Seen` in `src/replica`. */
+export interface StoredSeen {
+  readonly number: number
+  readonly at: number
+}
+
 /** Like `State` in `src/replica`. */
 export interface StoredReplica {
-  readonly clock: ReadonlyMap<string, { readonly number: number; readonly at: number }>
+  readonly clock: ReadonlyMap<string, StoredSeen>
   readonly tips: ReadonlySet<string>
   /** Null: the value is on the disk and was not read. */
   readonly versions: ReadonlyMap<string, StoredVersion | null>
 }
 
+/** What a storage remembers of the disk. It changes the clock in place, since that may have thousands of entries. */
+export interface KnownReplica extends StoredReplica {
+  readonly clock: Map<string, StoredSeen>
+}
+
+/** The state of the disk after a meeting. Reuses the clock of `there`. */
+export function advance({ clock }: KnownReplica, next: StoredReplica): KnownReplica {
+  for (const [author, seen] of next.clock) clock.set(author, seen)
+  return { ...next, clock }
+}
+
 /** The result of merging a tab's state with that of the disk. */
 export interface Meeting {
   /**
-   * The new state of the disk. Entries of the clock that have not changed are the same objects as
-   * before.
+   * The new state of the disk. Entries of the clock that have not changed are left out, or are the
+   * same objects as before.
    */
   readonly next: StoredReplica
   readonly print: number
+  /** The fingerprint of the state that the visitor was given. */
+  printBefore(): number
   /** The versions whose values the tab does not have. */
   readonly missing: readonly string[]
 }
@@ -42,10 +61,12 @@ export interface Visitor {
    * exchange in any case.
    */
   print(): number | null
+  /** May be called twice. The last result counts. */
   meet(there: StoredReplica): Meeting
 }
 
 export interface Exchanged {
+  /** As in the `Meeting`. */
   readonly next: StoredReplica
   /** The values that the tab did not have. */
   readonly read: ReadonlyMap<string, StoredVersion>

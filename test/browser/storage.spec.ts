@@ -42,6 +42,10 @@ test('contract of variables: IndexedDB', async ({ pages }) => {
   }
 })
 
+test('[V1] tabs that write variables in turns read the whole clock once each', async ({ pages: [page] }) => {
+  expect(await page.evaluate(() => window.storagePage.clockReadsInTurns())).toBe(2)
+})
+
 test('[F3] two tabs on one database: the older one is refused from then on', async ({ pages }) => {
   const [older, younger] = pages
   expect(await older.evaluate(() => window.storagePage.open('shared', 'older'))).toBe(1)

@@ -13,7 +13,7 @@ export interface VariablesDisk {
 }
 
 /** A tab without a page: its replica, and its connection to the disk. */
-class Tab {
+export class Tab {
   readonly replica: Replica = emptyReplica()
   readonly #storage: VariableStorage
   /** How often it found the disk other than itself, and how many values it has read. */
@@ -30,8 +30,8 @@ class Tab {
     return tab
   }
 
-  /** `left`: by a page that has ended. */
-  async exchange(left: readonly Batch[] = []): Promise<void> {
+  /** `left`: by a page that has ended. False if the disk had the tab's fingerprint. */
+  async exchange(left: readonly Batch[] = []): Promise<boolean> {
     const exchanged = await this.#storage.exchange({
       print: () => (left.length > 0 ? null : printOf(this.replica)),
       meet: (there) => {
@@ -39,9 +39,10 @@ class Tab {
         return meet(this.replica, there, left)
       },
     })
-    if (!exchanged) return
+    if (!exchanged) return false
     this.read += exchanged.read.size
     join(this.replica, stateOfDisk(exchanged.next, exchanged.read))
+    return true
   }
 
   close(): void {
@@ -126,6 +127,24 @@ export const variablesCases: readonly VariablesCase[] = [
       await b.exchange()
       await a.exchange()
       equal([a.read, b.read], [1, 2])
+    },
+  },
+  {
+    title: 'a tab learns of an author whose updates another tab has stored and replaced since',
+    async run(disk) {
+      const [a, b] = [await Tab.open(disk), await Tab.open(disk)]
+      const ann = new Writer('ann')
+      ann.set(a.replica, { x: '1' }, 5)
+      for (const tab of [a, b]) await tab.exchange()
+      new Writer('passing').set(b.replica, { x: '2' }, 6)
+      new Writer('bob').set(b.replica, { x: '3' }, 7)
+      await b.exchange()
+      ann.set(a.replica, { y: '1' }, 8)
+      for (const tab of [a, b]) await tab.exchange()
+      const other = await Tab.open(disk)
+      equal([...a.replica.clock.keys()].sort(), ['ann', 'bob', 'passing'])
+      equal([contentOf(b.replica), contentOf(other.replica)], [contentOf(a.replica), contentOf(a.replica)])
+      equal(await other.exchange(), false)
     },
   },
   {

@@ -1,5 +1,5 @@
 /** Rooms that thousands of pages have written in, also beside workers of 0.2.0. */
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { meet } from '../../src/replica/meeting.js'
 import { emptyReplica, printOf, type Replica } from '../../src/replica/replica.js'
 import { valuesOf, Writer } from '../../src/replica/test-replicas.js'
@@ -47,6 +47,16 @@ async function twoOf(disk: MemoryVariables, options: Options = {}): Promise<[Roo
   const browsers = [new Browser(room, await copyOf(disk)), new Browser(room, disk)] as const
   return [room, await open(browsers[0], options.released !== undefined), await open(browsers[1])]
 }
+
+it('[V1] a write to the disk of an old room handles only the authors that take part', async () => {
+  const disk = await agedDisk(4_096, () => 'x')
+  const [, tab] = await twoOf(disk)
+  const exchange = vi.spyOn(tab.browser.disk, 'exchange')
+  await set(tab, 'x', 'new')
+  const [first] = await Promise.all(exchange.mock.results.map(({ value }) => value))
+  expect(first.next.clock.size).toBe(2)
+  expect(printOf(tab.browser.stored)).toBe(printOf(tab.replica))
+})
 
 describe('[V2] an author', () => {
   it('is continued by each reload, also by those that close before the worker has saved or that set nothing', async () => {

@@ -10,7 +10,7 @@ import type { Lane } from '../../src/network/link.js'
 import type { Batch, Dot } from '../../src/replica/batch.js'
 import { meet, stateOfDisk } from '../../src/replica/meeting.js'
 import { decodeMessage, type Message } from '../../src/replica/message.js'
-import { emptyReplica, join, type Replica } from '../../src/replica/replica.js'
+import { emptyReplica, join, printOf, type Replica } from '../../src/replica/replica.js'
 import type { Clock } from '../../src/shared/instant.js'
 import { World } from '../../src/simulation/world.js'
 import { MemoryVariables } from '../../src/storage/memory-variables.js'
@@ -152,10 +152,22 @@ export class Browser {
         world.after(writeMs * world.prng.between(0.5, 1.5), `disk of ${tab.id}`, () => {
           // A transaction of a tab that is gone is whole or nothing.
           if (disk !== this.disk || (!tab.isAlive && world.prng.chance(0.5))) return
-          void disk.exchange(visitor).then((exchanged) => {
+          let stored = this.stored
+          const meetWhole: Visitor['meet'] = (there) => {
+            const meeting = visitor.meet(there)
+            const { next } = meeting
+            // The storage of 0.2.0 deletes the authors that its worker has forgotten.
+            const clock = there.clock as Map<string, unknown>
+            if (tab.isOld) for (const author of clock.keys()) if (!next.clock.has(author)) clock.delete(author)
+            stored = { ...next, clock: new Map([...there.clock, ...next.clock]) }
+            if (!tab.isOld && printOf(stored) !== meeting.print)
+              world.convict('disk', `${this.id} stores a wrong fingerprint`)
+            return meeting
+          }
+          void disk.exchange({ ...visitor, meet: meetWhole }).then((exchanged) => {
             if (exchanged) {
-              this.room.judge.stored(this, exchanged.next)
-              this.stored = exchanged.next
+              this.room.judge.stored(this, stored)
+              this.stored = stored
             }
             if (tab.isAlive) resolve(exchanged)
           })

@@ -1,6 +1,14 @@
 /** A room's variables in a directory: a `summary`, the `clock` and the next `turn` by author, and each `version` by its dot. */
 import { StorageFault } from '../../shared/storage-fault.js'
-import type { Exchanged, StoredReplica, StoredVersion, VariableStorage, Visitor } from '../variables.js'
+import {
+  advance,
+  type Exchanged,
+  type KnownReplica,
+  type StoredReplica,
+  type StoredVersion,
+  type VariableStorage,
+  type Visitor,
+} from '../variables.js'
 import type { Directory } from './directory.js'
 import { roomKeyOf } from './identities.js'
 import { type Key, keyPartOf, type Records } from './records.js'
@@ -17,7 +25,7 @@ export class LmdbVariables implements VariableStorage {
   readonly #directory: Directory
   readonly #key: Key
   /** The state as this object left it. It is valid while the fingerprint on the disk is the same. */
-  #known: { readonly print: number; readonly there: StoredReplica } | null = null
+  #known: { readonly print: number; readonly there: KnownReplica } | null = null
   /** Set by the first failure. Every later exchange fails too. */
   #failure: unknown = null
 
@@ -65,11 +73,11 @@ export class LmdbVariables implements VariableStorage {
       const version = next.versions.get(dot) ?? records.get<Named<StoredVersion>>(this.#keyOf('version', dot))?.[1]
       if (version) read.set(dot, version)
     }
-    this.#known = { print, there: next }
+    this.#known = { print, there: advance(there, next) }
     return { next, read }
   }
 
-  #readAll(records: Records, tips: ReadonlySet<string> = new Set()): StoredReplica {
+  #readAll(records: Records, tips: ReadonlySet<string> = new Set()): KnownReplica {
     const clock = records.list<Named<{ number: number; at: number }>>([...this.#key, 'clock'])
     const versions = records.list<Named<StoredVersion>>([...this.#key, 'version'])
     return {
@@ -82,7 +90,6 @@ export class LmdbVariables implements VariableStorage {
   #write(records: Records, there: StoredReplica, next: StoredReplica, print: number): void {
     for (const [author, seen] of next.clock)
       if (there.clock.get(author) !== seen) records.put(this.#keyOf('clock', author), [author, seen])
-    for (const author of there.clock.keys()) if (!next.clock.has(author)) records.delete(this.#keyOf('clock', author))
     for (const [dot, version] of next.versions)
       if (!there.versions.has(dot)) records.put(this.#keyOf('version', dot), [dot, version])
     for (const dot of there.versions.keys()) if (!next.versions.has(dot)) records.delete(this.#keyOf('version', dot))

@@ -1,12 +1,13 @@
 /** A page that runs the contract of storages on real databases, and lends its own to the tests. */
 
 import { openDB } from 'idb'
+import { Writer } from '../../../src/replica/test-replicas.js'
 import { Identities } from '../../../src/storage/identities.js'
 import { IndexedDbStorage } from '../../../src/storage/indexeddb.js'
 import { IndexedDbVariables } from '../../../src/storage/indexeddb-variables.js'
 import type { Storage, StoredGroup } from '../../../src/storage/storage.js'
 import { storageCases } from '../../contract/storage-cases.js'
-import { variablesCases } from '../../contract/variables-cases.js'
+import { Tab, variablesCases } from '../../contract/variables-cases.js'
 
 const storages = new Map<string, Storage>()
 let runs = 0
@@ -51,6 +52,28 @@ const storagePage = {
       return String(error)
     } finally {
       for (const storage of opened) storage.close()
+    }
+  },
+  /** How often two tabs that write variables in turns read the whole clock. */
+  async clockReadsInTurns(): Promise<number> {
+    const disk = { open: () => IndexedDbVariables.open(`turns ${performance.timeOrigin}`) }
+    const { getAll } = IDBObjectStore.prototype
+    let reads = 0
+    IDBObjectStore.prototype.getAll = function (...args) {
+      reads += 1
+      return getAll.apply(this, args)
+    }
+    const tabs = [await Tab.open(disk), await Tab.open(disk)].map((tab, i) => ({ tab, writer: new Writer(`tab ${i}`) }))
+    try {
+      for (let turn = 0; turn < 10; turn++)
+        for (const { tab, writer } of tabs) {
+          writer.set(tab.replica, { shared: `${turn}`, [writer.author]: turn % 2 ? null : 'own' }, turn)
+          await tab.exchange()
+        }
+      return reads
+    } finally {
+      IDBObjectStore.prototype.getAll = getAll
+      for (const { tab } of tabs) tab.close()
     }
   },
   async open(name: string, nonce: string): Promise<number> {
