@@ -172,13 +172,13 @@ export class Meadow {
     return tab
   }
 
-  /** That many tabs, and as many votes as are wanted of them (M4). Those that are there stay, and hold nothing. */
+  /** At least that many tabs, and as many votes as are wanted of them (M4). Those that are there stay, and hold nothing. */
   async openAll(count: number): Promise<Tab[]> {
     const tabs = this.tabs.filter(({ isGone }) => !isGone)
     for (const tab of tabs) await tab.joinAgain()
     while (tabs.length < count) tabs.push(await this.open())
-    const isPair = count === 2 && this.meeting !== 'one browser'
-    const wanted = count % 2 === 1 || isPair ? count : count - 1
+    const isPair = tabs.length === 2 && this.meeting !== 'one browser'
+    const wanted = tabs.length % 2 === 1 || isPair ? tabs.length : tabs.length - 1
     for (const tab of tabs)
       await until(`${wanted} voters, all of them there`, async () => {
         const { voters } = await tab.metrics()

@@ -72,7 +72,7 @@ test('errors in a tab: what the platform throws, and the limits of the room', as
   const names = await tab.page.evaluate(async () => {
     const { room } = window.kit
     const semaphore = room.semaphore('seats', { permits: 3 })
-    const counter = room.counter('visits')
+    const counter = room.counter('full')
     await counter.add(Number.MAX_SAFE_INTEGER)
     const held = await semaphore.acquire(3)
     const outcomes = [

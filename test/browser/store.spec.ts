@@ -111,8 +111,9 @@ for (const how of ['close', 'crash'] as const) {
   test(
     `[S3] an ephemeral key is gone after ${how}, and a watch is told`,
     unless(how === 'crash'),
-    async ({ share }) => {
-      const meadow = await share('one browser', { timing: { lease: 2_000 } })
+    async ({ meet }) => {
+      // Tabs of its own: `follow` keeps what a tab was told before.
+      const meadow = await meet('one browser', { timing: { lease: 2_000 } })
       const [reader, , goes] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
       await follow(reader, 'here/')
       await goes.page.evaluate(async () => {
