@@ -2,7 +2,7 @@ import type { BrowserContext, Page } from '@playwright/test'
 import decodeQR from 'qr/decode.js'
 import { newFragment } from '../../demo/frame/room-link.js'
 import { enter, expect, smallTargets, test } from './demo.js'
-import { unless } from './kit.js'
+import { more, unless } from './kit.js'
 
 /** A page in each of two browsers, both of which vote. */
 async function enterBoth(contexts: readonly [BrowserContext, BrowserContext], demo: string): Promise<[Page, Page]> {
@@ -219,3 +219,21 @@ async function write(page: Page, number: number, text: string): Promise<void> {
 async function nameOf(page: Page): Promise<string> {
   return (await page.locator('#me .chip-name').textContent()) ?? ''
 }
+
+test(
+  'a page whose worker is crashed by the button loses its paragraph, and edits again',
+  more,
+  async ({ context, demo }) => {
+    const [a, b] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
+    await a.getByTestId('edit-1').click()
+    await a.getByTestId('input-1').fill('Before the crash.')
+    await expect(b.getByTestId('text-1')).toHaveText('Before the crash.')
+    await b.getByTestId('edit-1').click()
+    await a.getByTestId('end-worker').click()
+    await b.getByTestId('input-1').fill('After the crash.')
+    await expect(a.getByTestId('text-1')).toHaveText('After the crash.')
+    await a.getByTestId('edit-2').click()
+    await a.getByTestId('input-2').fill('With a new worker.')
+    await expect(b.getByTestId('text-2')).toHaveText('With a new worker.')
+  },
+)

@@ -108,29 +108,25 @@ test('[S10] a watch that is resumed over a reload has no gap, while another tab 
 })
 
 for (const how of ['close', 'crash'] as const) {
-  test(
-    `[S3] an ephemeral key is gone after ${how}, and a watch is told`,
-    unless(how === 'crash'),
-    async ({ meet }) => {
-      // Tabs of its own: `follow` keeps what a tab was told before.
-      const meadow = await meet('one browser', { timing: { lease: 2_000 } })
-      const [reader, , goes] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
-      await follow(reader, 'here/')
-      await goes.page.evaluate(async () => {
-        const { store } = window.kit.room
-        await store.set('here/one', 1, { ephemeral: true })
-        await store.transact({ then: [{ set: 'here/two', value: 2, ephemeral: true }] })
-      })
-      const shown = () =>
-        reader.page.evaluate(async () => (await window.kit.room.store.entries('here/')).map((e) => e.key))
-      expect(await shown()).toEqual(['here/one', 'here/two'])
-      await (how === 'close' ? goes.close() : goes.crash())
-      await until('their end', async () => (await toldTo(reader)).length === 4)
-      const gone = ['delete here/one undefined', 'delete here/two undefined']
-      expect(await toldTo(reader)).toEqual(['set here/one 1', 'set here/two 2', ...gone])
-      expect(await shown()).toEqual([])
-    },
-  )
+  test(`[S3] an ephemeral key is gone after ${how}, and a watch is told`, unless(how === 'crash'), async ({ meet }) => {
+    // Tabs of its own: `follow` keeps what a tab was told before.
+    const meadow = await meet('one browser', { timing: { lease: 2_000 } })
+    const [reader, , goes] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
+    await follow(reader, 'here/')
+    await goes.page.evaluate(async () => {
+      const { store } = window.kit.room
+      await store.set('here/one', 1, { ephemeral: true })
+      await store.transact({ then: [{ set: 'here/two', value: 2, ephemeral: true }] })
+    })
+    const shown = () =>
+      reader.page.evaluate(async () => (await window.kit.room.store.entries('here/')).map((e) => e.key))
+    expect(await shown()).toEqual(['here/one', 'here/two'])
+    await (how === 'close' ? goes.close() : goes.crash())
+    await until('their end', async () => (await toldTo(reader)).length === 4)
+    const gone = ['delete here/one undefined', 'delete here/two undefined']
+    expect(await toldTo(reader)).toEqual(['set here/one 1', 'set here/two 2', ...gone])
+    expect(await shown()).toEqual([])
+  })
 }
 
 test('[T2] a transaction under a fence that is stale is refused whole', async ({ share }) => {
