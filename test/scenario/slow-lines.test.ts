@@ -36,11 +36,11 @@ function alarmsOf(tabs: readonly SimTab[]): string[] {
 }
 
 /** Fills a room, and lets a newcomer with a slow line and that protocol begin to load it. */
-async function arrive(kind: Kind, { speaks = protocol, browsers = [1, 1] } = {}) {
+async function arrive(kind: Kind, { speaks = protocol, browsers = [1, 1], delay = 20 } = {}) {
   let spoken = protocol
   const story = new Story(`slow line, ${kind}`, {
     registrar: true,
-    weather: { ...fairWeather, remoteDelay: 20 },
+    weather: { ...fairWeather, remoteDelay: delay },
     settings: { ...defaultSettings, limits: { ...defaultLimits, snapshotEvery: 300 } },
     surgery: { abilities: () => ({ protocol: spoken }) },
   })
@@ -120,3 +120,15 @@ describe('a newcomer on a slow line', () => {
     expect(alarms).toEqual([])
   })
 })
+
+it.each([150, 300])(
+  '[M5] a newcomer %i ms from the room keeps its leader while a snapshot fills its line',
+  async (delay) => {
+    const { newcomer, finish } = await arrive('snapshot', { delay })
+    const leaders: unknown[] = []
+    const { room } = newcomer.page
+    room.addEventListener('leaderchange', () => leaders.push(room.leader))
+    await finish()
+    expect(leaders).toHaveLength(1)
+  },
+)

@@ -65,9 +65,11 @@ export class TimeOuts {
     this.#need = need
   }
 
-  /** The times that this peer needs now for its own links and stalls. */
-  timing(floor: Timing, configuration: Configuration, now: number): RaftTiming {
-    const needed = Math.max(this.#needed(configuration), this.stalls.need(now))
+  /** The times that this peer needs now for its own links and stalls. A newcomer knows no voter but its `leader`. */
+  timing(floor: Timing, configuration: Configuration, now: number, leader: PeerId | null = null): RaftTiming {
+    const isNewcomer = configuration.voters.length === 0 && leader !== null
+    const links = isNewcomer ? (this.#need(leader) ?? 0) : this.#needed(configuration)
+    const needed = Math.max(links, this.stalls.need(now))
     this.#follow(Math.max(1, Math.min(patienceMax, needed) / floor.electionMin), now)
     return scaled(floor, this.#factor)
   }

@@ -69,7 +69,7 @@ export class HostTiming {
     }
     if (this.#now - this.#reviewedAt >= reviewEvery) {
       this.#reviewedAt = this.#now
-      this.#awake = this.#timeOuts.timing(this.#timing, raft.configuration, this.#now)
+      this.#awake = this.#timeOuts.timing(this.#timing, raft.configuration, this.#now, leader)
     }
     this.idle.review(this.#awake.electionTicksMax)
     const learnerRounds = turnsOf(raft.configuration.learners.length)
