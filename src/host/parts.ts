@@ -3,7 +3,6 @@
  * What it needs of a later one, it gets as a function, which it may not call while it is created.
  */
 
-import { peersAtBarriers } from '../machine/barrier/view.js'
 import type { MachineState } from '../machine/machine.js'
 import { defaultSettings } from '../machine/settings.js'
 import type { Network } from '../network/link.js'
@@ -26,8 +25,7 @@ import { Leadership } from './leader/leadership.js'
 import { LifeProof } from './log/life-proof.js'
 import { foundedRoom, refuseLogOfOther } from './log/room-check.js'
 import { defaultSnapshotSizes, StateMachine } from './log/state-machine.js'
-import { type GroupRole, WriteDelay } from './log/write-delay.js'
-import { WriteQueue } from './log/write-queue.js'
+import { learnerLingers, WriteQueue } from './log/write-queue.js'
 import { Departures } from './members/departures.js'
 import { PageConditions } from './members/page-condition.js'
 import { reachOf } from './members/reach.js'
@@ -115,10 +113,8 @@ export class HostParts {
     )
     this.peers.configured(this.raft.configuration)
 
-    const writeDelay = new WriteDelay()
     this.writeQueue = new WriteQueue(this.proof, clock, {
-      lingerFor: () => writeDelay.lingerFor(this.role, this.#awaitsCommit),
-      written: (_group, first) => writeDelay.written(this.role, this.raft.commitIndex >= first),
+      lingerFor: () => (this.#isVoter ? 0 : learnerLingers),
       together: (run) => this.turns.run(run),
       durable: (_group, ready) => this.outputs.durable(ready),
       failed,
@@ -267,17 +263,8 @@ export class HostParts {
     return this.stateMachine.machine
   }
 
-  /** The log has entries that are not committed, and this peer's page may be waiting for one of them. */
-  get #awaitsCommit(): boolean {
-    const { raft, page, machine, options } = this
-    if (raft.lastIndex === raft.commitIndex) return false
-    return page.isWaiting || peersAtBarriers(machine).includes(options.self.peerId)
-  }
-
-  get role(): GroupRole {
-    const { configuration, role, leader } = this.raft
-    const isVoter = votersOf(configuration).includes(this.options.self.peerId)
-    return { isVoter, isFollower: role === 'follower', leader }
+  get #isVoter(): boolean {
+    return votersOf(this.raft.configuration).includes(this.options.self.peerId)
   }
 
   /**
@@ -297,7 +284,7 @@ export class HostParts {
       proof,
       isStopped: () => this.shutdown.isStopped,
       isLeaving: () => this.shutdown.isLeaving,
-      isVoter: () => this.role.isVoter,
+      isVoter: () => this.#isVoter,
       isStandingBy: () => this.history.recovery.isStandingBy,
       finish: () => this.#finishTurn(),
       housekeepingAt: () => this.housekeeping.dueAt,

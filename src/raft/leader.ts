@@ -18,7 +18,6 @@ import { createProgress, type Progress } from './progress.js'
 import { quorumValue, voteResult } from './quorum.js'
 import { answerReads, failLeaderReads, readTimeouts } from './read-index.js'
 import { replicate } from './replication.js'
-import { endReserve, endReserveIfIdle, endReserveIfLate, updateReserve } from './reserve.js'
 import { hasCommittedInTerm, type Leading, type RaftState } from './state.js'
 import { expireTransfer } from './transfer.js'
 
@@ -36,10 +35,7 @@ export function becomeLeader(state: RaftState): void {
     uncommittedBytes: 0,
     snapshotSource: null,
     dirty: true,
-    withheldSince: null,
-    ownCommits: 0,
     noticesDue: Number.POSITIVE_INFINITY,
-    commitAtHeartbeat: 0,
     maybeCommitted: 0,
     transfer: null,
     hasHandedOver: false,
@@ -96,7 +92,6 @@ function followConfiguration(state: RaftState, leading: Leading, active: boolean
   }
   for (const peerId of members) all.push(createProgress(peerId, lastIndex(log), active, limits.inflightAppends))
   all.sort((a, b) => compareIds(a.peerId, b.peerId))
-  endReserve(leading)
   leading.progress.clear()
   for (const progress of all) leading.progress.set(progress.peerId, progress)
   leading.dirty = true
@@ -119,9 +114,7 @@ export function advanceCommit(state: RaftState, leading: Leading): void {
     if (entry !== undefined) leading.uncommittedBytes -= proposalBytes(entry)
   }
   assert(leading.uncommittedBytes >= 0, 'uncommittedBytes must match the log')
-  const first = log.commit + 1
   log.commit = index
-  updateReserve(state, leading, first)
   answerReads(state, leading)
   leading.dirty = true
   if (configurationIndexOf(log) > index) return
@@ -140,7 +133,6 @@ export function stepDown(state: RaftState): void {
 
 export function tickLeader(state: RaftState, leading: Leading): void {
   expireTransfer(state, leading)
-  endReserveIfLate(state, leading)
   sendNoticesIfDue(state, leading)
   if (state.elapsed >= state.timing.electionTicks && !checkQuorum(state, leading)) {
     if (!mayWait(state)) {
@@ -157,7 +149,6 @@ export function tickLeader(state: RaftState, leading: Leading): void {
 
 export function beatIfDue(state: RaftState, leading: Leading): void {
   if (state.heartbeatElapsed < state.timing.heartbeatTicks) return
-  endReserveIfIdle(state, leading)
   beginRound(state, leading)
 }
 

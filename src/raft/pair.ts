@@ -10,7 +10,6 @@ import type { PeerId } from './entry.js'
 import { hearLeader } from './follower.js'
 import { configurationOf, lastIndex, termAt } from './log.js'
 import type { MessageOf } from './message.js'
-import { isInReserve } from './reserve.js'
 import { type Leading, type RaftState, send } from './state.js'
 
 /** Leader: a client at that member waits for the entries that are in the log now, as a proposer does. */
@@ -18,7 +17,6 @@ export function noteAwaited({ log, peerId }: RaftState, leading: Leading, member
   const progress = leading.progress.get(member)
   if (progress === undefined || !isPairQuorum(configurationOf(log), peerId, member)) return
   progress.lastAwaited = lastIndex(log)
-  progress.lateCommits = 0
   leading.dirty = true
 }
 
@@ -33,7 +31,6 @@ export function sendStableIndex(state: RaftState, leading: Leading): void {
     const { peerId: to } = progress
     const isAwaiting = progress.lastAwaited > log.commit && progress.sentStable < index
     if (!isAwaiting || progress.state !== 'replicate' || !isPairQuorum(configurationOf(log), from, to)) continue
-    if (isInReserve(state, progress)) continue
     send(state, { type: 'stable', from, to, term, index })
     progress.sentStable = index
     leading.maybeCommitted = index

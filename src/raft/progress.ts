@@ -53,10 +53,6 @@ export interface Progress {
   /** How fit the member is to lead, as its last heartbeat reply said. */
   priority: number
   round: number
-  /** How many commits in a row needed no acknowledgement of this member (reserve.ts). */
-  lateCommits: number
-  /** For how many commits in a row this member has waited, and no other one (reserve.ts). */
-  ownCommits: number
   /**
    * 0, or the index of the configuration that removed this member. The leader serves it until it
    * knows of its removal.
@@ -84,8 +80,6 @@ export function createProgress(peerId: PeerId, next: number, active: boolean, wi
     active,
     priority: 0,
     round: 0,
-    lateCommits: 0,
-    ownCommits: 0,
     departing: 0,
     inflight: createInflight(window),
   }

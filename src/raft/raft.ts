@@ -269,7 +269,7 @@ export class Raft {
   /**
    * Leader only: a client at that member waits for the entries that were just proposed. With two or
    * three voters, a voter then sees their commit as soon as it has written them, as their proposer
-   * does. That costs one message, and ends its time in reserve. In other groups nothing changes.
+   * does. That costs one message. In other groups nothing changes.
    */
   awaitedBy(peerId: PeerId): void {
     if (this.#state.leading !== null) noteAwaited(this.#state, this.#state.leading, peerId)

@@ -77,10 +77,7 @@ export interface ProgressStatus {
   readonly active: boolean
   /** The last heartbeat round of this term that the member answered; 0 if none. */
   readonly round: number
-  /**
-   * The leader sends this voter only committed entries, because the other voters are a quorum and
-   * answer sooner.
-   */
+  /** @deprecated Always false: a leader sends every voter its entries at once. */
   readonly inReserve: boolean
   /** Null unless `state` is `snapshot`. */
   readonly snapshot: SnapshotStatus | null

@@ -5,7 +5,6 @@ import { beginRound } from './heartbeat.js'
 import { addInflight } from './inflight.js'
 import { configurationOf, entriesBetween, lastIndex, termAt } from './log.js'
 import { becomeSnapshot, type Progress } from './progress.js'
-import { isInReserve, noteWithheldEntries } from './reserve.js'
 import { hasCommittedInTerm, type Leading, type RaftState, send } from './state.js'
 import { createSource, createStream, nextChunk, type Stream } from './stream.js'
 
@@ -31,7 +30,6 @@ export function replicate(state: RaftState, leading: Leading): void {
     if (canDelayNotice(state, leading, progress, targetIndexOf(state, progress)))
       scheduleNotice(state, leading, progress)
     else replicateTo(state, progress)
-    if (isInReserve(state, progress)) noteWithheldEntries(state, leading)
     if (isDeparted(progress)) leading.progress.delete(progress.peerId)
   }
   // Chunks are sent last, so that the appends to other members do not wait for them.
@@ -103,14 +101,12 @@ function pipeline(state: RaftState, progress: Progress): void {
 }
 
 /**
- * The last index that this member should have now. No commit waits for a learner or for a voter in
- * reserve (reserve.ts). These members get entries once they are committed, together with the commit
- * index.
+ * The last index that this member should have now. No commit waits for a learner, so it gets entries
+ * once they are committed, together with the commit index.
  */
 export function targetIndexOf(state: RaftState, progress: Progress): number {
   const { log } = state
-  const isWaitedFor = isVoter(configurationOf(log), progress.peerId) && !isInReserve(state, progress)
-  return isWaitedFor ? lastIndex(log) : log.commit
+  return isVoter(configurationOf(log), progress.peerId) ? lastIndex(log) : log.commit
 }
 
 /** The bytes of snapshot and committed entries that this member has not confirmed. */

@@ -6,7 +6,6 @@ import { lastIndex, lastWithTermAtMost, termAt } from './log.js'
 import type { MessageOf } from './message.js'
 import { acknowledge, backOff, becomeProbe, becomeReplicate, type Progress } from './progress.js'
 import { targetIndexOf } from './replication.js'
-import { endReserve } from './reserve.js'
 import type { Leading, RaftState } from './state.js'
 import { acknowledgeChunks, askIfSilent } from './stream.js'
 import { abandonTransfer, handOver } from './transfer.js'
@@ -93,7 +92,6 @@ export function onHeartbeatReply(state: RaftState, message: MessageOf<'heartbeat
 /** Messages to this member were lost, so the leader has to find out again what it has. */
 export function reportUnreachable(leading: Leading, peerId: PeerId): void {
   abandonTransfer(leading, peerId)
-  endReserve(leading)
   const progress = leading.progress.get(peerId)
   if (progress === undefined || progress.state === 'probe') return
   becomeProbe(progress, progress.match + 1)

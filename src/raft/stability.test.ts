@@ -28,8 +28,10 @@ describe('stability of the leader', () => {
     cluster.isolate('b')
     cluster.raft('a').campaign()
     cluster.stabilize()
+    expect(cluster.raft('a').status()).toMatchObject({ role: 'preCandidate', term: 1 })
+    cluster.raft('c').campaign()
+    cluster.stabilize()
     expect(cluster.raft('c').status()).toMatchObject({ role: 'leader', term: 2 })
-    expect(cluster.raft('a').status()).toMatchObject({ role: 'follower', term: 2 })
   })
 
   it('a leader is elected even if the complete log has a lower term than the incomplete one', () => {
@@ -165,7 +167,9 @@ describe('stability of the leader', () => {
     cluster.raft(fresh).forgetLeader()
     cluster.raft(stale).campaign()
     cluster.stabilize()
-    expect(cluster.raft(stale).role).toBe('follower')
+    expect([cluster.raft(stale).role, cluster.raft(fresh).term]).toEqual(['preCandidate', term])
+    cluster.raft(fresh).tick(60)
+    cluster.stabilize()
     expect(cluster.raft(fresh)).toMatchObject({ role: 'leader', term: term + 1 })
   })
 

@@ -58,19 +58,10 @@ export interface Leading {
    */
   dirty: boolean
   /**
-   * Since when uncommitted entries have been withheld from voters in reserve, on `clock`
-   * (reserve.ts).
-   */
-  withheldSince: number | null
-  /** For how many commits in a row no follower has waited (reserve.ts). */
-  ownCommits: number
-  /**
    * When delayed commit notices are sent, on `clock` (commit-notices.ts). Infinity if there are
    * none.
    */
   noticesDue: number
-  /** The commit index at the last heartbeat. */
-  commitAtHeartbeat: number
   /** The last entry that a follower may already treat as committed (pair.ts). */
   maybeCommitted: number
   transfer: Transfer | null

@@ -1,6 +1,5 @@
 import { configurationIndexOf, configurationOf, lastId, lastIndex } from './log.js'
 import type { ProgressStatus, SnapshotStatus, Status } from './ready.js'
-import { isInReserve } from './reserve.js'
 import type { RaftState } from './state.js'
 import type { Stream } from './stream.js'
 
@@ -37,7 +36,7 @@ function progressOf(state: RaftState): ProgressStatus[] {
       nextIndex: next,
       active,
       round,
-      inReserve: isInReserve(state, progress),
+      inReserve: false,
       snapshot: stream && snapshotOf(stream),
     }
   })

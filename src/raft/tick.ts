@@ -4,7 +4,6 @@ import { isVoter } from './configuration.js'
 import { beatIfDue, tickLeader } from './leader.js'
 import { configurationOf } from './log.js'
 import { expireForwardedReads } from './read-index.js'
-import { ticksUntilReserveEnds } from './reserve.js'
 import { drawTimeout, dropLeader, type RaftState } from './state.js'
 
 /**
@@ -71,7 +70,6 @@ export function ticksUntilDue(state: RaftState): number {
   const { electionTicks, heartbeatTicks } = state.timing
   if (state.leading !== null) {
     due = Math.min(due, electionTicks - state.elapsed, heartbeatTicks - state.heartbeatElapsed)
-    due = Math.min(due, ticksUntilReserveEnds(state, state.leading))
     due = Math.min(due, state.leading.noticesDue - state.clock)
     if (state.leading.transfer !== null) due = Math.min(due, state.leading.transfer.due - state.clock)
   } else if (state.leader !== null || canCampaign(state)) {

@@ -1,7 +1,6 @@
-import { campaign } from './candidate.js'
 import type { EntryId } from './entry.js'
 import { becomeFollower } from './follower.js'
-import { configurationOf, lastId } from './log.js'
+import { lastId } from './log.js'
 import type { MessageOf } from './message.js'
 import { type RaftState, sendAfterWrite } from './state.js'
 
@@ -37,7 +36,6 @@ export function onVote(state: RaftState, message: MessageOf<'vote'>): void {
     state.votedFor = message.from
   }
   sendAfterWrite(state, { type: 'voteReply', from: state.peerId, to: message.from, term: state.term, granted })
-  if (!granted) campaignInstead(state, message.last)
 }
 
 /**
@@ -53,19 +51,4 @@ export function onPreVote(state: RaftState, message: MessageOf<'preVote'>): void
   // candidate could win.
   const term = granted ? message.term : state.term
   sendAfterWrite(state, { type: 'preVoteReply', from: state.peerId, to: message.from, term, granted })
-  if (!granted) campaignInstead(state, message.last)
-}
-
-/**
- * The candidate lacks entries that this peer has, for instance because it was in reserve
- * (reserve.ts), and gets no vote. If there are three voters, usually one is gone, so only this peer
- * can win, and it campaigns at once. With more voters, several peers would campaign at the same
- * time.
- */
-function campaignInstead(state: RaftState, last: EntryId): void {
-  const { log, peerId } = state
-  const { voters, outgoing } = configurationOf(log)
-  const isOneOfThree = voters.length <= 3 && outgoing.length === 0 && voters.includes(peerId)
-  if (!isOneOfThree || state.role !== 'follower' || isSticky(state) || isUpToDate(last, lastId(log))) return
-  campaign(state)
 }

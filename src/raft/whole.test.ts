@@ -162,7 +162,6 @@ describe('sending a snapshot', () => {
     expect(only(drain(raft), 'snapshot').map(({ to }) => to)).toEqual(['d'])
     for (let i = 0; i < 20; i++) {
       raft.tick(50)
-      // With two proposers, neither follower goes into reserve.
       raft.propose(0, [bytes('x')], i % 2 === 0 ? 'b' : 'c')
       const messages = drain(raft)
       expect(only(messages, 'heartbeat').map(({ to }) => to)).toContain('d')

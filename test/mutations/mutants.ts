@@ -1146,107 +1146,6 @@ const commitNotices: readonly Mutant[] = [
   },
 ]
 
-const reserves: readonly Mutant[] = [
-  {
-    name: 'a voter that was late once is in reserve',
-    file: 'reserve.ts',
-    find: 'const lateCommitsForReserve = 8',
-    replace: 'const lateCommitsForReserve = 1',
-    cites: [],
-  },
-  {
-    name: 'a voter that was needed stays in reserve',
-    file: 'reserve.ts',
-    find: 'progress.lateCommits = isLate ? progress.lateCommits + 1 : 0',
-    replace: 'progress.lateCommits += isLate ? 1 : 0',
-    cites: [],
-  },
-  {
-    name: 'the only client of five voters puts all others in reserve',
-    file: 'reserve.ts',
-    find: '  if (!isPairQuorum(configurationOf(state.log), state.peerId, client.peerId)) return\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'the reserve never ends when a commit is late',
-    file: 'reserve.ts',
-    find: 'if (ticksUntilReserveEnds(state, leading) <= 0) endReserve(leading)',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'no timer ends the reserve',
-    file: 'tick.ts',
-    find: '    due = Math.min(due, ticksUntilReserveEnds(state, state.leading))\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'a commit does not reset the delay of the reserve',
-    file: 'reserve.ts',
-    find: '  const { log } = state\n  leading.withheldSince = null',
-    replace: '  const { log } = state',
-    cites: [],
-  },
-  {
-    name: 'a lost link does not end the reserve',
-    file: 'reply.ts',
-    find: '  endReserve(leading)\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'a new configuration does not end the reserve',
-    file: 'leader.ts',
-    find: '  endReserve(leading)\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'the target of a handover stays in reserve',
-    file: 'reserve.ts',
-    find: ' && leading?.transfer?.to !== peerId',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'an idle group keeps its reserve',
-    file: 'reserve.ts',
-    find: '  if (leading.commitAtHeartbeat === log.commit) endReserve(leading)\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'a voter in reserve is told what is durable at the leader',
-    file: 'pair.ts',
-    find: '    if (isInReserve(state, progress)) continue\n',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'a voter with the complete log does not campaign at once',
-    file: 'vote.ts',
-    find: '  campaign(state)\n',
-    replace: '',
-    cites: ['M1'],
-  },
-  {
-    name: 'several voters with the complete log campaign together',
-    file: 'vote.ts',
-    find: 'voters.length <= 3 && outgoing.length === 0 && ',
-    replace: '',
-    cites: [],
-  },
-  {
-    name: 'a voter that still hears the leader campaigns against it',
-    file: 'vote.ts',
-    find: ' || isSticky(state) || ',
-    replace: ' || ',
-    cites: [],
-  },
-]
-
 const pairs: readonly Mutant[] = [
   {
     name: 'a follower commits an entry of an earlier term by itself',
@@ -1632,7 +1531,6 @@ export const mutants: readonly Mutant[] = [
   ...chunks,
   ...flow,
   ...commitNotices,
-  ...reserves,
   ...pairs,
   ...promises,
   ...groups,

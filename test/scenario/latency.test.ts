@@ -46,22 +46,14 @@ function lockInALoop(story: Story, tab: SimTab, times: number): Promise<number[]
   return story.settle(loop())
 }
 
-it('a follower that was in reserve gets its locks in one round trip, and the third voter saves the writes', async () => {
+it('the slower follower gets its locks in one round trip, also in a busy room', async () => {
   const oneWay = 4
-  const { story, leader, near, far } = await threeVoters('the only client', oneWay)
-  const inReserve = (): string[] =>
-    story.hostOf(leader).host.status.progress.flatMap(({ peerId, inReserve }) => (inReserve ? [peerId] : []))
-  const writesOf = async (tab: SimTab): Promise<number> => (await story.settle(tab.page.room.metrics())).writes
+  const { story, leader, far } = await threeVoters('the only client', oneWay)
   await lockInALoop(story, leader, 20)
-  expect(inReserve()).toEqual([story.peerOf(far)])
 
-  await lockInALoop(story, far, 5)
-  const before = await writesOf(near)
-  const took = await lockInALoop(story, far, 40)
+  const took = await lockInALoop(story, far, 5)
 
   expect(Math.round(median(took) / oneWay)).toBe(2)
-  expect(inReserve()).toEqual([story.peerOf(near)])
-  expect((await writesOf(near)) - before).toBeLessThan(80 / 2)
 })
 
 it.each([
@@ -85,7 +77,6 @@ it.each([
     for (let phase = 0; phase < 5; phase += 1) {
       const early = new Map(names.flatMap((name) => (name === last ? [] : [[name, arrive(name)] as const])))
       await story.pass(5 * oneWay)
-      // The room is busy, so `far` delays its writes and is in reserve.
       await lockInALoop(story, room.leader, 6)
       const begun = story.now
       const passed = await story.settle(Promise.all(names.map((name) => early.get(name) ?? arrive(name))))

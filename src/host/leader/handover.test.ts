@@ -93,14 +93,6 @@ describe('[M1] the peer that takes over after a goodbye', () => {
   ])('%s: of %j it is %s', (_, others, heir) => {
     expect(bestHeir(others.split(' ').filter(Boolean).map(possibleLeader))).toBe(heir)
   })
-
-  it.each<[string, string, string, string]>([
-    ['a peer with the whole log before a fitter one', 'Bh C', 'c', 'B'],
-    ['a peer that may stop at any moment is not preferred for its log', 'Bhp C', 'c', 'C'],
-    ['a peer in reserve is better than none', 'B', 'b', 'B'],
-  ])('%s: of %j with %s in reserve it is %s', (_, others, reserve, heir) => {
-    expect(bestHeir(others.split(' ').map(possibleLeader), new Set(reserve.toUpperCase().split('')))).toBe(heir)
-  })
 })
 
 describe('[M4] leadership rarely moves', () => {

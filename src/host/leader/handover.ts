@@ -86,14 +86,10 @@ export function betterLeader(
   )
 }
 
-/**
- * The fittest of the voters that could take over now, or null if there is none. `inReserve`: voters
- * whose logs may lack the last commits, so that they could lose an election at this moment.
- */
-export function bestHeir(voters: readonly PossibleLeader[], inReserve: ReadonlySet<PeerId> = new Set()): PeerId | null {
+/** The fittest of the voters that could take over now, or null if there is none. */
+export function bestHeir(voters: readonly PossibleLeader[]): PeerId | null {
   const ready = voters.filter((voter) => voter.ready && !voter.frozen)
-  const rank = ({ peerId, steady, unfit }: PossibleLeader) =>
-    4 * Number(!steady) + 2 * Number(unfit) + Number(inReserve.has(peerId))
+  const rank = ({ steady, unfit }: PossibleLeader) => 2 * Number(!steady) + Number(unfit)
   return ready.sort((a, b) => rank(a) - rank(b) || byFitness(a, b))[0]?.peerId ?? null
 }
 

@@ -333,7 +333,7 @@ export class Leadership {
       const candidate = peers.isDirect(peerId) ? candidates.get(peerId) : undefined
       return candidate ? [this.#possibleLeader(candidate)] : []
     })
-    return bestHeir(voters, new Set(progress.flatMap(({ peerId, inReserve }) => (inReserve ? [peerId] : []))))
+    return bestHeir(voters)
   }
 
   #possibleLeader({ peerId, live, gone, caughtUp, settled, returned, ...fitness }: Candidate): PossibleLeader {

@@ -49,11 +49,9 @@ function setUp() {
     },
   }
   const learner = { of: false }
-  const written: [number, number][] = []
   const during: { run: ((sequence: number) => void) | null } = { run: null }
   const queue = new WriteQueue(disk, clock, {
     lingerFor: () => (learner.of ? 50 : 0),
-    written: (group, first) => written.push([group, first]),
     durable: (group, { sequence }) => {
       log.push(`${group}/${sequence}`)
       during.run?.(sequence)
@@ -64,7 +62,7 @@ function setUp() {
   const advance = (ms: number) => {
     now += ms
   }
-  return { disk, log, queue, during, advance, timers, learner, written }
+  return { disk, log, queue, during, advance, timers, learner }
 }
 
 let sequence = 0
@@ -318,7 +316,6 @@ describe('the end', () => {
     const log: string[] = []
     const listener = {
       lingerFor: () => 0,
-      written: () => log.push('written'),
       together: (run: () => void) => run(),
       durable: () => log.push('durable'),
       failed: () => log.push('failed'),

@@ -20,12 +20,15 @@ const commitWithin = 100
  * write of a loop still comes sooner.
  */
 const ownCommitWithin = 4
+/**
+ * How long a learner's entries wait to share a write, ms. No commit needs them, and a busy room then
+ * costs a learner 20 writes a second at most.
+ */
+export const learnerLingers = 50
 
 export interface WriteQueueListener {
   /** How long entries that no commit needs may wait for more of them, ms. */
   lingerFor(group: GroupId): number
-  /** The entries from that index on are durable, all by one write. */
-  written(group: GroupId, first: number): void
   /**
    * Runs everything that one write made durable together, so that the resulting messages share a
    * frame.
@@ -184,7 +187,6 @@ export class WriteQueue {
     this.#storage.write({ ...(lineage && { lineage }), groups: writes }).then(
       () => {
         this.#measure(this.#clock.now().monotonic - begun)
-        for (const { group, entries } of writes) if (entries[0]) this.#listener.written(group, entries[0].index)
         this.#tell(items)
         this.#next()
       },

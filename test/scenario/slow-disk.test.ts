@@ -1,6 +1,4 @@
-/**
- * A voter whose acknowledgement is not needed writes seldom, and writes at once when it is needed.
- */
+/** Of three voters, the follower with the slower disk is needed only when the other one fails. */
 
 import { expect, it } from 'vitest'
 import { fairWeather } from '../../src/simulation/network.js'
@@ -13,11 +11,8 @@ function diskOf(tab: SimTab) {
   return disk
 }
 
-/**
- * A leader, a follower with a fast disk, and a follower with a slow disk that has noticed that it
- * is not waited for.
- */
-async function roomWithReserve(seed: string) {
+/** A busy room of a leader, a follower with a fast disk, and a follower with a slow disk. */
+async function busyRoom(seed: string) {
   const story = new Story(seed, { registrar: true, weather: { ...fairWeather, remoteDelay: 0.5 } })
   const tabs = await story.open(1, 1, 1)
   await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 3, 10_000, 'three voters')
@@ -28,16 +23,7 @@ async function roomWithReserve(seed: string) {
   for (const tab of [quick, slow]) story.sim.ether.slowDown(story.peerOf(leader), story.peerOf(tab), 4)
   for (const tab of [leader, quick]) diskOf(tab).condition.writeMs = 0.1
   diskOf(slow).condition.stallMs = 12
-  const holdAndRelease = async (times: number) => {
-    for (let i = 0; i < times; i += 1) await story.settle((await story.acquire(leader, 'doc')).release())
-  }
-  await holdAndRelease(30)
-  const writesOf = async (tab: SimTab) => (await story.settle(tab.page.room.metrics())).writes
-  const writtenBy = async (tab: SimTab, run: () => Promise<void>) => {
-    const before = await writesOf(tab)
-    await run()
-    return (await writesOf(tab)) - before
-  }
+  for (let i = 0; i < 30; i += 1) await story.settle((await story.acquire(leader, 'doc')).release())
   const lock = async () => {
     const begun = story.now
     const held = await story.acquire(leader, 'doc')
@@ -45,32 +31,20 @@ async function roomWithReserve(seed: string) {
     await story.settle(held.release())
     return took
   }
-  return { story, leader, quick, slow, holdAndRelease, writtenBy, lock }
+  return { story, leader, quick, slow, lock }
 }
 
-it('a voter whose acknowledgement always comes too late joins several entries into one write', async () => {
-  const { quick, slow, holdAndRelease, writtenBy } = await roomWithReserve('a slow disk')
-  let late = 0
-  const inTime = await writtenBy(quick, async () => {
-    late = await writtenBy(slow, () => holdAndRelease(100))
-  })
-  expect(inTime).toBeGreaterThan(150)
-  // Its disk alone, which takes longer than a round trip, would join a few.
-  expect(late).toBeLessThan(inTime * 0.6)
-})
-
-it('the first commit that needs that voter waits a moment, and the next ones do not', async () => {
-  const { quick, lock } = await roomWithReserve('the quick disk is busy')
+it('when the fast disk stalls, commits take only as long as the slow disk needs', async () => {
+  const { quick, lock } = await busyRoom('the quick disk is busy')
   diskOf(quick).condition.stallMs = 2_000
   expect(await lock()).toBeLessThan(100)
   const next: number[] = []
   while (next.length < 9) next.push(await lock())
-  // The fast disk stalls for about 12 ms. Otherwise all of these commits would wait for 20 ms more.
   expect(next.sort((a, b) => a - b)[4]).toBeLessThan(40)
 })
 
 it('when the fast follower dies without a goodbye, no agreed write is lost', async () => {
-  const { story, leader, quick, slow } = await roomWithReserve('the quick one dies')
+  const { story, leader, quick, slow } = await busyRoom('the quick one dies')
   const written: Watched<unknown>[] = []
   for (let i = 0; i < 10; i += 1) written.push(story.watch(leader.page.room.store.set(`key ${i}`, i)))
   await story.until(() => written.every(({ at }) => at !== null), 2_000, 'ten answers')
