@@ -49,7 +49,7 @@ export interface BenchArguments {
   readonly plots: string | null
 }
 
-const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--beside 0.2.0] [--plots DIR] [--out FILE]`
+const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--beside 0.3.0] [--plots DIR] [--out FILE]`
 
 /** Selects all places and sections unless some are named. An unknown argument ends the process. */
 export function readArguments(): BenchArguments {

@@ -9,12 +9,13 @@ import process from 'node:process'
 import { ensureChromium } from '../scripts/chromium.js'
 import type { Site } from '../scripts/site.js'
 import { root } from '../scripts/tree.js'
+import { isBefore } from '../test/released/builds.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
 import { beside } from './beside.js'
 import { benchChannel } from './channel.js'
 import { benchContention } from './contention.js'
 import { benchCrowd } from './crowd.js'
-import { benchSimulatedCrowd } from './crowd-simulated.js'
+import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
 import { benchFailover } from './failover.js'
 import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
@@ -73,7 +74,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
-    if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowd())
+    if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
     if (browser) {
       // Without `exit`, plain browsers and their profiles would outlive an interrupted run.
       for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130))
@@ -142,14 +143,14 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
   await run(false, [
     wants('steady') && ((place) => steady(place, rounds)),
     wants('variables') && ((place) => benchVariables(place, rounds * 20)),
-    wants('channel') && id === 'three-browsers' && presentOnly('channel', (place) => benchChannel(place, rounds * 20)),
+    wants('channel') && id === 'three-browsers' && since030('channel', (place) => benchChannel(place, rounds * 20)),
     wants('contention') && ((place) => benchContention(place, rounds)),
     wants('failover') && ((place) => benchFailover(place, rounds, ['close', 'crash'])),
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
     wants('rejoin') && ((place) => benchRejoin(place, rounds)),
     wants('joining') && ((place) => benchJoining(place, rounds)),
     wants('secret') && ((place) => benchSecret(place, rounds)),
-    wants('transfer') && id === 'three-browsers' && presentOnly('transfer', (place) => benchTransfer(place, rounds)),
+    wants('transfer') && id === 'three-browsers' && since030('transfer', (place) => benchTransfer(place, rounds)),
   ])
   for (const section of ['channel', 'transfer', 'rooms'] as const)
     if (wants(section) && id === 'one-browser') add({ notes: [`${section} is measured in three-browsers only`] })
@@ -162,9 +163,10 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
   return part
 }
 
-/** For a section that calls what no release has. */
-function presentOnly(name: string, section: Section): Section {
-  return async (place) => (place.release ? { notes: [`has no API for the section ${name}`] } : section(place))
+/** For a section that calls functions which came with 0.3.0. */
+function since030(name: string, section: Section): Section {
+  return async (place) =>
+    isBefore(place.release, '0.3.0') ? { notes: [`has no API for the section ${name}`] } : section(place)
 }
 
 function problemOf(error: unknown): Partial<Part> {

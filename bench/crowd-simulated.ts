@@ -1,7 +1,10 @@
 /** Measures rooms of up to the largest size in the simulator, whose counts do not depend on the machine. */
 import { membersMax } from '../src/shared/room-size.js'
+import { isBefore, type Release } from '../test/released/builds.js'
 import { ManyBrowsers } from '../test/scenario/many-browsers.js'
+import { beside } from './beside.js'
 import { crowdFigures, type Figures } from './crowd-figures.js'
+import { importRelease } from './release.js'
 import type { Part } from './result.js'
 
 /** How long the idle leader is watched, ms: four of its heartbeats. */
@@ -21,6 +24,15 @@ export async function benchSimulatedCrowd(sizes: readonly number[] = [10, 25, 50
     notes,
     problems: [],
   }
+}
+
+/** `release`: measured too, by its own simulator, unless it has no crowds. */
+export async function benchSimulatedCrowdBeside(release: Release | null): Promise<Part> {
+  const part = await benchSimulatedCrowd()
+  if (release === null || isBefore(release, '0.3.0')) return part
+  const files = ['bench/crowd-simulated.ts']
+  const released = await importRelease<{ benchSimulatedCrowd: typeof benchSimulatedCrowd }>(release, files)
+  return { ...part, ...beside(part, release, await released.benchSimulatedCrowd()) }
 }
 
 async function measure(size: number, notes: string[]): Promise<Figures> {

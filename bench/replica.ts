@@ -18,19 +18,22 @@ const authorLength = 17
 const value = new TextEncoder().encode('Untitled 42')
 const begun = Date.now()
 
-const present = { apply, emptyReplica, encodeMessage, join, meet, printOf, stateFor }
+const ranges = { deltaFor, findingsOf, firstOutline, nextOutline }
+const present = { ...ranges, apply, emptyReplica, encodeMessage, join, meet, printOf, stateFor }
 type Code = typeof present
 /** The questions and answers by which the asker gets what the answerer has, in their order. */
 type Comparison = (asker: Replica, answerer: Replica) => Message[]
 
-const byRanges: Comparison = (asker, answerer) => {
-  const messages: Message[] = []
-  for (let outline = firstOutline(asker); ; ) {
-    messages.push({ type: 'outline', outline })
-    const findings = findingsOf(answerer, outline)
-    if (!findings) return [...messages, { type: 'delta', delta: deltaFor(answerer, outline) }]
-    messages.push({ type: 'findings', round: outline.round, findings })
-    outline = nextOutline(asker, outline.round, findings)
+function byRanges({ deltaFor, findingsOf, firstOutline, nextOutline }: Code): Comparison {
+  return (asker, answerer) => {
+    const messages: Message[] = []
+    for (let outline = firstOutline(asker); ; ) {
+      messages.push({ type: 'outline', outline })
+      const findings = findingsOf(answerer, outline)
+      if (!findings) return [...messages, { type: 'delta', delta: deltaFor(answerer, outline) }]
+      messages.push({ type: 'findings', round: outline.round, findings })
+      outline = nextOutline(asker, outline.round, findings)
+    }
   }
 }
 
@@ -113,12 +116,14 @@ function measure(code: Code, compare: Comparison): Pick<Part, 'tables' | 'growth
 /** `release`: measured too, unless it has no variables. */
 export async function benchReplica(release: Release | null): Promise<Part> {
   const title = 'two replicas that differ in one value, after page loads that have each set a short text: bytes'
-  const part = { id: 'replica', title, rows: [], notes: [], problems: [], ...measure(present, byRanges) }
-  if (release !== '0.2.0') return part
+  const part = { id: 'replica', title, rows: [], notes: [], problems: [], ...measure(present, byRanges(present)) }
+  if (release === null || release === '0.1.0') return part
+  const hasRanges = release !== '0.2.0'
   const code = await importRelease<Code>(release, [
+    ...(hasRanges ? ['src/replica/delta.ts', 'src/replica/ranges.ts'] : []),
     'src/replica/replica.ts',
     'src/replica/message.ts',
     'src/replica/meeting.ts',
   ])
-  return { ...part, ...beside(part, release, measure(code, byClocks(code))) }
+  return { ...part, ...beside(part, release, measure(code, hasRanges ? byRanges(code) : byClocks(code))) }
 }

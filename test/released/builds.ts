@@ -14,11 +14,17 @@ const run = promisify(execFile)
 export const releases = {
   '0.1.0': { commit: 'd51882b6041db68de37746f6750a97c58701c2ec', machineVersion: 2 },
   '0.2.0': { commit: '5cc2781965f695c9ffab6730bb877e680b831ce3', machineVersion: 3 },
+  '0.3.0': { commit: 'a9f63b730c3a3873e3967246831a4fdcf23de9c5', machineVersion: 4 },
 } as const
 
 export type Release = keyof typeof releases
 
 export const releaseNames = Object.keys(releases) as readonly Release[]
+
+/** Whether the release is older than the other one. Null stands for today's code. */
+export function isBefore(release: Release | null, other: Release): boolean {
+  return release !== null && releaseNames.indexOf(release) < releaseNames.indexOf(other)
+}
 
 /** False in a shallow clone, in an archive of the sources, and without git. */
 export function isInHistory(release: Release): boolean {

@@ -8,7 +8,7 @@ import type { Ballots } from '../../src/machine/ballot/state.js'
 import type { Command, SessionId } from '../../src/machine/command.js'
 import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
 import { claimsOf, registered } from '../../src/machine/registry.js'
-import type { FenceCheck } from '../../src/machine/store/command.js'
+import type { CarriedChange, FenceCheck } from '../../src/machine/store/command.js'
 import { acquire, lock, permits, put, release, roomOf, swap, transaction } from '../../src/machine/test-script.js'
 import { encodeValue } from '../../src/shared/value.js'
 import { digestOf, type Recording } from './recording.js'
@@ -228,7 +228,7 @@ function queues(): void {
   const retry = (key: string | null): number => send('dan', { type: 'queue.retry', prefix, key })
   send('ann', { type: 'queue.take', prefix, lease: 0 })
   set('dan', 'job/1')
-  // Five tries make a dead letter, and the sixth request waits.
+  // A task that is given back before it has started costs no try.
   for (let i = 0; i < 6; i++) send('ann', { type: 'queue.release', request: take('ann') })
   retry('job/none')
   retry('job/1')
@@ -252,8 +252,81 @@ function queues(): void {
   end('dan', 'closed')
 }
 
+function retries(): void {
+  const prefix = 'mail/'
+  const take = (peer: Peer): number => send(peer, { type: 'queue.take', prefix, lease })
+  const start = (peer: Peer, request: number, options: Options<'queue.start'> = {}): number =>
+    send(peer, { type: 'queue.start', request, prefix, tries: 4, delay: 100, ...options })
+  const fail = (peer: Peer, request: number, after: number | null = null): number =>
+    send(peer, { type: 'queue.fail', request, after })
+  set('dan', 'mail/1')
+  const first = take('ann')
+  for (const options of [{ prefix: 'other/' }, { delay: 2 ** 40 }, {}]) start('ann', first, options)
+  for (const after of [2 ** 40, null, null]) fail('ann', first, after)
+  // After its pause the task waits for bob, who is busy and has not failed it.
+  for (const key of ['mail/2', 'mail/3']) set('dan', key)
+  start('bob', take('bob'))
+  start('cid', take('cid'))
+  const waiting = take('ann')
+  pass(100)
+  send('bob', { type: 'store.delete', key: 'mail/2', fence: null })
+  const second = take('bob')
+  start('bob', second)
+  fail('bob', second, 0)
+  for (const ms of [1_000, 10_000, 10_000]) pass(ms)
+  // A crash counts as a try, and an orderly end does not.
+  start('ann', waiting)
+  end('ann', 'expired')
+  end('cid', 'closed')
+  const last = take('dan')
+  start('dan', last)
+  fail('dan', last)
+  send('dan', { type: 'queue.retry', prefix, key: 'mail/1' })
+}
+
+function calendars(): void {
+  const guard = 'hall/'
+  const book = (peer: Peer, key: string, start: number, options: Options<'calendar.put'> = {}): number => {
+    const value = encodeValue({ start, end: start + 10, peerId: peer })
+    return send(peer, {
+      type: 'calendar.put',
+      guard,
+      key,
+      value,
+      revision: 0,
+      capacity: 1,
+      ephemeral: false,
+      ...options,
+    })
+  }
+  book('ann', 'hall/a', 0, { ephemeral: true })
+  const revision = script.index
+  for (const capacity of [1, 2]) book('bob', 'hall/b', 5, { capacity })
+  for (const options of [{}, { revision }]) book('cid', 'hall/a', 20, options)
+  for (const key of [guard, 'elsewhere']) book('cid', key, 40)
+  book('cid', 'hall/c', 40, { value: encodeValue('no slot') })
+  end('ann', 'closed')
+}
+
+function carries(): void {
+  const change = (key: string, guard: CarriedChange['guard'] = 'none', isDeletion = false): CarriedChange => {
+    return { key, value: isDeletion ? null : encodeValue(key), dots: [['other', script.index]], guard }
+  }
+  const carry = (basis: number, ...changes: CarriedChange[]): number =>
+    send('ann', { type: 'store.carry', basis, changes })
+  const basis = script.index
+  for (let i = 0; i < 2; i++) carry(basis, change('carried/new'), change('shared', 'none', true))
+  for (const at of [basis, script.index]) carry(at, change('carried/checked', 'condition'))
+  carry(script.index, change('carried/new'))
+  carry(script.index, change('carried/twice'), change('carried/twice'))
+  const held = send('bob', lock('carried'))
+  carry(script.index, change('carried/fenced', { lock: 'carried' }))
+  send('bob', release(held))
+  carry(script.index, change('carried/fenced', { lock: 'carried' }))
+}
+
 store('before/')
-for (const story of [locks, barriers, elections, ballots, queues]) story()
+for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 script.apply({

@@ -1,0 +1,21 @@
+/** The released names of `comity/signaling`. `npm run types` fails if one is gone. */
+export {
+  type Authorize,
+  type AuthorizeRequest,
+  createSignalingServer,
+  createToken,
+  defaultSignalingLimits,
+  type IceServer,
+  type KeepLimits,
+  type KeepMetrics,
+  type KeepOptions,
+  type RedisOptions,
+  type RefusalReason,
+  requireToken,
+  type SignalingLimits,
+  type SignalingMetrics,
+  type SignalingServer,
+  type SignalingServerOptions,
+  type StunOptions,
+  type TokenOptions,
+} from '../../../src/signaling/index.js'
