@@ -2,8 +2,9 @@ import { defineConfig } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from './scripts/chromium.js'
 import { findHeadlessShell } from './scripts/headless-shell.js'
 import { freePort } from './scripts/port.js'
+import { chosenPart, filesOutside } from './test/parts.js'
 
-/** Also what is marked `@more`, and all of it in the whole browser: see test/README.md. */
+/** Also what is marked `@only-in-all`, and all of it in the whole browser: see test/README.md. */
 const isAll = process.env['COMITY_TEST'] === 'all'
 
 // The runner's own process decides; its workers read this file again and inherit what it decided.
@@ -14,6 +15,7 @@ process.env['COMITY_TEST_BROWSER'] ??= chooseBrowser()
 const calls =
   /\/(web-locks[a-z-]*|locks[a-z-]*|store|semaphore|storage|versions|identity|demo|demo-private|examples|notes|game|founding|private|linearizability|contract|webkit)\.spec\.ts$/
 
+const otherPart = filesOutside(chosenPart())
 const port = Number(process.env['COMITY_TEST_PORT'])
 const executablePath = process.env['COMITY_TEST_BROWSER']
 
@@ -30,11 +32,11 @@ export default defineConfig({
   // One file of each project at a time: of what fails and is timed never two, since on two cores they would measure the machine.
   workers: 2,
   projects: [
-    { name: 'failures', testIgnore: calls, workers: 1 },
-    { name: 'calls', testMatch: calls, workers: 1 },
+    { name: 'failures', testIgnore: [calls, ...otherPart], workers: 1 },
+    { name: 'calls', testMatch: calls, testIgnore: otherPart, workers: 1 },
   ],
   retries: 0,
-  ...(!isAll && { grepInvert: /@more/ }),
+  ...(!isAll && { grepInvert: /@only-in-all/ }),
   // A test that hangs ends after this, ms. A busy machine takes ten times as long as a quiet one, so it is far above what any test needs.
   timeout: 180_000,
   // As `until` of kit.ts, ms. A room's time-outs grow on a busy machine, beyond the default of 5 s.

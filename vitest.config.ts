@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { defineConfig } from 'vitest/config'
+import { configDefaults, defineConfig } from 'vitest/config'
 import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
+import { chosenPart, filesOutside } from './test/parts.js'
 import { isThorough } from './test/thorough.js'
 
 // A test that hangs ends after this, ms. A busy machine takes ten times as long as a quiet one, so it is far above what any test needs.
@@ -34,6 +35,8 @@ export default defineConfig({
     // Vitest leaves a core to itself; it needs little of it, and simulations are long.
     maxWorkers: '100%',
     setupFiles: 'test/seed.ts',
+    // Each project adds its own to these.
+    exclude: [...configDefaults.exclude, ...filesOutside(chosenPart())],
     projects: [
       {
         extends: true,

@@ -1,11 +1,12 @@
 /**
  * `npm run browsers`: installs the browsers and the Redis that are missing, and prints which ones the tests will drive. Tests only
  * look for them, so two of them never compete for the package manager. Fails without Chromium; tests that need
- * Firefox, WebKit or Redis are skipped without them. With `--chromium` it leaves these out.
+ * Firefox, WebKit or Redis are skipped without them. With `--chromium`, and in `npm test`, it leaves these out.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import process from 'node:process'
+import { chosenPart } from '../test/parts.js'
 import { findChromium, noChromium } from './chromium.js'
 import { canInstallPackages, installPackages } from './debian.js'
 import { findFirefox } from './firefox.js'
@@ -22,9 +23,10 @@ if (chromium === null) {
 }
 console.log(`${chromium.version} at ${chromium.path}`)
 
-if (!process.argv.includes('--chromium')) {
-  if (!isChromiumChosen) await provide(findHeadlessShell, ['chromium-headless-shell'])
+const isChromiumOnly = process.argv.includes('--chromium')
+if (!isChromiumOnly && !isChromiumChosen) await provide(findHeadlessShell, ['chromium-headless-shell'])
 
+if (!isChromiumOnly && chosenPart() !== 'main') {
   const firefox = process.env['FIREFOX_PATH'] ? findFirefox() : await provide(findFirefox, ['firefox-esr'])
   if (firefox) console.log(`${firefox.version} at ${firefox.path}`)
   else console.warn('NO FIREFOX: its tests are skipped. Install it (apt-get install firefox-esr) or set FIREFOX_PATH.')

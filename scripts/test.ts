@@ -1,7 +1,8 @@
 /**
  * `npm test`: every check in order, stopping at the first step that fails. The last line sums up what the test runners
  * reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts as one failure.
- * `npm run test:all` gives `--all`: the random tests run in full, and browser tests in every combination.
+ * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
+ * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
@@ -18,6 +19,8 @@ interface Step {
   readonly env?: Readonly<Record<string, string>>
   /** Where the step leaves its JSON report. */
   readonly report?: string
+  /** `npm run test:more` leaves it out. */
+  readonly isMainOnly?: boolean
 }
 
 interface Count {
@@ -27,15 +30,18 @@ interface Count {
 }
 
 const isThorough = process.argv.includes('--all')
-const reports = join(root, 'node_modules/.cache/comity/reports')
+const isMore = process.argv.includes('--more')
+const part = isMore ? 'more' : 'main'
+const choice = isThorough ? { COMITY_TEST: 'all', COMITY_PART: '' } : { COMITY_PART: part }
+const reports = join(root, 'node_modules/.cache/comity/reports', isThorough ? 'all' : part)
 const unit = join(reports, 'unit.json')
 const packaged = join(reports, 'package.json')
 const browser = join(reports, 'browser.json')
 
 const steps: readonly Step[] = [
   { name: 'browsers', script: 'browsers' },
-  { name: 'types', script: 'types' },
-  { name: 'lint', script: 'lint' },
+  { name: 'types', script: 'types', isMainOnly: true },
+  { name: 'lint', script: 'lint', isMainOnly: true },
   { name: 'unit and simulation tests', script: 'test:unit', args: vitestReport(unit), report: unit },
   { name: 'build', script: 'build' },
   {
@@ -53,7 +59,7 @@ mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
 let skipped = 0
-for (const step of steps) {
+for (const step of steps.filter(({ isMainOnly }) => !(isMore && isMainOnly))) {
   const ok = run(step)
   const count = step.report === undefined ? null : readReport(step.report)
   passed += count?.passed ?? 0
@@ -73,7 +79,7 @@ function run({ name, script, args = [], env = {} }: Step): boolean {
   const { status, error } = spawnSync(...command, {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
-    env: { ...process.env, ...(isThorough && { COMITY_TEST: 'all' }), ...env },
+    env: { ...process.env, ...choice, ...env },
   })
   if (error) console.error(`npm did not start: ${error.message}`)
   console.log(`── ${name}: ${status === 0 ? 'ok' : 'failed'}, ${((performance.now() - started) / 1000).toFixed(1)} s`)

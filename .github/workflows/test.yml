@@ -16,7 +16,7 @@ jobs:
   linux:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    # As root on Debian, `npm test` installs Chromium, Firefox and WebKit.
+    # As root on Debian, `npm test` installs Chromium, and `npm run test:more` Firefox, WebKit and Redis.
     container:
       image: node:20-bookworm
       options: --init --shm-size=2g

@@ -2,7 +2,7 @@ import type { BrowserContext, Page } from '@playwright/test'
 import decodeQR from 'qr/decode.js'
 import { newFragment } from '../../demo/frame/room-link.js'
 import { enter, expect, smallTargets, test } from './demo.js'
-import { more, unless } from './kit.js'
+import { onlyInAll, unless } from './kit.js'
 
 /** A page in each of two browsers, both of which vote. */
 async function enterBoth(contexts: readonly [BrowserContext, BrowserContext], demo: string): Promise<[Page, Page]> {
@@ -222,7 +222,7 @@ async function nameOf(page: Page): Promise<string> {
 
 test(
   'a page whose worker is crashed by the button loses its paragraph, and edits again',
-  more,
+  onlyInAll,
   async ({ context, demo }) => {
     const [a, b] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
     await a.getByTestId('edit-1').click()

@@ -262,7 +262,9 @@ test('what a member writes is shown as text, and is never markup or an address',
   await quickly(page).toHaveURL(`${index}training/?room=next`)
 })
 
-test('search: a coordinator that slept beyond its lease takes part again', { tag: '@more' }, async ({ open }) => {
+test('search: a coordinator that slept beyond its lease takes part again', { tag: '@only-in-all' }, async ({
+  open,
+}) => {
   const tabs = await open('Hyperparameter search')
   await press(tabs[0], 'Start')
   await allShow(tabs, '#rows', 'Tab')
@@ -277,7 +279,7 @@ test('search: a coordinator that slept beyond its lease takes part again', { tag
   expect(await rowsOf(sleeper)).toHaveLength(24)
 })
 
-test.describe('with a fourth tab, reloads and a closed tab', { tag: '@more' }, () => {
+test.describe('with a fourth tab, reloads and a closed tab', { tag: '@only-in-all' }, () => {
   for (const title of ['search', 'training', 'exploration']) {
     test(`${title} finishes, and starts over in all tabs`, async ({ open }) => {
       const [a, b, c] = await open(title)

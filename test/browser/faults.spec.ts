@@ -1,5 +1,5 @@
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { expect, meetings, more, openTab, type Tab, test, unless, until } from './kit.js'
+import { expect, meetings, onlyInAll, openTab, type Tab, test, unless, until } from './kit.js'
 
 const pending = async (tab: Tab) => (await tab.page.evaluate(() => window.kit.room.locks.query())).pending.length
 
@@ -92,7 +92,7 @@ for (const meeting of meetings.filter((meeting) => meeting !== 'three browsers, 
   )
 }
 
-test('[S4] behind a relay a blocked page keeps its lock all the same', more, async ({ meet }) => {
+test('[S4] behind a relay a blocked page keeps its lock all the same', onlyInAll, async ({ meet }) => {
   const meadow = await meet('three browsers, relayed')
   const tabs = await meadow.openAll(3)
   const { others } = await meadow.split(tabs)
@@ -221,7 +221,7 @@ test.describe('bad input', () => {
     expect(outcome).toMatchObject({ ok: false, name: 'UnsupportedError', details: { missing: 'secure-context' } })
   })
 
-  test('[L1] a duplicated tab cannot share the identity of the first', more, async ({ context }) => {
+  test('[L1] a duplicated tab cannot share the identity of the first', onlyInAll, async ({ context }) => {
     const a = await openTab(context)
     const first = await a.join('duplicated')
     const opened = context.waitForEvent('page')
@@ -236,15 +236,19 @@ test.describe('bad input', () => {
     expect(outcome).not.toMatchObject({ value: first })
   })
 
-  test('[L1] a reload gets its own identity back, and its session replaces the old one', more, async ({ context }) => {
-    const a = await openTab(context)
-    const b = await openTab(context)
-    await a.join('reloaded')
-    const first = await b.join('reloaded')
-    await b.acquire('paragraph')
-    await b.page.reload()
-    await b.page.waitForFunction(() => 'kit' in window)
-    expect(await b.join('reloaded')).toBe(first)
-    expect((await a.acquire('paragraph', { timeout: 2_000 })).ok).toBe(true)
-  })
+  test(
+    '[L1] a reload gets its own identity back, and its session replaces the old one',
+    onlyInAll,
+    async ({ context }) => {
+      const a = await openTab(context)
+      const b = await openTab(context)
+      await a.join('reloaded')
+      const first = await b.join('reloaded')
+      await b.acquire('paragraph')
+      await b.page.reload()
+      await b.page.waitForFunction(() => 'kit' in window)
+      expect(await b.join('reloaded')).toBe(first)
+      expect((await a.acquire('paragraph', { timeout: 2_000 })).ok).toBe(true)
+    },
+  )
 })

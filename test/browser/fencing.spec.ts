@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { BrowserContext, Route } from '@playwright/test'
 import { createFencedServer, type FencedServer } from '../../examples/fenced-server/server.js'
 import { HideableTabs } from './hideable.js'
-import { test as base, expect, more, Tab, until } from './kit.js'
+import { test as base, expect, onlyInAll, Tab, until } from './kit.js'
 import type { Places } from './pages/fencing.js'
 
 interface Fixtures {
@@ -58,7 +58,7 @@ async function openTab(context: BrowserContext, room: string, prepare: (tab: Tab
 
 test(
   '[T2] a page that stood still in the middle of a line, past its lease, is refused by the room, the database and the server',
-  more,
+  onlyInAll,
   async ({ context, places }, info) => {
     let sleeper: (route: Route) => void = () => {}
     const asleep = new Promise<Route>((resolve) => {

@@ -1,6 +1,7 @@
 /** A Firefox beside Playwright's Chromium: Playwright drives only a Firefox of its own making, WebDriver BiDi drives Debian's. */
 import { type Browser, launch, type Page } from 'puppeteer-core'
 import { firefoxPreferences } from '../../scripts/firefox.js'
+import { Diary } from './diaries.js'
 import { KitTab } from './kit-tab.js'
 
 export class FirefoxTab extends KitTab {
@@ -9,6 +10,9 @@ export class FirefoxTab extends KitTab {
   private constructor(page: Page) {
     super()
     this.#page = page
+    const diary = new Diary()
+    page.on('console', (message) => diary.hear(message.text()))
+    page.on('close', () => diary.end('closed'))
   }
 
   static async open(browser: Browser, url: string): Promise<FirefoxTab> {

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type KeeperProcess, Keepers } from '../../src/command/test-keeper.js'
 import { newSecret } from '../../src/shared/secret.js'
-import { expect, more, type PageJoinOptions, type Tab, unless, until } from './kit.js'
+import { expect, onlyInAll, type PageJoinOptions, type Tab, unless, until } from './kit.js'
 import { type Profile, test as withProfiles } from './profiles.js'
 import { loadBuild } from './released.js'
 
@@ -131,7 +131,7 @@ for (const kind of ['open', 'private'] as const) {
       },
     )
 
-    test('the first to leave returns alone', more, async ({ profile, week }) => {
+    test('the first to leave returns alone', onlyInAll, async ({ profile, week }) => {
       const [ann, bob] = [profile(), profile()]
       const [a, b] = [await week.visit(ann), await week.visit(bob)]
       await isKept(b, 3)
@@ -144,7 +144,7 @@ for (const kind of ['open', 'private'] as const) {
       expect(await storeOf(back)).toEqual({ p1: 'of Ann', p2: 'of the morning' })
     })
 
-    test('browsers end without a goodbye, one after the other', more, async ({ profile, week }) => {
+    test('browsers end without a goodbye, one after the other', onlyInAll, async ({ profile, week }) => {
       const a = await week.visit(profile(), { timing: { lease: 3_000 } })
       const b = await week.visit(profile())
       await isKept(b, 3)
@@ -159,7 +159,7 @@ for (const kind of ['open', 'private'] as const) {
     })
 
     for (const partition of ['pause', 'continue'] as const)
-      test(`all browsers end at once, and a newcomer has '${partition}'`, more, async ({ profile, week }) => {
+      test(`all browsers end at once, and a newcomer has '${partition}'`, onlyInAll, async ({ profile, week }) => {
         const ann = profile()
         const [a, b] = [await week.visit(ann, { timing: { lease: 3_000 } }), await week.visit(profile())]
         await isKept(b, 3)
@@ -177,7 +177,7 @@ for (const kind of ['open', 'private'] as const) {
       })
 
     for (const end of ['stopped', 'killed', 'wiped'] as const)
-      test(`the keeper is ${end} while two browsers work`, more, async ({ profile, week }) => {
+      test(`the keeper is ${end} while two browsers work`, onlyInAll, async ({ profile, week }) => {
         const [ann, bob] = [profile(), profile()]
         const [a, b] = [await week.visit(ann, { timing: { lease: 3_000 } }), await week.visit(bob)]
         await Promise.all([isKept(a, 3), isKept(b, 3)])
@@ -197,7 +197,7 @@ for (const kind of ['open', 'private'] as const) {
 
 test(
   '[M7] pages of 0.2.0 share a kept room, and are told once a newer page has raised its version',
-  more,
+  onlyInAll,
   async ({ profile, week }) => {
     await week.begin(false)
     const ann = profile()

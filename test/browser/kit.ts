@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { type Browser, type BrowserContext, test as base, expect, type Page } from '@playwright/test'
 import type { JoinOptions, LockOptions } from '../../src/index.js'
 import { createSignalingServer, type SignalingServer } from '../../src/signaling/index.js'
+import { beginDiaries, describeDiaries, followContext, followPage } from './diaries.js'
 import type { Outcome } from './pages/room.js'
 
 export { expect } from '@playwright/test'
@@ -32,11 +33,11 @@ export type Meeting = 'one browser' | 'three browsers' | 'three browsers, relaye
 export const meetings: readonly Meeting[] = ['one browser', 'three browsers', 'three browsers, relayed']
 
 /**
- * For a test whose promise another test shows as well, in the setting in which it breaks first. Such a test runs only with
- * `COMITY_TEST=all`. Two uses: `test(title, more, ...)`, and `test(title, unless(meeting === 'three browsers'), ...)` in a loop over settings.
+ * For a test whose promise another test shows as well, in the setting in which it breaks first. Such a test runs only in
+ * `npm run test:all`. Two uses: `test(title, onlyInAll, ...)`, and `test(title, unless(meeting === 'three browsers'), ...)` in a loop over settings.
  */
-export const more = { tag: '@more' } as const
-export const unless = (isAlwaysRun: boolean): { tag?: '@more' } => (isAlwaysRun ? {} : more)
+export const onlyInAll = { tag: '@only-in-all' } as const
+export const unless = (isAlwaysRun: boolean): { tag?: '@only-in-all' } => (isAlwaysRun ? {} : onlyInAll)
 
 export class Tab {
   readonly page: Page
@@ -46,6 +47,7 @@ export class Tab {
 
   constructor(page: Page) {
     this.page = page
+    followPage(page)
   }
 
   async join(room: string, options: PageJoinOptions = {}): Promise<string> {
@@ -256,7 +258,23 @@ const shared = {
   page: null as Page | null,
 }
 
-export const test = base.extend<Fixtures & { endOtherFiles: undefined }>({
+export const test = base.extend<Fixtures & { endOtherFiles: undefined; printDiaries: undefined }>({
+  context: async ({ context }, use) => {
+    followContext(context)
+    await use(context)
+  },
+  printDiaries: [
+    // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the fixtures that are needed from the pattern.
+    async ({}, use, info) => {
+      const hasFailed = (): boolean => info.status === 'failed' || info.status === 'timedOut'
+      beginDiaries(hasFailed)
+      await use(undefined)
+      // As an error of the test, which the reporter prints in full beside the failure.
+      const diaries = hasFailed() && info.expectedStatus === 'passed' ? describeDiaries() : ''
+      if (diaries !== '') info.errors.push({ message: `The pages when the test failed:\n\n${diaries}` })
+    },
+    { auto: true },
+  ],
   meet: async ({ browser, baseURL }, use, info) => {
     const places = new Places()
     await use((...how) => places.make(browser, baseURL, `test ${info.testId}`, ...how))

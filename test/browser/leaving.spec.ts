@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, BrowserContext } from '@playwright/test'
-import { test as base, expect, type Meeting, more, openTab, type Tab, unless, until } from './kit.js'
+import { test as base, expect, type Meeting, onlyInAll, openTab, type Tab, unless, until } from './kit.js'
 import { PlainChromium, type PlainTab } from './plain-chromium.js'
 
 const timing = { lease: 600_000 }
@@ -107,7 +107,7 @@ for (const meeting of ['one browser', 'three browsers'] satisfies Meeting[]) {
 
 test(
   '[M1][M2] two browsers: the one that leads navigates away, and the other has lock and room at once',
-  more,
+  onlyInAll,
   async ({ meet }) => {
     const meadow = await meet('three browsers', { timing })
     const tabs = await meadow.openAll(2)

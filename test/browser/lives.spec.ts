@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { BrowserContext } from '@playwright/test'
-import { test as base, expect, more, openTab, type Tab, unless, until } from './kit.js'
+import { test as base, expect, onlyInAll, openTab, type Tab, unless, until } from './kit.js'
 
 interface Fixtures {
   /** Opens a browser on one profile, on a disk that outlives it. */
@@ -97,7 +97,7 @@ test.describe('a room on one profile', () => {
 
   test(
     '[L4] three tabs die with their browser, and one that is opened again has everything',
-    more,
+    onlyInAll,
     async ({ openBrowser }) => {
       const before = await openBrowser()
       const tabs = [await enter(before, 'killed'), await enter(before, 'killed'), await enter(before, 'killed')]
@@ -141,7 +141,7 @@ test.describe('[L4] tabs of one browser never lose their quorum', () => {
 
 test(
   '[L3][M1] a page that was put aside loses its locks, gives them free, and comes back as a new life',
-  more,
+  onlyInAll,
   async ({ context }) => {
     const other = await enter(context, 'cached')
     const tab = await enter(context, 'cached')

@@ -1,7 +1,7 @@
 /** The rooms of one page share a worker, and do not touch each other. */
 import type { BrowserContext, Page, Worker } from '@playwright/test'
 import type { JoinOptions, Lock, Room } from '../../src/index.js'
-import { expect, more, openTab, test, until } from './kit.js'
+import { expect, onlyInAll, openTab, test, until } from './kit.js'
 import { PlainChromium } from './plain-chromium.js'
 
 /** What a worker has open. */
@@ -228,7 +228,7 @@ test('rooms share the worker of one `worker` function, and another function is c
   expect(made).toEqual(['shared', 'own'])
 })
 
-test('a busy room that sends a large snapshot does not cost its neighbour a lock', more, async ({ meet }) => {
+test('a busy room that sends a large snapshot does not cost its neighbour a lock', onlyInAll, async ({ meet }) => {
   const meadow = await meet('three browsers')
   const [{ page }, { page: other }] = [await meadow.open(), await meadow.open()]
   const options = { signaling: meadow.options.signaling as string }

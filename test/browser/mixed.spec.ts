@@ -1,6 +1,6 @@
 import { findFirefox } from '../../scripts/firefox.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
-import { test as base, expect, type Meadow, more, until } from './kit.js'
+import { test as base, expect, type Meadow, onlyInAll, until } from './kit.js'
 import type { MixedTab } from './kit-tab.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 
@@ -99,7 +99,7 @@ test('two Chromiums and a Firefox: a lock goes around, text is read by all, and 
 
 test(
   'a Firefox that founded the room leads two Chromiums, and its end is survived',
-  more,
+  onlyInAll,
   async ({ meet, openFirefox }) => {
     const meadow = await meet('three browsers')
     const fox = await openFirefox(meadow)
@@ -120,7 +120,7 @@ test(
 
 test(
   '[M2] a Chromium and a Firefox are two voters, and either goes on when the other is closed',
-  more,
+  onlyInAll,
   async ({ meet, openFirefox }) => {
     const meadow = await meet('three browsers')
     const chromium = await meadow.open()

@@ -7,7 +7,7 @@ import { roomKeysOf } from '../../src/shared/secret.js'
 import { readPacket, writePacket } from '../../src/signaling/packet.js'
 import { buildRelease, isInHistory } from '../released/builds.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
-import { test as base, expect, more, openTab, type PageJoinOptions, type Tab, unless, until } from './kit.js'
+import { test as base, expect, onlyInAll, openTab, type PageJoinOptions, type Tab, unless, until } from './kit.js'
 import { LyingServer } from './lying-server.js'
 import { loadBuild } from './released.js'
 
@@ -174,7 +174,7 @@ for (const [engine, type] of [
     `[K7] ${engine} gets no link by an ${type} with another fingerprint`,
     unless(engine === 'Chromium' && type === 'offer'),
     async ({ liar, browse, baseURL }) => {
-      const firefox = findFirefox()
+      const firefox = engine === 'Firefox' ? findFirefox() : null
       test.skip(engine === 'Firefox' && !firefox, 'NO FIREFOX on this machine')
       const browser = engine === 'Firefox' ? await launchFirefox(firefox?.path ?? '') : null
       try {
@@ -340,7 +340,7 @@ test('[K1] [K2] a mistyped secret opens no socket and no database', async ({ lia
   expect(liar.room).toBe(address)
 })
 
-test('[K4] a worker of a release, which knows no link key, is refused', more, async ({ context }) => {
+test('[K4] a worker of a release, which knows no link key, is refused', onlyInAll, async ({ context }) => {
   test.skip(!isInHistory('0.2.0'), 'git lacks the commit of the release')
   const tab = await openTab(context)
   const runs = (code: string) =>
@@ -353,7 +353,7 @@ test('[K4] a worker of a release, which knows no link key, is refused', more, as
   await tab.join(name, { secret })
 })
 
-test('[K13] after a move to a new secret, the old one sees no later write', more, async ({ meet }) => {
+test('[K13] after a move to a new secret, the old one sees no later write', onlyInAll, async ({ meet }) => {
   const meadow = await meet('three browsers')
   const [mover, stays, removed] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
   await removed.set('text', 'before')

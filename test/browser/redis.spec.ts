@@ -1,7 +1,7 @@
 /** Browsers at two processes of `comity signal --redis`, which are killed and come back. */
 import { findRedis, LocalRedis, noRedis } from '../../scripts/redis.js'
 import { buildProgram, type Program } from '../../src/command/test-program.js'
-import { test as base, expect, more, openTab, type Tab, until } from './kit.js'
+import { test as base, expect, onlyInAll, openTab, type Tab, until } from './kit.js'
 
 const patience = { timeout: 45_000 }
 
@@ -101,7 +101,7 @@ test('[N1] browsers at two processes share a room, go on without a process and R
 
 test(
   '[F4] a room that is relayed between two processes outlives the death of each and of Redis',
-  more,
+  onlyInAll,
   async ({ servers: { redis, one, two, join } }) => {
     const [a, b] = [await join(one, true), await join(two)]
     await expectLink(a, b, 'server-relay')

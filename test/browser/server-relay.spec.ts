@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
 import { buildRelease, isInHistory, releaseNames } from '../released/builds.js'
-import { test as base, expect, type Meadow, more, openTab, type Tab, unless } from './kit.js'
+import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
 type Serve = (options: SignalingServerOptions, create?: typeof createSignalingServer) => Promise<Meadow>
@@ -54,7 +54,7 @@ test('[F4] two browsers without WebRTC between them share a room through the ser
 
 test(
   '[F4] a relayed lock outlives a restart of the server, and its end once a direct link is up',
-  more,
+  onlyInAll,
   async ({ serve }) => {
     test.slow()
     const meadow = await serve({})
@@ -72,7 +72,7 @@ test(
   },
 )
 
-test('[L4] the log of a crashed tab votes through the server', more, async ({ serve }) => {
+test('[L4] the log of a crashed tab votes through the server', onlyInAll, async ({ serve }) => {
   const meadow = await serve({})
   const [a, b] = [await meadow.open(wallIn), await meadow.open()]
   const second = await openTab(b.page.context())
@@ -83,7 +83,7 @@ test('[L4] the log of a crashed tab votes through the server', more, async ({ se
   await expectWrite(a, second, 'after the crash')
 })
 
-test('a page above the quota of the relay hears so, and its writes go on', more, async ({ serve }) => {
+test('a page above the quota of the relay hears so, and its writes go on', onlyInAll, async ({ serve }) => {
   const meadow = await serve({ limits: { relayBytesBurst: 200_000, relayBytesPerSecond: 40_000 } })
   const [a, b] = [await meadow.open(wallIn), await meadow.open()]
   await meadow.openAll(2)

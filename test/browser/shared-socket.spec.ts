@@ -5,7 +5,7 @@ import type { JSHandle, Page } from '@playwright/test'
 import type { Room } from '../../src/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { buildRelease, isInHistory, releaseNames } from '../released/builds.js'
-import { expect, more, openTab, test } from './kit.js'
+import { expect, onlyInAll, openTab, test } from './kit.js'
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, index) => `document ${index}`)
 
@@ -53,7 +53,7 @@ test('20 rooms of a page share a socket, whatever happens to one of them, and ag
 })
 
 for (const release of releaseNames) {
-  test(`a server of ${release} gets a socket for each room`, more, async ({ browser }) => {
+  test(`a server of ${release} gets a socket for each room`, onlyInAll, async ({ browser }) => {
     test.skip(!isInHistory(release), `the history has no ${release}`)
     const entry = pathToFileURL(join(await buildRelease(release), 'signaling/index.js')).href
     const released: { createSignalingServer: typeof createSignalingServer } = await import(entry)

@@ -1,6 +1,6 @@
 import { createSignalingServer, createToken, requireToken } from '../../src/signaling/index.js'
 import { Bench } from '../../src/signaling/test-kit.js'
-import { expect, more, openTab, test } from './kit.js'
+import { expect, onlyInAll, openTab, test } from './kit.js'
 import { loadBuild } from './released.js'
 
 test('[N1] browsers that come just after all others have left found the room again, once, and lose no call', async ({
@@ -56,7 +56,7 @@ test('a page enters with a token for the address of its private room, and is tol
 for (const build of ['0.2.0', 'present'] as const) {
   test(
     `[F2] a page of ${build} takes its place at the server back from a socket that claims a later life`,
-    more,
+    onlyInAll,
     async ({ meet }) => {
       const meadow = await meet('three browsers')
       const open = () => meadow.open((tab) => loadBuild(tab, build))

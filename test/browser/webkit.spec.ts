@@ -1,6 +1,6 @@
 /** Safari's engine. This build has no WebRTC, so these are tabs of one browser. */
 import { findWebKit } from '../../scripts/webkit.js'
-import { test as base, expect, more, until } from './kit.js'
+import { test as base, expect, onlyInAll, until } from './kit.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
 import { prepareStall, stall } from './webkit-stall.js'
@@ -120,7 +120,7 @@ test('[F3][L3] a page stands still for long: the other tab takes its part over, 
 
 test(
   '[F3] a page is suspended in a transaction: the other tab is told, and writes once that page runs again',
-  more,
+  onlyInAll,
   async ({ open }) => {
     const [a, b] = [await open(), await open()]
     await prepareStall(a)

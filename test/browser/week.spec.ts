@@ -1,7 +1,7 @@
 /** People who are not online together, each with a browser profile on the disk. */
 import type { Waiting } from '../../src/index.js'
 import { blockOf } from '../recipes/blocks.js'
-import { expect, more, type PageJoinOptions, type Tab, until } from './kit.js'
+import { expect, onlyInAll, type PageJoinOptions, type Tab, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
 
@@ -193,7 +193,7 @@ test('[N6] an invited page hears that no member is there, and then that it canno
 
 test(
   "[N6] a page with 'continue' whose worker starts late looks for the others before it goes on",
-  more,
+  onlyInAll,
   async ({ profile, server }) => {
     const options = { signaling: server.url, partition: 'continue' } as const
     await (await visit(profile(), options)).acquire('p1')

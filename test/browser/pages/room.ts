@@ -1,7 +1,8 @@
 /** A page that joins rooms as its test tells it: the library, and what a test needs to hold on to between its calls. */
 
 import type { JoinOptions, Lock, LockOptions, Room } from '../../../src/index.js'
-import * as comity from '../../../src/index.js'
+import * as library from '../../../src/index.js'
+import { withDiary } from './diary.js'
 import { type Work, work } from './users.js'
 
 /** What became of a call: errors lose their class on the way to the test. */
@@ -15,6 +16,7 @@ export type Outcome =
       readonly details: unknown
     }
 
+const comity = { ...library, join: withDiary(library.join) }
 const held = new Map<string, Lock>()
 let room: Room | null = null
 let joinedWith: JoinOptions = {}

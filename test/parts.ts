@@ -1,0 +1,69 @@
+/**
+ * The tests run in two parts: `npm test` needs only Chromium and takes minutes, and `npm run test:more` has the rest.
+ * Each file is in one part. `scripts/test.ts` names the part in COMITY_PART; without it, the runners see all files.
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { root } from '../scripts/tree.js'
+
+/** The files of `npm run test:more`, as paths from the repository's root. All other files are in `npm test`. */
+export const moreFiles: readonly string[] = [
+  // These need Firefox, WebKit or Redis.
+  'src/command/signal-redis.test.ts',
+  'src/signaling/backend.test.ts',
+  'src/signaling/redis.test.ts',
+  'test/browser/mixed.spec.ts',
+  'test/browser/redis.spec.ts',
+  'test/browser/webkit.spec.ts',
+  // These plant bugs in the simulator.
+  'test/simulation/linearizability.test.ts',
+  'test/simulation/planted.test.ts',
+  // The install from git.
+  'test/package/git.test.ts',
+  // Demos and examples.
+  'test/browser/board.spec.ts',
+  'test/browser/demo-private.spec.ts',
+  'test/browser/demo.spec.ts',
+  'test/browser/examples.spec.ts',
+  'test/browser/game.spec.ts',
+  'test/browser/notes.spec.ts',
+  'test/browser/offline-demo.spec.ts',
+  // These are slow, and a file of `npm test` shows the main promises of their subject.
+  'src/raft/groups/chaos.test.ts',
+  'test/simulation/nights.test.ts',
+  'test/browser/chaos.spec.ts',
+  'test/browser/frameworks.spec.ts',
+  'test/browser/inspector.spec.ts',
+  'test/browser/leftovers.spec.ts',
+  'test/browser/many-rooms.spec.ts',
+  'test/browser/server-relay.spec.ts',
+  'test/browser/unreached.spec.ts',
+  'test/browser/week.spec.ts',
+  'test/browser/yjs.spec.ts',
+]
+
+/** `main` is the part of `npm test`. Null stands for both parts. */
+export type Part = 'main' | 'more' | null
+
+/** The part that COMITY_PART names. Throws a `TypeError` for any other value. */
+export function chosenPart(): Part {
+  const part = process.env['COMITY_PART'] || null
+  if (part === null || part === 'main' || part === 'more') return part
+  throw new TypeError(`COMITY_PART: expected main or more, got ${part}`)
+}
+
+/** The files of Vitest and Playwright, as paths from the repository's root. */
+export function findTestFiles(): string[] {
+  return ['bench', 'demo', 'examples', 'src', 'test']
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+    )
+    .map((file) => file.replaceAll('\\', '/'))
+    .filter((file) => /\.(test|spec)\.tsx?$/.test(file) && !file.includes('/node_modules/'))
+}
+
+/** The test files that this part does not run. */
+export function filesOutside(part: Part): string[] {
+  return part === null ? [] : findTestFiles().filter((file) => moreFiles.includes(file) !== (part === 'more'))
+}
