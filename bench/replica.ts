@@ -3,15 +3,15 @@ import { deltaFor } from '../src/replica/delta.js'
 import { meet } from '../src/replica/meeting.js'
 import { encodeMessage, type Message } from '../src/replica/message.js'
 import { findingsOf, firstOutline, nextOutline } from '../src/replica/ranges.js'
-import { apply, emptyReplica, join, printOf, type Replica, stateFor } from '../src/replica/replica.js'
-import type { Release } from '../test/released/builds.js'
+import { apply, emptyReplica, join, printOf, type Replica } from '../src/replica/replica.js'
+import { isBefore, type Release } from '../test/released/builds.js'
 import { beside } from './beside.js'
 import { importRelease } from './release.js'
 import type { Part } from './result.js'
 import { median } from './samples.js'
 
 const runs = 11
-/** Numbers of page loads. Above 4,096, a clock of 0.2.0 drops the oldest authors without a current value. */
+/** Numbers of page loads. */
 const loads = [1, 1_000, 4_096, 20_000] as const
 /** The length of the library's author ids, in code units. */
 const authorLength = 17
@@ -19,7 +19,7 @@ const value = new TextEncoder().encode('Untitled 42')
 const begun = Date.now()
 
 const ranges = { deltaFor, findingsOf, firstOutline, nextOutline }
-const present = { ...ranges, apply, emptyReplica, encodeMessage, join, meet, printOf, stateFor }
+const present = { ...ranges, apply, emptyReplica, encodeMessage, join, meet, printOf }
 type Code = typeof present
 /** The questions and answers by which the asker gets what the answerer has, in their order. */
 type Comparison = (asker: Replica, answerer: Replica) => Message[]
@@ -35,13 +35,6 @@ function byRanges({ deltaFor, findingsOf, firstOutline, nextOutline }: Code): Co
       outline = nextOutline(asker, outline.round, findings)
     }
   }
-}
-
-function byClocks(code: Code): Comparison {
-  return (asker, answerer) => [
-    { type: 'ask', print: code.printOf(asker), clock: asker.clock },
-    { type: 'state', state: code.stateFor(answerer, asker.clock) },
-  ]
 }
 
 /** A page load with an author of its own sets a variable. Returns the new version. */
@@ -113,17 +106,17 @@ function measure(code: Code, compare: Comparison): Pick<Part, 'tables' | 'growth
   }
 }
 
-/** `release`: measured too, unless it has no variables. */
+/** `release`: measured too, unless it is older than 0.3.0. */
 export async function benchReplica(release: Release | null): Promise<Part> {
   const title = 'two replicas that differ in one value, after page loads that have each set a short text: bytes'
   const part = { id: 'replica', title, rows: [], notes: [], problems: [], ...measure(present, byRanges(present)) }
-  if (release === null || release === '0.1.0') return part
-  const hasRanges = release !== '0.2.0'
+  if (release === null || isBefore(release, '0.3.0')) return part
   const code = await importRelease<Code>(release, [
-    ...(hasRanges ? ['src/replica/delta.ts', 'src/replica/ranges.ts'] : []),
+    'src/replica/delta.ts',
+    'src/replica/ranges.ts',
     'src/replica/replica.ts',
     'src/replica/message.ts',
     'src/replica/meeting.ts',
   ])
-  return { ...part, ...beside(part, release, measure(code, hasRanges ? byRanges(code) : byClocks(code))) }
+  return { ...part, ...beside(part, release, measure(code, byRanges(code))) }
 }

@@ -18,8 +18,8 @@ export interface Unmerged {
    * - `changed`: the other history has set or deleted the key too.
    * - `conditional`: the write relied on a state that may differ now, as a transaction or a counter does.
    * - `limit`: the store is full.
-   * - `pending`: the write is carried, or gets another reason, as soon as its lock is free and no
-   *   member runs an older release.
+   * - `pending`: the write is carried, or gets another reason, as soon as its lock is free and the
+   *   room has machine version 4.
    */
   readonly reason: 'changed' | 'conditional' | 'limit' | 'pending'
 }

@@ -24,7 +24,6 @@ export function neighboursForVariables({ options, peers, relay, isStopped }: Nei
     hears: (peerId) => peers.replicas.hears(peerId),
     send: (to, lane, body) => peers.replicas.send(to, lane, body),
     buffered: (to) => peers.buffered(to, 'control') + peers.buffered(to, 'bulk'),
-    knowsRanges: (peerId) => peers.replicas.knowsRanges(peerId),
     isReceiving: () => peers.replicas.missingBytes() > 0,
     isLinked: (peerId, other) => relay.isLinkedTo(peerId, other),
   }

@@ -24,7 +24,7 @@ export class KeeperDirectory {
    * is missing, and with an `UnsupportedError` without `node-datachannel`.
    */
   static async open(path: string): Promise<KeeperDirectory> {
-    // Without direct links pages of 0.2.0 could not reach it, and a lone page would need the server for each write.
+    // Without direct links a lone page would need the server for each write.
     if (!(await loadWebRtc()))
       throw new UnsupportedError('webrtc', 'a keeper needs two more packages: run `npm install lmdb node-datachannel`')
     let directory: Directory | undefined

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changed, cut, repeated, weight } from '../../test/damage.js'
-import { deltaFor } from './delta.js'
+import { deltaFor, joinDelta } from './delta.js'
 import { decodeMessage, encodeMessage, type Message } from './message.js'
 import { firstOutline, lineEnd } from './ranges.js'
-import { emptyReplica, join, printOf, stateFor } from './replica.js'
-import { contentOf, Writer } from './test-replicas.js'
+import { emptyReplica, printOf } from './replica.js'
+import { Writer } from './test-replicas.js'
 
 const author = fc.constantFrom('ann', 'bob', 'cid', 'xR3_9sJd02kLm-aq')
 const count = fc.nat({ max: 2 ** 40 })
@@ -20,16 +20,6 @@ const batch = fc.record({
   after: dots,
   updates: fc.array(fc.record({ name: text, at: count, value: fc.option(value), over: dots }), { minLength: 1 }),
 })
-const state = fc
-  .record({ versions: fc.dictionary(dot, fc.option(fc.record({ name: text, at: count, value }))), tips: dots })
-  .map(({ versions, tips }) => {
-    const authors = ['cid', ...[...Object.keys(versions), ...tips].map((one) => one.split(':')[0] ?? '')]
-    const clock = new Map(authors.map((author, i) => [author, { number: 300 + i, at: i }]))
-    return { clock, tips: new Set(tips), versions: new Map(Object.entries(versions)) }
-  })
-const clock = fc
-  .uniqueArray(author)
-  .map((authors) => new Map(authors.map((author, i) => [author, { number: 2 ** i, at: 0 }])))
 /** A replica that this many authors have written to. */
 const aged = fc.nat(80).map((authors) => {
   const replica = emptyReplica()
@@ -42,8 +32,6 @@ const findings = fc
 const message: fc.Arbitrary<Message> = fc.oneof(
   batch.map((batch) => ({ type: 'batch' as const, batch })),
   fc.maxSafeNat().map((print) => ({ type: 'print' as const, print })),
-  fc.record({ type: fc.constant('ask' as const), print: fc.maxSafeNat(), clock }),
-  fc.record({ type: fc.constant('state' as const), state }),
   aged.map((replica) => ({ type: 'outline' as const, outline: firstOutline(replica) })),
   fc.record({ type: fc.constant('findings' as const), round: fc.nat(10), findings }),
   fc.tuple(aged, aged).map(([a, b]) => ({ type: 'delta' as const, delta: deltaFor(a, firstOutline(b)) })),
@@ -86,7 +74,7 @@ describe('a message', () => {
     ['more bytes than expected', [1, 5, 0]],
     ['a batch without an author', [0, 0, 1, 0, 0]],
     ['a batch without updates', [0, 1, 1, 97, 1, 0, 0]],
-    ['a version that the clock does not include', [3, 1, 1, 97, 1, 0, 0, 1, 0, 2, 0]],
+    ['a version that the clock does not include', [8, 0, 1, 1, 97, 1, 0, 0, 0, 0, 0, 0, 1, 0, 2, 0, 0, 0]],
     ['ranges that do not cover all places', [7, 0, 1, 5, 0]],
     ['a list that is longer than its bytes', [0, 255, 255, 255, 255, 15]],
   ])('is refused: %s', (_what, bytes) => {
@@ -128,7 +116,7 @@ describe('a message', () => {
   })
 })
 
-describe('a state that was damaged on its way', () => {
+describe('a delta that was damaged on its way', () => {
   it('leaves a replica unchanged or consistent', () => {
     fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
@@ -136,10 +124,10 @@ describe('a state that was damaged on its way', () => {
         const [ann, bob] = [new Writer('ann'), new Writer('bob')]
         ann.set(there, { x: '1', y: '2' }, 5)
         bob.set(there, { x: '3' }, 6)
-        const bytes = encodeMessage({ type: 'state', state: stateFor(there, here.clock) }).slice()
+        const bytes = encodeMessage({ type: 'delta', delta: deltaFor(there, firstOutline(here)) }).slice()
         bytes[at % bytes.length] = byte
         const read = tryToDecode(bytes)
-        if (read?.type === 'state') join(here, read.state)
+        if (read?.type === 'delta') joinDelta(here, read.delta)
         for (const dot of [...here.versions.keys(), ...here.tips])
           expect(here.clock.get(dot.split(':')[0] ?? '')?.number).toBeGreaterThanOrEqual(Number(dot.split(':')[1]))
       }),
@@ -147,7 +135,7 @@ describe('a state that was damaged on its way', () => {
   })
 })
 
-it('a small update takes about 60 bytes, a fingerprint 9, and each author in a question 18', () => {
+it('a small update takes about 60 bytes, and a fingerprint 9', () => {
   const replica = emptyReplica()
   const [ann, bob] = ['fK3xR39sJd02kLmq', 'fK3xPz8w1nVb+tYc'].map((author) => new Writer(author)) as [Writer, Writer]
   const now = Date.UTC(2026, 10, 1)
@@ -156,11 +144,4 @@ it('a small update takes about 60 bytes, a fingerprint 9, and each author in a q
   expect(encodeMessage({ type: 'batch', batch }).byteLength).toBeLessThan(65)
   const print = printOf(replica)
   expect(encodeMessage({ type: 'print', print }).byteLength).toBeLessThanOrEqual(9)
-  const ask = encodeMessage({ type: 'ask', print, clock: replica.clock })
-  expect(ask.byteLength - encodeMessage({ type: 'ask', print, clock: new Map() }).byteLength).toBe(2 * 18)
-  const state = encodeMessage({ type: 'state', state: stateFor(replica, new Map()) })
-  const there = emptyReplica()
-  const read = decodeMessage(state)
-  if (read?.type === 'state') join(there, read.state)
-  expect(contentOf(there)).toEqual(contentOf(replica))
 })

@@ -21,19 +21,16 @@ import { type Author, authorOf, type Batch, type Dot, dotOf, numberOf, type Upda
 import { type Advance, type Delta, isInAdvance } from './delta.js'
 import { nameMax, timeMax } from './limits.js'
 import { type Finding, lineEnd, type Outline } from './ranges.js'
-import { hasSeen, type Seen, type State, type Version } from './replica.js'
+import type { Seen, State, Version } from './replica.js'
 
 export type Message =
   | { readonly type: 'batch'; readonly batch: Batch }
   /**
-   * The fingerprint of the sender's state (`printOf`). A receiver with another one asks for the
-   * state.
+   * The fingerprint of the sender's state (`printOf`). A receiver with another one sends an
+   * outline.
    */
   | { readonly type: 'print'; readonly print: number }
-  /** What the sender has seen. The answer is a state with everything else. Sent to peers of wire 4. */
-  | { readonly type: 'ask'; readonly print: number; readonly clock: State['clock'] }
-  | { readonly type: 'state'; readonly state: State }
-  /** From wire 5 on, these replace `ask` and `state`. An outline is answered by findings or by a delta. */
+  /** An outline is answered by findings or by a delta. */
   | { readonly type: 'outline'; readonly outline: Outline }
   | { readonly type: 'findings'; readonly round: number; readonly findings: readonly Finding[] }
   | { readonly type: 'delta'; readonly delta: Delta }
@@ -43,12 +40,10 @@ export type Message =
    */
   | { readonly type: 'has-saved' | 'saved'; readonly from: string; readonly to: string; readonly dot: Dot }
 
-/** A code is never used again. A receiver ignores codes that it does not know. */
+/** A code is never used again, so 2 and 3 stay free. A receiver ignores codes that it does not know. */
 const codeOf = {
   batch: 0,
   print: 1,
-  ask: 2,
-  state: 3,
   'has-saved': 4,
   saved: 5,
   outline: 6,
@@ -81,17 +76,6 @@ export function encodeMessage(message: Message): Uint8Array {
         break
       case 'print':
         writeCount(writer, message.print)
-        break
-      case 'ask':
-        writeCount(writer, message.print)
-        writeCount(writer, message.clock.size)
-        for (const [author, { number }] of message.clock) {
-          writeText(writer, author)
-          writeCount(writer, number)
-        }
-        break
-      case 'state':
-        writeState(writer, message.state)
         break
       case 'outline':
         writeOutline(writer, message.outline)
@@ -130,10 +114,6 @@ function readMessage(reader: MessageReader): Message | null {
       return { type: 'batch', batch: readBatch(reader) }
     case codeOf.print:
       return { type: 'print', print: readCount(reader) }
-    case codeOf.ask:
-      return { type: 'ask', print: readCount(reader), clock: readClock(reader, () => 0) }
-    case codeOf.state:
-      return { type: 'state', state: readState(reader) }
     case codeOf.outline:
       return { type: 'outline', outline: readOutline(reader) }
     case codeOf.findings:
@@ -196,34 +176,6 @@ function readBatch(reader: MessageReader): Batch {
   return { author, number, after, updates }
 }
 
-function writeState(writer: ByteWriter, { clock, tips, versions }: State): void {
-  const places = placesOf([...clock.keys()])
-  writeClock(writer, clock)
-  writeDots(writer, [...tips], places)
-  writeDots(writer, [...versions.keys()], places)
-  for (const version of versions.values()) {
-    writeValue(writer, version?.value ?? null)
-    if (!version) continue
-    writeText(writer, version.name)
-    writeCount(writer, version.at)
-  }
-}
-
-function readState(reader: MessageReader): State {
-  const clock = readClock(reader, () => readAt(reader))
-  const authors = [...clock.keys()]
-  const tips = new Set(readDots(reader, authors))
-  const versions = new Map<Dot, Version | null>()
-  for (const dot of readDots(reader, authors)) {
-    const value = readValue(reader)
-    versions.set(dot, value && { value, name: readText(reader, nameMax), at: readAt(reader) })
-  }
-  // A version beyond the clock would never count as seen, and would be added again and again.
-  for (const dot of [...tips, ...versions.keys()])
-    if (!hasSeen(clock, dot)) refuse('a version or tip that the clock does not include')
-  return { clock, tips, versions }
-}
-
 function writeOutline(writer: ByteWriter, { round, ranges, listed }: Outline): void {
   writeCount(writer, round)
   writeRanges(writer, ranges, ({ digest }) => (digest === null ? 0 : digest + 1))
@@ -234,7 +186,7 @@ function writeOutline(writer: ByteWriter, { round, ranges, listed }: Outline): v
 function readOutline(reader: MessageReader): Outline {
   const round = readCount(reader)
   const ranges = readRanges(reader, (end, code) => ({ end, digest: code === 0 ? null : code - 1 }))
-  const clock = readClock(reader, () => readAt(reader))
+  const clock = readClock(reader)
   const authors = readAuthorsAfter(reader, clock)
   const tips = new Set(readDots(reader, authors))
   return { round, ranges, listed: { clock, tips, versions: new Set(readDots(reader, authors)) } }
@@ -255,8 +207,7 @@ function writeDelta(writer: ByteWriter, { print, clock, tips, versions, goneTips
 function readDelta(reader: MessageReader): Delta {
   const print = readCount(reader)
   const clock = new Map<Author, Advance>()
-  for (const [author, seen] of readClock(reader, () => readAt(reader)))
-    clock.set(author, { ...seen, from: readCount(reader) })
+  for (const [author, seen] of readClock(reader)) clock.set(author, { ...seen, from: readCount(reader) })
   const authors = readAuthorsAfter(reader, clock)
   const goneTips = readDots(reader, authors)
   const goneVersions = readDots(reader, authors)
@@ -313,8 +264,8 @@ function writeClock(writer: ByteWriter, clock: State['clock']): void {
   }
 }
 
-function readClock(reader: MessageReader, readAt: () => number): Map<Author, Seen> {
-  return new Map(readList(reader, () => [readAuthor(reader), { number: readCount(reader), at: readAt() }]))
+function readClock(reader: MessageReader): Map<Author, Seen> {
+  return new Map(readList(reader, () => [readAuthor(reader), { number: readCount(reader), at: readAt(reader) }]))
 }
 
 function readAt(reader: ByteReader): number {

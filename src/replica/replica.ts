@@ -18,7 +18,7 @@ export interface Seen {
   readonly number: number
   /**
    * The time of the newest update that the author made, or that replaced one of its versions. In ms
-   * since 1970. Peers of wire 4 forget authors by it (`wire4.ts`).
+   * since 1970. It is stored, and is part of the fingerprint.
    */
   readonly at: number
 }
@@ -73,7 +73,7 @@ export function apply(replica: Replica<Version | null>, { author, number, after,
     last += 1
     for (const dot of over) {
       versions.delete(dot)
-      // Treats the old version's author as if it had written now, so that peers of wire 4 remember it.
+      // The previous release raises this time too, and fingerprints must agree with its replicas.
       if (clock.has(authorOf(dot))) raise(clock, authorOf(dot), { number: 0, at })
     }
     if (value) versions.set(dotOf(author, last), { name, at, value })

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
-import { buildRelease, isInHistory, releaseNames } from '../released/builds.js'
+import { buildRelease, isBefore, isInHistory, type Release, releaseNames } from '../released/builds.js'
 import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -117,8 +117,13 @@ for (const release of releaseNames) {
     unless(release === '0.2.0'),
     async ({ serve }) => {
       const meadow = await serve({ stun })
-      const [old, present] = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open()]
-      await expectWrite(old, present, 'of the release')
+      const open = (build: Release | 'present') => meadow.open((tab) => loadBuild(tab, build))
+      // Today's pages refuse releases before 0.3.0, which the server still serves.
+      await expectWrite(
+        await open(release),
+        await open(isBefore(release, '0.3.0') ? release : 'present'),
+        'of the release',
+      )
       expect(meadow.signaling?.metrics()).toMatchObject({ relayPackets: 0, undeliverable: 0 })
     },
   )

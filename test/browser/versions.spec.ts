@@ -57,41 +57,63 @@ async function work(tabs: readonly Tab[]): Promise<void> {
   }
 }
 
+/** Each tab sets a variable, and all tabs show it. */
+async function shareVariable(tabs: readonly Tab[]): Promise<void> {
+  for (const { page, peerId } of tabs) {
+    await page.evaluate((text) => window.kit.room.variable('author').set(text), peerId)
+    for (const other of tabs)
+      await expect.poll(() => other.page.evaluate(() => window.kit.room.variable('author').current)).toBe(peerId)
+  }
+}
+
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    test('tabs of all releases and of today share a room, whose machine rises as the older ones leave', async ({
-      meet,
-    }) => {
+    test('tabs of 0.3.0 and of today share a room, whose machine rises when the older one leaves', async ({ meet }) => {
       const meadow = await meet(meeting)
-      const tabs: Tab[] = []
-      for (const release of releaseNames) tabs.push(await meadow.open((tab) => loadBuild(tab, release)))
-      tabs.push(await meadow.open(), await meadow.open())
-      for (const version of [...releaseNames.map((name) => releases[name].machineVersion), machineVersion]) {
+      const tabs = [await meadow.open((tab) => loadBuild(tab, '0.3.0')), await meadow.open(), await meadow.open()]
+      for (const version of [releases['0.3.0'].machineVersion, machineVersion]) {
         for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
         await work(tabs)
+        await shareVariable(tabs)
         await tabs.shift()?.close()
       }
     })
 
     test(
-      'a tab of a release joins a room that was founded today, or is refused if its machine is too old',
+      'a tab of 0.3.0 joins a room that was founded today, or is refused if its machine is too old',
       unless(meeting === 'three browsers'),
       async ({ meet }) => {
         const meadow = await meet(meeting)
-        const tabs = [await meadow.open()]
-        for (const release of releaseNames) {
-          const tab = await meadow
-            .open((tab) => loadBuild(tab, release))
-            .catch((error: Error) => {
-              if (!error.message.startsWith('join: IncompatiblePeerError')) throw error
-              return null
-            })
-          expect(tab === null, `${release} is refused`).toBe(releases[release].machineVersion < machineVersion)
-          if (tab) tabs.push(tab)
-        }
-        await work(tabs)
+        const founder = await meadow.open()
+        const joining = meadow.open((tab) => loadBuild(tab, '0.3.0'))
+        if (releases['0.3.0'].machineVersion >= machineVersion) return work([founder, await joining])
+        await expect(joining).rejects.toThrow('join: IncompatiblePeerError')
+        await work([founder])
       },
     )
+
+    for (const release of ['0.1.0', '0.2.0'] as const)
+      for (const [founding, coming] of [
+        [release, 'present'],
+        ['present', release],
+      ] as const)
+        test(
+          `[F1] a tab of ${coming} is refused by a room of ${founding}, and both are told`,
+          unless(meeting === 'three browsers' && release === '0.2.0'),
+          async ({ meet }) => {
+            const meadow = await meet(meeting)
+            const member = await meadow.open((tab) => loadBuild(tab, founding))
+            const errors = await member.page.evaluateHandle(() => {
+              const names: string[] = []
+              window.kit.room.addEventListener('error', ({ detail }) => names.push(detail.name))
+              return names
+            })
+            const joining = meadow.open((tab) => loadBuild(tab, coming))
+            await expect(joining).rejects.toThrow(/join: IncompatiblePeerError.*5 to 6/)
+            await expect.poll(() => errors.jsonValue()).toContain('IncompatiblePeerError')
+            await work([member])
+          },
+        )
 
     test(
       'a tab of a newer version does not take the room away from those of today',

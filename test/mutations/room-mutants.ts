@@ -1235,8 +1235,8 @@ const pace: readonly RoomMutant[] = [
   {
     ...idleHolding('host/timing/idle.ts', 'less than 5 s'),
     name: 'a room is idle though a lock has a short lease',
-    find: 'claimedLease < idleLeaseMin || ',
-    replace: '',
+    find: 'claimedLease < idleLeaseMin',
+    replace: 'false',
     cites: ['M6'],
   },
   {

@@ -10,11 +10,14 @@ import { root } from '../../scripts/tree.js'
 
 const run = promisify(execFile)
 
-/** By commit, since a clone may lack the tags. `machineVersion`: the highest one that the release can apply. */
+/**
+ * By commit, since a clone may lack the tags. `machineVersion`: the highest one that the release can apply. `wire`: the
+ * newest protocol version that it speaks.
+ */
 export const releases = {
-  '0.1.0': { commit: 'd51882b6041db68de37746f6750a97c58701c2ec', machineVersion: 2 },
-  '0.2.0': { commit: '5cc2781965f695c9ffab6730bb877e680b831ce3', machineVersion: 3 },
-  '0.3.0': { commit: 'a9f63b730c3a3873e3967246831a4fdcf23de9c5', machineVersion: 4 },
+  '0.1.0': { commit: 'd51882b6041db68de37746f6750a97c58701c2ec', machineVersion: 2, wire: 3 },
+  '0.2.0': { commit: '5cc2781965f695c9ffab6730bb877e680b831ce3', machineVersion: 3, wire: 4 },
+  '0.3.0': { commit: 'a9f63b730c3a3873e3967246831a4fdcf23de9c5', machineVersion: 4, wire: 5 },
 } as const
 
 export type Release = keyof typeof releases

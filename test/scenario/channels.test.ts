@@ -251,8 +251,8 @@ describe('a channel', () => {
     expect(bob.heard).toEqual(['last'])
   })
 
-  it('does not show or disturb a page of an older release', async () => {
-    const released: Protocol = [protocol[0], ...protocol.slice(1, 2)]
+  it('reaches a page that speaks the protocol of the previous release', async () => {
+    const released: Protocol = [protocol[0]]
     const old = new Set<string>()
     const surgery = { abilities: ({ browserId }: Self) => (old.has(browserId) ? { protocol: released } : {}) }
     const story = new Story('released', { registrar: true, surgery })
@@ -260,8 +260,7 @@ describe('a channel', () => {
     old.add(browser.id)
     const member = story.sim.openTab(browser)
     await story.until(() => member.page.room.status === 'ready')
-    const [ann, bob] = await meet(story, await story.open(1, 1))
-    await story.pass(5_000)
+    const [ann, bob] = await meet(story, [...(await story.open(1)), member])
     expect(await story.settle(ann.channel.send(1))).toEqual({ delivered: [bob.peerId], unknown: [] })
     expect(Object.values(metricsOf(member).refused).filter(Boolean)).toEqual([])
   })

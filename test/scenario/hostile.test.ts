@@ -2,9 +2,11 @@
  * Invalid input to a running room is refused, counted and harmless. The checkers of the simulator
  * watch all runs.
  */
+
 import { describe, expect, it } from 'vitest'
 import { encodeFrame, type Item } from '../../src/host/wire/frame.js'
 import type { DropReason } from '../../src/host/wire/refusals.js'
+import { protocol, protocolVersion, rangeOf } from '../../src/host/wire/versions.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
 import type { LinkListener, Network } from '../../src/network/link.js'
@@ -145,7 +147,7 @@ describe('[L2][M1] a report that a peer has ended', () => {
     await isRefused(at, leader, 'misaddressed', 2, () => {
       story.say(liar, leader, items, { from, fromIncarnation })
       const { self, host } = story.hostOf(leader)
-      const head = { version: 3, lineage: host.lineage, to: self.peerId, toIncarnation: self.incarnation }
+      const head = { version: protocolVersion, lineage: host.lineage, to: self.peerId, toIncarnation: self.incarnation }
       const frame = encodeFrame({ ...head, from, fromIncarnation, items })
       leader.page.connection.pageFrame(story.peerOf(liar), frame)
     })
@@ -218,7 +220,7 @@ describe("[F1] frames that are not from the sender's present life to the receive
     const { story, leader, liar, other } = at
     const { self } = story.hostOf(liar)
     const hello: Item = {
-      ...{ type: 'hello', speaks: { oldest: 3, newest: 3 }, browserId: self.browserId, founded: true, joined: true },
+      ...{ type: 'hello', speaks: rangeOf(protocol), browserId: self.browserId, founded: true, joined: true },
       ...{ resident: false, canApply: 1, roomVersion: 1 },
     }
     const copied = { ...self.incarnation, nonce: 'copied' }

@@ -170,12 +170,4 @@ describe('[M6] a room in which something is only held', () => {
     await story.pass(settling)
     expect(await frames()).toBeLessThan(5)
   })
-
-  it('[F5] stays awake while a member has the code of a release that renews the leases of blocked pages', async () => {
-    const surgery = { abilities: () => ({ canApply: 3 }) }
-    const { story, holder, frames } = await roomOf('released', [1, 1, 1], { surgery })
-    await story.acquire(holder, 'doc')
-    await story.pass(settling)
-    expect(await frames()).toBeGreaterThan(60)
-  })
 })

@@ -111,8 +111,7 @@ describe('presence', () => {
     expect((await framesOf()) - before, 'frames in 10 s; an awake room sends hundreds').toBeLessThan(30)
   })
 
-  it('does not disturb a member of the released version, and is not seen by it', async () => {
-    // Released code speaks only protocol version 3.
+  it('is shared with a member that speaks the protocol of the previous release', async () => {
     const released: Partial<Abilities> = { protocol: [protocol[0]] }
     const old = new Set<string>()
     const surgery = { abilities: ({ browserId }: Self) => (old.has(browserId) ? released : {}) }
@@ -121,11 +120,9 @@ describe('presence', () => {
     old.add(browser.id)
     const member = story.sim.openTab(browser)
     await story.until(() => member.page.room.status === 'ready')
-    const tabs = await story.open(1, 1)
+    const tabs = [member, ...(await story.open(1, 1))]
     const states = declareAll(tabs, (i) => i)
     await allSee(story, tabs, states, tabs)
-    await story.pass(5_000)
-    expect(member.page.room.presence.current.size).toBe(0)
     const { refused } = await story.settle(member.page.room.metrics())
     expect(Object.values(refused).every((count) => count === 0)).toBe(true)
     expect(member.page.room.status).toBe('ready')

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Progress } from '../../src/host/page/protocol.js'
-import { type Protocol, partsVersion, protocol } from '../../src/host/wire/versions.js'
+import { type Protocol, protocol } from '../../src/host/wire/versions.js'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -14,7 +14,7 @@ const bytes = values * valueBytes
 /** The newcomer's line, kbit/s. */
 const slow = 1_000
 const lineMs = (8 * bytes) / slow
-const released: Protocol = [protocol[0], ...protocol.slice(1).filter(({ version }) => version < partsVersion)]
+const released: Protocol = [protocol[0]]
 
 function fill(story: Story, { page: { room } }: SimTab, kind: Kind, prefix = 'v'): Promise<unknown> {
   const writes = Array.from({ length: values }, (_, i) => {

@@ -7,6 +7,7 @@ import { machineVersion, versionNeeded } from '../../src/machine/version.js'
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
 import type { SimBrowser } from '../../src/simulation/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { type Release, releases } from '../released/builds.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -137,7 +138,7 @@ describe('[F1] neighbouring versions', () => {
       const ready = story.watch(late.page.room.ready)
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
       expect(late.page.room.error).toMatchObject({ name: 'IncompatiblePeerError', code: 'incompatible-peer' })
-      expect(late.page.room.error?.message).toMatch(/version 3 to 5, .* 6|version 6, .* 3 to 5/)
+      expect(late.page.room.error?.message).toMatch(/version 5 to 6, .* 7|version 7, .* 5 to 6/)
       expect(ready.error).toBe(late.page.room.error)
       for (const codes of told) expect(codes).toEqual(['incompatible-peer'])
       expect(tabs.map(({ page }) => page.room.status)).toEqual(['ready', 'ready'])
@@ -172,6 +173,68 @@ describe('[F1] neighbouring versions', () => {
     await story.until(() => late.page.room.status === 'ready', 10_000, 'the newest ready')
     await story.pass(2 * lease)
     expect([late.page.room.status, told, seen]).toEqual(['ready', [[], ['incompatible-peer']], ['incompatible-peer']])
+  })
+})
+
+/** What a release says in its greeting. `test/browser/versions.spec.ts` runs the real builds. */
+function codeOf(release: Release): Partial<Abilities> {
+  const { wire, machineVersion: canApply } = releases[release]
+  const later = Array.from({ length: wire - 3 }, (_, i) => ({ ...protocol[0], version: 4 + i }))
+  return { protocol: [{ ...protocol[0], version: 3 }, ...later], canApply }
+}
+
+describe('[F1] earlier releases', () => {
+  describe.each(['0.1.0', '0.2.0'] as const)('a peer of %s', (release) => {
+    it.each([
+      ['joins a room of today', {}, codeOf(release)],
+      ['has a room that a peer of today joins', codeOf(release), {}],
+    ])('%s: both are told, and the room goes on', async (_what, room, comes) => {
+      const codes = new Codes()
+      const story = new Story(`beside ${release}`, codes.options)
+      const tabs = await codes.open(story, room, room)
+      const told = tabs.map(errorsOf)
+      const late = codes.openTab(story, comes)
+      await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
+      expect(late.page.room.error).toMatchObject({
+        name: 'IncompatiblePeerError',
+        message: expect.stringContaining('5 to 6'),
+      })
+      expect(told).toEqual([['incompatible-peer'], ['incompatible-peer']])
+      await lockEach(story, tabs)
+    })
+
+    it('has a room whose pages reload one after the other: it has its data, and its machine rises', async () => {
+      const codes = new Codes()
+      const story = new Story(`update from ${release}`, codes.options)
+      const tabs = await codes.open(story, codeOf(release), codeOf(release), codeOf(release))
+      for (const tab of tabs) await story.settle(tab.page.room.counter('pages').add(1))
+      for (const tab of tabs) {
+        codes.install(tab.browser, {})
+        tab.reload()
+        await story.pass(3 * lease)
+      }
+      for (const tab of tabs) if (tab.page.room.status === 'failed') tab.reload()
+      await story.until(() => tabs.every(({ page }) => page.room.status === 'ready'), 4 * lease, 'all are back')
+      await story.until(
+        () => story.sim.leader?.host.machine.version === machineVersion,
+        4 * lease,
+        'the machine raised',
+      )
+      for (const tab of tabs) expect(await story.settle(tab.page.room.counter('pages').add(0))).toBe(3)
+    })
+  })
+
+  it('peers of 0.3.0 and of today share a room, also after its founder of 0.3.0 has closed', async () => {
+    const codes = new Codes()
+    const story = new Story('beside 0.3.0', codes.options)
+    const tabs = await codes.open(story, codeOf('0.3.0'), {}, {}, codeOf('0.3.0'))
+    await lockEach(story, tabs)
+    tabs.shift()?.close()
+    await lockEach(story, tabs)
+    for (const tab of tabs) {
+      const { refused } = await story.settle(tab.page.room.metrics())
+      expect([refused.malformed, refused.version]).toEqual([0, 0])
+    }
   })
 })
 

@@ -1,4 +1,4 @@
-/** Rooms that thousands of pages have written in, also beside workers of 0.2.0. */
+/** Rooms that thousands of pages have written in, also beside workers of earlier releases. */
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { meet } from '../../src/replica/meeting.js'
 import { emptyReplica, printOf, type Replica } from '../../src/replica/replica.js'
@@ -137,33 +137,35 @@ describe('[V3] after 4,096 page loads', () => {
   })
 })
 
-describe.runIf(isInHistory('0.2.0'))('[V1] beside workers of 0.2.0', () => {
+describe.runIf(isInHistory('0.3.0'))('[V1] beside workers of 0.3.0', () => {
   let released: ReleasedVariables
   beforeAll(async () => {
-    released = await loadReleasedVariables()
+    released = await loadReleasedVariables('0.3.0')
   })
 
   const seeds = Array.from({ length: isThorough ? 50 : 2 }, (_, i) => i + 1)
   it.each(seeds)('replicas become equal and lose nothing: seed %i', async (seed) => {
-    for (const limit of [{}, { authorsMax: 3 }])
-      expect((await runVariables(seed, { released, ...limit })).violation).toBeNull()
+    expect((await runVariables(seed, { released })).violation).toBeNull()
   })
 
-  it('a room with more authors than they remember comes to rest', async () => {
-    const [room, old, present] = await twoOf(await agedDisk(4_200, () => 'x'), { released, authorsMax: 4_096 })
+  it('a room with thousands of authors comes to rest', async () => {
+    const [room, old, present] = await twoOf(await agedDisk(4_200, () => 'x'), { released })
     await set(old, 'y', 'old')
     await set(present, 'x', null)
     room.connect(old, present)
     await room.world.run(5_000)
     const valuesIn = (replica: Replica) => [valuesOf(replica, 'x'), valuesOf(replica, 'y')]
     for (const { replica } of [old, present]) expect(valuesIn(replica)).toEqual([[], ['old']])
-    expect(old.replica.clock.size).toBeLessThan(present.replica.clock.size)
+    expect(printOf(old.replica)).toBe(printOf(present.replica))
     room.sent.clear()
     await room.world.run(60_000)
     expect([...room.sent.keys()]).toEqual(['print'])
   })
+})
 
+describe.runIf(isInHistory('0.3.0')).each(['0.2.0', '0.3.0'] as const)('[V1] workers of %s', (release) => {
   it('a disk that they have written opens whole, and they open it again after an author was continued', async () => {
+    const released = await loadReleasedVariables(release)
     const browser = new Browser(new Room('stored', { released }), await agedDisk(4_200, (load) => `item ${load % 50}`))
     const old = await open(browser, true)
     await set(old, 'x', 'old')

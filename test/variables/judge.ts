@@ -13,8 +13,6 @@ interface Made {
 
 export class Judge {
   readonly #room: Room
-  /** False: workers of 0.2.0 forget authors, and with them what was replaced. */
-  readonly #isStrict: boolean
   readonly #made = new Map<Dot, Made>()
   /** By batch, all that its page's worker had seen when it took it. */
   readonly #seenBy = new Map<Batch, ReadonlyMap<string, number>>()
@@ -30,9 +28,8 @@ export class Judge {
   /** Versions that a browser had while one of its pages wrote their variable unread. */
   readonly #mayGo = new Set<Dot>()
 
-  constructor(room: Room, isStrict: boolean) {
+  constructor(room: Room) {
     this.#room = room
-    this.#isStrict = isStrict
   }
 
   get updates(): number {
@@ -91,7 +88,6 @@ export class Judge {
   /** A disk never forgets what was on it. */
   stored(browser: Browser, next: StoredReplica): void {
     this.#noteUnread(browser, next.clock)
-    if (!this.#isStrict) return
     for (const [author, { number }] of browser.stored.clock)
       if ((next.clock.get(author)?.number ?? 0) < number)
         this.#report('disk', `${browser.id} loses ${author}:${number}`)
@@ -119,7 +115,7 @@ export class Judge {
   }
 
   checkReplicas(): void {
-    if (this.#isStrict) for (const { id, replica } of this.#room.tabs) this.#checkWhole(id, replica)
+    for (const { id, replica } of this.#room.tabs) this.#checkWhole(id, replica)
   }
 
   /** All or nothing of what was set together, nothing before what its author had seen, and nothing beside what replaced it. */
@@ -144,7 +140,6 @@ export class Judge {
     const [first] = this.#room.tabs
     if (!first) return
     const { clock, versions } = first.replica
-    if (!this.#isStrict) return
     const known = [...this.#made].filter(([dot]) => hasSeen(clock, dot))
     const replaced = new Set(known.flatMap(([, { over }]) => over))
     const expected = new Set(

@@ -1,6 +1,5 @@
 /** One run: random users and misfortunes, then peace, and the verdict. */
 import { printOf } from '../../src/replica/replica.js'
-import { wire4PrintOf } from '../../src/replica/wire4.js'
 import { mergeCounts } from './judge.js'
 import { Browser, copyOf, names, type Options, Room, Tab } from './world.js'
 
@@ -89,16 +88,12 @@ function setSome({ page, room }: Tab): void {
 async function heal(room: Room): Promise<void> {
   const { world } = room
   for (const browser of room.browsers) if (browser.tabs.length === 0) new Tab(browser)
-  // Workers of 0.2.0 alone may never agree on what they have forgotten.
-  if (room.tabs.every(({ isOld }) => isOld)) new Tab(world.prng.pick(room.browsers), undefined, false)
   for (const a of room.tabs) for (const b of room.tabs) room.connect(a, b)
   const began = world.now
   while (world.now - began < healsWithin) {
     await world.run(250)
     const replicas = [...room.tabs.map(({ replica }) => replica), ...room.browsers.map(({ stored }) => stored)]
-    const { released, authorsMax } = room.options
-    const prints = replicas.map((replica) => (released ? wire4PrintOf(replica, authorsMax) : printOf(replica)))
-    if (new Set(prints).size === 1) return
+    if (new Set(replicas.map(printOf)).size === 1) return
   }
   throw new Error('the replicas do not become equal')
 }

@@ -2,21 +2,17 @@ import { describe, expect, it, vi } from 'vitest'
 import { printOf } from '../../src/replica/replica.js'
 import { isThorough } from '../thorough.js'
 import { runVariables } from './run.js'
-import { Browser, type Options, Page, Room, Tab } from './world.js'
+import { Browser, Page, Room, Tab } from './world.js'
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1)
 
-async function passes(seed: number, options: Options = {}): Promise<void> {
-  const { violation, tail } = await runVariables(seed, options)
+async function passes(seed: number): Promise<void> {
+  const { violation, tail } = await runVariables(seed)
   expect(violation, `replay: npm run soak -- --variables --seed ${seed}\n\n${tail.slice(-60).join('\n')}`).toBeNull()
 }
 
 describe('variables of tabs and browsers that come and go, crash and lose their links and disks, become equal and lose nothing', () => {
   it.each(seeds(isThorough ? 400 : 16))('seed %i', (seed) => passes(seed))
-
-  it.each([1032, 1048, 1057])('with more authors than 0.2.0 remembers: seed %i', (seed) =>
-    passes(seed, { authorsMax: 3 }),
-  )
 })
 
 /** Some peers with a link to everyone, and others that have links to those alone. */

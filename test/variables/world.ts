@@ -29,8 +29,6 @@ export const names = ['x', 'y', 'z', 'clicks'] as const
 const bridgeDelay = 0.1
 /** A link counts each byte as so many: it is full after some 40 small messages. */
 const fullness = 500
-/** The messages that 0.2.0 knows. */
-const wire4: readonly Message['type'][] = ['batch', 'print', 'ask', 'state', 'has-saved', 'saved']
 
 export interface Options {
   /** Between browsers, ms; none: drawn. */
@@ -39,9 +37,7 @@ export interface Options {
   readonly writeMs?: number
   /** As how many a link counts each byte; none: `fullness`. */
   readonly fullness?: number
-  /** How many authors the workers of 0.2.0 remember; none: as in that release. */
-  readonly authorsMax?: number
-  /** The code of 0.2.0. With it, half of the tabs have a worker of that release. */
+  /** The code of a release. With it, half of the tabs have a worker of that release. */
   readonly released?: ReleasedVariables
 }
 
@@ -65,7 +61,7 @@ export class Room {
   constructor(seed: string, options: Options = {}) {
     this.world = new World(seed)
     this.options = options
-    this.judge = new Judge(this, !options.released || options.authorsMax === undefined)
+    this.judge = new Judge(this)
     this.latency = options.latency ?? 10 ** this.world.prng.between(-0.7, 2.1)
     this.writeMs = options.writeMs ?? 10 ** this.world.prng.between(-0.5, 1.5)
     this.isAbrupt = this.world.prng.chance(0.5)
@@ -158,9 +154,9 @@ export class Browser {
             const { next } = meeting
             // The storage of 0.2.0 deletes the authors that its worker has forgotten.
             const clock = there.clock as Map<string, unknown>
-            if (tab.isOld) for (const author of clock.keys()) if (!next.clock.has(author)) clock.delete(author)
+            if (tab.forgetsAuthors) for (const author of clock.keys()) if (!next.clock.has(author)) clock.delete(author)
             stored = { ...next, clock: new Map([...there.clock, ...next.clock]) }
-            if (!tab.isOld && printOf(stored) !== meeting.print)
+            if (!tab.forgetsAuthors && printOf(stored) !== meeting.print)
               world.convict('disk', `${this.id} stores a wrong fingerprint`)
             return meeting
           }
@@ -215,7 +211,6 @@ export class TestLink {
     const { type = 'print' } = decodeMessage(body) ?? {}
     sent.set(type, (sent.get(type) ?? 0) + 1)
     this.#room.sentBytes += body.byteLength
-    if (to.isOld && !wire4.includes(type)) world.convict('wire', `${from.id} sends ${type} to a peer of 0.2.0`)
     const key = `${from.id} ${lane}`
     const due = Math.max(this.#due.get(key) ?? 0, world.now + this.#latency * world.prng.between(0.7, 1.3))
     const bytes = body.slice()
@@ -260,7 +255,7 @@ export class Tab {
   readonly replica: Replica
   readonly variables: Variables
   /** Its worker is of 0.2.0. */
-  readonly isOld: boolean
+  readonly forgetsAuthors: boolean
   isAlive = true
 
   constructor(browser: Browser, page = new Page(browser.room), isOld?: boolean) {
@@ -272,12 +267,12 @@ export class Tab {
     this.id = room.nextId('tab')
     room.tabs.push(this)
     world.note(`${this.id} opens in ${browser.id} with ${page.id}`)
-    const { released, authorsMax } = room.options
-    this.isOld = isOld ?? (released !== undefined && world.prng.chance(0.5))
-    const code = this.isOld && released ? released : { Variables, emptyReplica }
-    this.replica = code.emptyReplica(authorsMax)
+    const { released } = room.options
+    const isReleased = released !== undefined && (isOld ?? world.prng.chance(0.5))
+    const code = isReleased ? released : { Variables, emptyReplica, forgetsAuthors: false }
+    this.forgetsAuthors = code.forgetsAuthors
+    this.replica = code.emptyReplica()
     this.variables = new code.Variables({
-      ...(authorsMax !== undefined && { wire4AuthorsMax: authorsMax }),
       replica: this.replica,
       storage: browser.storageFor(this),
       clock: this.#clock(),
@@ -293,7 +288,7 @@ export class Tab {
       mark: '',
       batons: { put: (baton) => void browser.batons.push(baton), take: () => browser.takeBaton() },
       post: (notice) => {
-        if (this.isOld && (notice.type === 'claim' || notice.type === 'flush')) return
+        if (this.forgetsAuthors && (notice.type === 'claim' || notice.type === 'flush')) return
         if (notice.type === 'set') judge.made(this, notice.batch)
         this.#later('tells', () => {
           if (notice.type === 'set') judge.took(this, notice.batch)
@@ -351,7 +346,8 @@ export class Tab {
     }
   }
 
-  #neighbours(): Neighbours {
+  /** A worker of 0.3.0 asks `knowsRanges`, which is true on every link of wire 5. */
+  #neighbours(): Neighbours & { knowsRanges(): boolean } {
     const { room, id } = this
     const linkTo = (to: string) => room.links.find((link) => link.ends.includes(this) && link.other(this).id === to)
     return {
@@ -361,7 +357,7 @@ export class Tab {
       buffered: (to) => linkTo(to)?.buffered(this) ?? 0,
       hears: () => true,
       isReceiving: () => false,
-      knowsRanges: (to) => !linkTo(to)?.other(this).isOld,
+      knowsRanges: () => true,
       isLinked: (a, b) => room.linked(a, b),
     }
   }

@@ -112,7 +112,7 @@ export class Carrier {
   }
 }
 
-/** A room with a member of an older release records no origins, so a copy gets those that it will have. */
+/** A room below machine version 4 records no origins, so a copy gets those that it will have. */
 function withOrigins(machine: MachineState): MachineState {
   if (machine.version >= originsSince) return machine
   const copy = decodeMachine(encodeMachine(machine))

@@ -19,7 +19,7 @@ const piecesPerWindow = 4
 const probeAfter = 1_000
 /** A page or a worker that does not answer for this long, ms, loses its streams. The default lease is as long. */
 export const answerWithin = 10_000
-/** The longest pause between two `open` packets, ms. A page of an older release never answers. */
+/** The longest pause between two `open` packets, ms. A peer that never answers then costs little. */
 const openEveryMax = 16_000
 
 /** One message, which all its targets share. */

@@ -134,24 +134,6 @@ describe('[N3] a follower that hears of a history that goes on', () => {
     expect(context.taken()).toEqual([{ type: 'yield', to: { roomId, epoch, forkId, foundation }, lastCommand: 3 }])
     expect(left).toEqual([])
   })
-
-  it('leaves alone if its leader has not done so for three seconds, and gives a new leader as much time', () => {
-    merge.tick()
-    confirm(3)
-    const hear = () => merge.heard(stranger(fork), claimOf(fork))
-    hear()
-    context.wait(2_999)
-    hear()
-    context.core.leader = 'bob'
-    context.wait(1)
-    hear()
-    context.wait(2_999)
-    hear()
-    expect(left).toEqual([])
-    context.wait(1)
-    hear()
-    expect(left).toEqual([{ lineage: fork, partsAt: 4 }])
-  })
 })
 
 describe('[N3] a leader that hears of a history that goes on', () => {

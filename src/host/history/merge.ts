@@ -8,7 +8,7 @@
 import type { Instruction } from '../../machine/command.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
-import type { EntryId, PeerId } from '../../raft/entry.js'
+import type { EntryId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -22,12 +22,6 @@ const tellEvery = 1_000
  * After this long without a quorum a peer decides for itself, ms. It is time for several elections.
  */
 const aloneAfter = 2_000
-/**
- * A follower leaves alone if its leader has not ended the history for this long, ms. Such a leader
- * is of an older release, which accepts that entry from no other peer. Others need a round trip or
- * two.
- */
-const patience = 3_000
 /**
  * The id of the reads by which a claim is confirmed. Reads of the page are numbered from 1
  * (`page/reads.ts`).
@@ -55,8 +49,6 @@ export class HistoryMerge {
   #known: Lineage | null = null
   /** The entry by which this leader ends its history. */
   #ending: EntryId | null = null
-  /** The leader that this follower has asked for that entry, and since when. */
-  #asked: { readonly leader: PeerId | null; readonly since: Instant } | null = null
 
   constructor(context: HostContext, lineage: () => Lineage | null, actions: HistoryMergeActions) {
     this.#context = context
@@ -73,10 +65,7 @@ export class HistoryMerge {
   tick(): void {
     const { raft, peers, now } = this.#context
     if (raft.hasQuorum) this.#quorumSeenAt = now
-    if (peers.strangers().length === 0) {
-      this.#asked = null
-      return
-    }
+    if (peers.strangers().length === 0) return
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
     this.#toldAt = now
     if (raft.hasQuorum) {
@@ -143,14 +132,7 @@ export class HistoryMerge {
     // entry, the comparison may turn out differently, and the entry is void.
     const lastCommand = isSettled(own, other) ? null : own.claim.lastCommand.index
     const isTaken = this.#context.submit([encodeInstruction({ type: 'yield', to, lastCommand })])
-    if (raft.role !== 'leader') this.#waitForEnd(own, other)
-    else if (isTaken) this.#ending = { term: raft.term, index: raft.lastIndex }
-  }
-
-  #waitForEnd(own: History, other: History): void {
-    const { raft, now } = this.#context
-    if (this.#asked?.leader !== raft.leader) this.#asked = { leader: raft.leader, since: now }
-    if (elapsedAtMost(this.#asked.since, now) >= patience) this.#leave(own, other)
+    if (isTaken && raft.role === 'leader') this.#ending = { term: raft.term, index: raft.lastIndex }
   }
 
   #tell(hasQuorum: boolean): void {

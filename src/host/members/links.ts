@@ -7,7 +7,6 @@ import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
 import { linksMax } from '../wire/items.js'
 import { pingEvery, turnsOf } from '../wire/pings.js'
-import { changesVersion } from '../wire/versions.js'
 
 /** A list of links, and a text that is equal for equal lists. */
 interface List {
@@ -105,7 +104,7 @@ export class PeerLinks {
       const list = isFurther ? this.#listOf([...new Set([...direct.peerIds, ...known])]) : direct
       const told = this.#told.get(peerId)
       if (told?.list.text === list.text) continue
-      const takesChanges = list.peerIds.length > crowdAbove && peers.version(peerId) >= changesVersion
+      const takesChanges = list.peerIds.length > crowdAbove
       // The tabs of a browser are all linked, so each has news for each. Other peers need it for routes.
       const isSoon = takesChanges && browserId !== self.browserId
       if (told && now.monotonic - told.at < (isSoon ? Math.min(pause, pingEvery) : pause)) continue

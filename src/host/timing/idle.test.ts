@@ -32,15 +32,12 @@ describe('[M6] a room', () => {
     ['a party of a barrier', { type: 'barrier.join', ...barrier, lease: 10_000 }],
     ['a wait for one', { type: 'barrier.wait', ...barrier }],
     ['a leadership', { type: 'election.stand', name: 'e', stability: 0, score: 0, attributes: null, lease: 10_000 }],
-  ])('is idle while a peer has %s, from machine version 4 on', (_what, command) => {
-    const offers = [3, 4].map((version) => {
-      const { idle } = offering(({ script }) => {
-        script.raise(version)
-        script.send(script.open('ann'), command)
-      })
-      return idle.isOffering
+  ])('is idle while a peer has %s', (_what, command) => {
+    const { idle } = offering(({ script }) => {
+      script.raise()
+      script.send(script.open('ann'), command)
     })
-    expect(offers).toEqual([false, true])
+    expect(idle.isOffering).toBe(true)
   })
 
   it('is idle when every member has agreed, and not before', () => {

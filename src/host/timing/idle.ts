@@ -38,11 +38,6 @@ const beatsPerClaim = 10
  */
 const idleLeaseMin = 5_000
 /**
- * From this machine version on, a room may be idle while something is held. Earlier code renews the
- * lease of a blocked page for as long as its room is idle.
- */
-const idleClaimsSince = 4
-/**
  * The room wakes this long before a deadline of its machine, ms: more than two heartbeats. So the
  * holders have the room's exact time when the deadline comes (S7).
  */
@@ -247,7 +242,7 @@ export class Idle {
   #ask(laggards: readonly PeerId[]): void {
     const { raft, now, peers, machine } = this.#context
     const claimedLease = shortestClaimedLease(machine)
-    if (claimedLease < idleLeaseMin || (machine.version < idleClaimsSince && this.#isUsed())) {
+    if (claimedLease < idleLeaseMin) {
       this.noteActivity()
       return
     }

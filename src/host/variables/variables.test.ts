@@ -1,6 +1,8 @@
 import { expect, it, vi } from 'vitest'
+import { deltaFor } from '../../replica/delta.js'
 import { encodeMessage } from '../../replica/message.js'
-import { emptyReplica, printOf, type Replica, stateFor } from '../../replica/replica.js'
+import { firstOutline } from '../../replica/ranges.js'
+import { emptyReplica, printOf, type Replica } from '../../replica/replica.js'
 import { Writer } from '../../replica/test-replicas.js'
 import { StorageFault } from '../../shared/storage-fault.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
@@ -18,12 +20,17 @@ async function start(): Promise<{ readonly replica: Replica; readonly variables:
   return { replica, variables }
 }
 
+/** The answer to an empty replica. */
+function wholeOf(replica: Replica): Uint8Array {
+  return encodeMessage({ type: 'delta', delta: deltaFor(replica, firstOutline(emptyReplica())) })
+}
+
 it('refuses malformed messages, and ignores those of a later version', async () => {
   const { replica, variables } = await start()
   const before = printOf(replica)
   const there = emptyReplica()
   new Writer('ann').set(there, { x: '3' }, 2)
-  const state = encodeMessage({ type: 'state', state: stateFor(there, new Map()) })
+  const state = wholeOf(there)
   expect(variables.receive('bob', state.slice(0, -1))).toBe(false)
   expect(variables.receive('bob', Uint8Array.of(200, 1, 2))).toBe(true)
   expect(printOf(replica)).toBe(before)
@@ -39,7 +46,7 @@ it('refuses more updates of this page than it has made, since its next ones woul
   const batches = [other.set(copy, { x: '1', y: '2' }, 1), other.set(copy, { x: '5' }, 2)] as const
   expect(variables.receive('bob', encodeMessage({ type: 'batch', batch: batches[0] }))).toBe(true)
   expect(variables.receive('bob', encodeMessage({ type: 'batch', batch: batches[1] }))).toBe(false)
-  expect(variables.receive('bob', encodeMessage({ type: 'state', state: stateFor(copy, new Map()) }))).toBe(false)
+  expect(variables.receive('bob', wholeOf(copy))).toBe(false)
   expect(printOf(replica)).toBe(before)
 })
 
@@ -78,7 +85,6 @@ it('sends each update at once, but combines those of a few ms into one write and
     send,
     hears: () => true,
     isReceiving: () => false,
-    knowsRanges: () => true,
     buffered: () => 0,
     isLinked: () => false,
   })

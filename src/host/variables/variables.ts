@@ -6,23 +6,11 @@
 import type { Lane } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Author, type Batch, lastNumberOf } from '../../replica/batch.js'
-import { deltaFor, joinDelta } from '../../replica/delta.js'
+import { type Delta, deltaFor, joinDelta } from '../../replica/delta.js'
 import { decodeMessage, encodeMessage, type Message } from '../../replica/message.js'
 import { type Finding, findingsOf, firstOutline, nextOutline, type Outline } from '../../replica/ranges.js'
-import {
-  apply,
-  emptyReplica,
-  fits,
-  hasSeen,
-  hasSeenBatch,
-  join,
-  printOf,
-  type Replica,
-  type State,
-  stateFor,
-} from '../../replica/replica.js'
+import { apply, emptyReplica, fits, hasSeen, hasSeenBatch, join, printOf, type Replica } from '../../replica/replica.js'
 import { replaceUnread } from '../../replica/unread.js'
-import { renewAuthors, wire4PrintOf } from '../../replica/wire4.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { VariableStorage } from '../../storage/variables.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'
@@ -33,7 +21,7 @@ import { type Receipt, Receipts } from './receipts.js'
 import { Sync } from './sync.js'
 import { SyncTurns } from './sync-turns.js'
 
-/** Direct links to peers that support variables. */
+/** Direct links to peers that have a page. */
 export interface Neighbours extends KnownLinks {
   /** Uses the bytes before it returns, so the caller may reuse the buffer. */
   send(to: PeerId, lane: Lane, body: Uint8Array): void
@@ -43,15 +31,11 @@ export interface Neighbours extends KnownLinks {
   hears(peerId: PeerId): boolean
   /** True while a large message arrives in parts. */
   isReceiving(): boolean
-  /** False for a peer of wire 4, which compares whole clocks and forgets old authors. */
-  knowsRanges(peerId: PeerId): boolean
 }
 
 export interface VariablesOptions {
   /** An empty replica, for tests that look into it. */
   readonly replica?: Replica
-  /** How many authors the peers of wire 4 remember, for tests with a small number. */
-  readonly wire4AuthorsMax?: number
   readonly storage: VariableStorage
   readonly clock: Clock
   readonly tell: (event: VariablesNews) => void
@@ -84,9 +68,6 @@ const waitingBytesMax = 1024 * 1024
  * A larger message than this is sent on the bulk lane, where it does not delay heartbeats, bytes.
  */
 const controlBytesMax = 16 * 1024
-
-/** Stands for a fingerprint in a sync request that needs a reply from an equal replica too. */
-const noPrint = 1
 
 /** What the replica had at the time of an exchange with the disk. */
 interface Seen {
@@ -241,15 +222,8 @@ export class Variables {
     switch (message.type) {
       case 'batch':
         return this.#take(message.batch, from)
-      case 'state':
-        return this.#takeAnswer(from, message.state.clock, printOf(message.state), () => {
-          renewAuthors(this.#replica, message.state, this.#options.wire4AuthorsMax)
-          join(this.#replica, message.state)
-        })
       case 'delta':
-        return this.#takeAnswer(from, message.delta.clock, message.delta.print, () =>
-          joinDelta(this.#replica, message.delta),
-        )
+        return this.#takeDelta(from, message.delta)
       case 'outline':
         this.#answerOutline(from, message.outline)
         return true
@@ -257,11 +231,8 @@ export class Variables {
         this.#askFurther(from, message.round, message.findings)
         return true
       case 'print':
-        if (message.print !== this.#printFor(from)) this.#ask(from, message.print)
+        if (message.print !== printOf(this.#replica)) this.#ask(from, message.print)
         else this.#sync.caughtUp(from)
-        return true
-      case 'ask':
-        if (message.print !== this.#printFor(from)) this.#answer(from, message.clock)
         return true
       case 'has-saved':
       case 'saved':
@@ -306,13 +277,12 @@ export class Variables {
     return true
   }
 
-  /** Handles a state or a delta. `print`: the fingerprint of its sender. */
-  #takeAnswer(from: PeerId, clock: State['clock'], print: number, merge: () => void): boolean {
-    const own = this.#own && clock.get(this.#own.author)
+  #takeDelta(from: PeerId, delta: Delta): boolean {
+    const own = this.#own && delta.clock.get(this.#own.author)
     if (this.#own && own && this.#isBeyondOwn(this.#own.author, own.number)) return false
-    if (this.#isChangedBy(merge)) this.#tellJoined(from)
+    if (this.#isChangedBy(() => joinDelta(this.#replica, delta))) this.#tellJoined(from)
     this.#sync.caughtUp(from)
-    for (const peerId of this.#syncTurns.answered(from, print)) this.#sync.caughtUp(peerId)
+    for (const peerId of this.#syncTurns.answered(from, delta.print)) this.#sync.caughtUp(peerId)
     return true
   }
 
@@ -421,14 +391,8 @@ export class Variables {
     if (this.#early) return
     this.#paced('print', to, () => {
       if (this.#isFull(to)) this.#sendFingerprint(to)
-      else this.#send(to, encodeMessage({ type: 'print', print: this.#printFor(to) }))
+      else this.#send(to, encodeMessage({ type: 'print', print: printOf(this.#replica) }))
     })
-  }
-
-  /** The fingerprint that the neighbour has if it is up to date. */
-  #printFor(peerId: PeerId): number {
-    if (this.#neighbours?.knowsRanges(peerId) ?? true) return printOf(this.#replica)
-    return wire4PrintOf(this.#replica, this.#options.wire4AuthorsMax)
   }
 
   /** `theirs`: the neighbour's fingerprint, if that is the reason to ask. */
@@ -436,12 +400,8 @@ export class Variables {
     if (this.#syncTurns.postpones(from, theirs)) return
     this.#paced('ask', from, () => {
       if (this.#syncTurns.postpones(from, null)) return
-      const isSync = this.#sync.asking(from)
-      if (isSync) this.#syncTurns.asked(from)
-      const question: Message = this.#neighbours?.knowsRanges(from)
-        ? { type: 'outline', outline: firstOutline(this.#replica) }
-        : { type: 'ask', print: isSync ? noPrint : this.#printFor(from), clock: this.#replica.clock }
-      this.#send(from, encodeMessage(question))
+      if (this.#sync.asking(from)) this.#syncTurns.asked(from)
+      this.#send(from, encodeMessage({ type: 'outline', outline: firstOutline(this.#replica) }))
     })
   }
 
@@ -465,11 +425,6 @@ export class Variables {
       ? { type: 'findings', round: outline.round, findings }
       : { type: 'delta', delta: deltaFor(this.#replica, outline) }
     this.#send(to, encodeMessage(answer))
-  }
-
-  #answer(to: PeerId, clock: State['clock']): void {
-    if (this.#isFull(to)) this.#sendFingerprint(to)
-    else this.#send(to, encodeMessage({ type: 'state', state: stateFor(this.#replica, clock) }))
   }
 
   /** Runs at once, or later if a message of that kind was sent to that neighbour lately. */

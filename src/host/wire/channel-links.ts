@@ -4,7 +4,6 @@ import { type Connection, type Connections, isThroughPeer } from './connections.
 import type { ChannelItem } from './frame.js'
 import type { FrameOutbox } from './outbox.js'
 import type { Peer } from './peer.js'
-import { channelsVersion } from './versions.js'
 
 export class DirectChannelLinks {
   readonly #connections: Connections
@@ -39,9 +38,7 @@ export class DirectChannelLinks {
 
   /** The peer at the other end of a link, if the link may carry these packets. */
   peerAt(connection: Connection): Peer | null {
-    return connection.version < channelsVersion || isThroughPeer(connection)
-      ? null
-      : (connection.peer ?? connection.stranger)
+    return isThroughPeer(connection) ? null : (connection.peer ?? connection.stranger)
   }
 
   #to(peerId: PeerId): Connection | null {

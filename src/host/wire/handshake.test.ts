@@ -69,8 +69,8 @@ describe('[F2] incarnations', () => {
 
 /** Invented later versions: one adds an item and a field. */
 const wave = { type: 'wave', height: 3 } as unknown as Item
-const four: Dialect = {
-  version: 4,
+const six: Dialect = {
+  version: 6,
   knows: () => true,
   writeItem: (writer, item) => {
     writeByte(writer, item === wave ? 200 : 201)
@@ -78,7 +78,7 @@ const four: Dialect = {
   },
   readItem: (reader, from, to) => (readByte(reader) === 200 ? wave : protocol[0].readItem(reader, from, to)),
 }
-const three: Dialect = { ...protocol[0], knows: (item) => item !== wave }
+const five: Dialect = { ...protocol[0], knows: (item) => item !== wave }
 const spoken = (...dialects: Protocol) => ({ protocol: dialects })
 
 describe('[F1] versions', () => {
@@ -99,14 +99,14 @@ describe('[F1] versions', () => {
 
   it('both peers use the highest common version, and leave out items that it does not have', () => {
     for (const [theirs, comes] of [
-      [spoken(three, four), [ping, wave]],
-      [spoken(three), [ping]],
+      [spoken(five, six), [ping, wave]],
+      [spoken(five), [ping]],
     ] as const) {
-      const { ann, bob, ab, carry } = meet(spoken(three, four), theirs)
+      const { ann, bob, ab, carry } = meet(spoken(five, six), theirs)
       ann.peers.send('bob', ping)
       ann.peers.send('bob', wave)
       ann.peers.flush()
-      expect(ab.sent[0]?.data[0]).toBe(comes.length === 2 ? 4 : 3)
+      expect(ab.sent[0]?.data[0]).toBe(comes.length === 2 ? 6 : 5)
       expect(carry()).toEqual(comes)
       ann.peers.send('bob', wave)
       ann.peers.flush()
@@ -117,7 +117,7 @@ describe('[F1] versions', () => {
 
   it('peers without a common version refuse each other, and name the versions', () => {
     const told: string[] = []
-    const { ann, bob, ab } = meet(spoken(three), spoken(four))
+    const { ann, bob, ab } = meet(spoken(five), spoken(six))
     expect([ann.heard, bob.heard]).toEqual([['refused bob version'], ['refused ann version']])
     expect([ab.closed, ann.peers.all(), ann.counts]).toEqual([null, [], ['version']])
     const listener = { met() {}, unreachable() {}, roomFound() {}, dropped() {}, strangerMet() {}, claimed() {} }
@@ -126,30 +126,23 @@ describe('[F1] versions', () => {
     const cid = new Peers(self('cid'), null, () => 0, { ...listener, channelItem() {}, replicated, refused })
     const link = new TestLink('bob')
     cid.up(link)
-    const speaks = { oldest: 6, newest: 7 }
+    const speaks = { oldest: 3, newest: 4 }
     cid.receive(link, encodeFrame(frameOfBob({ to: 'cid', toIncarnation: null, items: [{ ...hello, speaks }] })))
-    expect(told).toEqual(['it speaks protocol version 6 to 7, and this peer 3 to 5'])
-  })
-
-  it('variables are not sent to a peer that does not support them', () => {
-    const { ann, ab, ba, carry } = meet({}, spoken(three))
-    expect(ann.peers.replicas.all()).toEqual([])
-    ann.peers.replicas.send('bob', 'control', Uint8Array.of(1))
-    expect([ab.sent, carry(), ba.closed]).toEqual([[], [], null])
+    expect(told).toEqual(['it speaks protocol version 3 to 4, and this peer 5 to 6'])
   })
 
   it('a frame of another version than agreed is dropped', () => {
-    const { ann, ab } = meet(spoken(three, four), spoken(three, four))
-    expect(ann.peers.receive(ab, encodeFrame(frameOfBob({ version: 3 })))).toBeNull()
+    const { ann, ab } = meet(spoken(five, six), spoken(five, six))
+    expect(ann.peers.receive(ab, encodeFrame(frameOfBob({ version: 5 })))).toBeNull()
     expect(ann.counts).toEqual(['stale'])
-    const version = 4
-    const bytes = encodeFrame(frameOfBob({ version }), emptyHeadCache(), [three, four])
+    const version = 6
+    const bytes = encodeFrame(frameOfBob({ version }), emptyHeadCache(), [five, six])
     expect(ann.peers.receive(ab, bytes)?.items).toEqual([ping])
   })
 
   it('[M1] goodbyes have the version of the link', () => {
-    for (const [theirs, version] of [[spoken(three, four), 4] as const, [spoken(three), 3] as const]) {
-      const { ann } = meet(spoken(three, four), theirs)
+    for (const [theirs, version] of [[spoken(five, six), 6] as const, [spoken(five), 5] as const]) {
+      const { ann } = meet(spoken(five, six), theirs)
       const bob = ann.peers.peer('bob')
       expect(bob && ann.peers.frameFor(bob, [ping])[0]).toBe(version)
     }

@@ -8,11 +8,11 @@ import { greetingVersion } from './greeting.js'
 import type { Handshake } from './handshake.js'
 import { PartSender, partBytesMin } from './part-sender.js'
 import type { Peer, Self } from './peer.js'
-import { changesVersion, dialectOf, type Protocol, partsVersion } from './versions.js'
+import { dialectOf, type Protocol } from './versions.js'
 
 /** Links within one browser have no line that could fill up. */
-function hasWindow({ version, link }: Connection): boolean {
-  return version >= partsVersion && link.kind !== 'broadcast' && link.kind !== 'memory'
+function hasWindow({ link }: Connection): boolean {
+  return link.kind !== 'broadcast' && link.kind !== 'memory'
 }
 
 /** A large item ends its frame, so that the receiver handles and answers it while the next one travels. */
@@ -77,8 +77,8 @@ export class FrameOutbox {
     }
   }
 
-  #shorten({ version, changes }: Connection, items: readonly Item[]): readonly Item[] {
-    return version < changesVersion ? items : items.map((item) => changes.shorten(item, () => ++this.#shortened))
+  #shorten({ changes }: Connection, items: readonly Item[]): readonly Item[] {
+    return items.map((item) => changes.shorten(item, () => ++this.#shortened))
   }
 
   /**

@@ -93,7 +93,7 @@ export class Peers {
     this.#connections = new Connections(now)
     this.#handshake = new Handshake(self, lineage, abilities)
     this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake, clock)
-    this.replicas = new ReplicaLinks(self, abilities.protocol, this.#connections, this.#outbox, now)
+    this.replicas = new ReplicaLinks(self, this.#connections, this.#outbox, now)
     this.channels = new DirectChannelLinks(this.#connections, this.#outbox)
   }
 

@@ -5,30 +5,26 @@
 import type { Lane } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Connection, type Connections, isThroughPeer } from './connections.js'
-import type { Item } from './frame.js'
 import type { FrameOutbox } from './outbox.js'
 import type { Peer, Self } from './peer.js'
-import { dialectOf, type Protocol, rangesVersion } from './versions.js'
 
 /** A message whose parts stop for this long, ms, is not waited for. SCTP repairs several losses in a row in less. */
 const stalledAfter = 5_000
 
 export class ReplicaLinks {
   readonly #self: Self
-  readonly #protocol: Protocol
   readonly #connections: Connections
   readonly #outbox: FrameOutbox
   readonly #now: () => number
 
-  constructor(self: Self, protocol: Protocol, connections: Connections, outbox: FrameOutbox, now: () => number) {
+  constructor(self: Self, connections: Connections, outbox: FrameOutbox, now: () => number) {
     this.#now = now
     this.#self = self
-    this.#protocol = protocol
     this.#connections = connections
     this.#outbox = outbox
   }
 
-  /** The peers with a direct link that support variables and presence. */
+  /** The peers with a direct link and a page. */
   all(): readonly PeerId[] {
     if (this.#self.resident) return []
     return [...new Set([...this.#connections].flatMap((one) => this.peerAt(one)?.peerId ?? []))]
@@ -42,13 +38,6 @@ export class ReplicaLinks {
       const isHeard = connection.stranger !== null || this.#connections.isFresh(connection)
       if (isHeard && this.peerAt(connection)?.peerId === peerId) return true
     }
-    return false
-  }
-
-  /** True if that peer compares its variables by ranges. */
-  knowsRanges(peerId: PeerId): boolean {
-    for (const connection of this.#connections.to(peerId))
-      if (connection.version >= rangesVersion && this.peerAt(connection)?.peerId === peerId) return true
     return false
   }
 
@@ -73,10 +62,6 @@ export class ReplicaLinks {
   /** The peer at the other end of a link, if the link may carry these messages. */
   peerAt(connection: Connection): Peer | null {
     const peer = connection.peer ?? connection.stranger
-    if (!peer || peer.resident || isThroughPeer(connection)) return null
-    return dialectOf(this.#protocol, connection.version)?.knows(emptyItem) ? peer : null
+    return !peer || peer.resident || isThroughPeer(connection) ? null : peer
   }
 }
-
-/** Only its type matters, for the question whether a protocol version has it. */
-const emptyItem: Item = { type: 'replica', body: new Uint8Array() }

@@ -27,26 +27,14 @@ export interface Dialect {
 export type Protocol = readonly [Dialect, ...Dialect[]]
 
 /** The newest protocol version. Raised with every addition. Versions below 3 had no greeting. */
-export const protocolVersion = 5
-/** The first version in which large frames travel in parts. */
-export const partsVersion = 5
-/** The first version with channels. */
-export const channelsVersion = 5
-/** The first version that tells of changes to long lists of links and members. */
-export const changesVersion = 5
-/** The first version in which replicas of variables compare by ranges, and forget no author. */
-export const rangesVersion = 5
+export const protocolVersion = 6
 
-function isInVersion4({ type }: Item): boolean {
-  if (type === 'full' || type === 'linksChanged') return false
-  return type !== 'part' && type !== 'partReply' && type !== 'backlog' && type !== 'channel' && type !== 'lastState'
-}
+/** The types of items that wire 5 does not know. A peer of wire 5 would drop the whole frame, so it is not sent them. */
+const unknownToVersion5: ReadonlySet<Item['type']> = new Set([])
 
+/** The version of the previous release, and today's. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [
-  { version: 3, knows: (item) => isInVersion4(item) && item.type !== 'replica', writeItem, readItem },
-  /** Adds variables and presence. */
-  { version: 4, knows: isInVersion4, writeItem, readItem },
-  /** Adds parts, backlogs, channels, a keeper's last state, and the items of crowds. */
+  { version: 5, knows: ({ type }) => !unknownToVersion5.has(type), writeItem, readItem },
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 
