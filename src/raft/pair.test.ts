@@ -109,6 +109,13 @@ describe('a leader with two or three voters', () => {
     expect(only(messages, 'commit').map(({ to }) => to)).toEqual(['b', 'c'])
   })
 
+  it('tells a member that `awaitedBy` names, as it tells a proposer', () => {
+    const raft = leader()
+    raft.propose(0, [bytes('x')])
+    raft.awaitedBy('c')
+    expect(only(drain(raft), 'stable')).toMatchObject([{ to: 'c', index: 3 }])
+  })
+
   it('sends nothing if no member waits', () => {
     const raft = leader()
     raft.propose(0, [bytes('x')])

@@ -990,7 +990,7 @@ const flow: readonly Mutant[] = [
   {
     name: 'learners receive uncommitted entries',
     file: 'replication.ts',
-    find: 'return isWaitedFor ? lastIndex(log) : log.commit',
+    find: 'return isVoter(configurationOf(log), progress.peerId) ? lastIndex(log) : log.commit',
     replace: 'return lastIndex(log)',
     cites: [],
   },
