@@ -21,7 +21,7 @@ export class Attention {
     this.#prng = prng
     this.#everyMs = prng.between(400, 3_000)
     const phones = prng.pick([0, 0.5, 1])
-    for (const browser of sim.browsers) browser.isPhone = prng.chance(phones)
+    for (const browser of sim.browsers) browser.isPhone = !browser.isKeeper && prng.chance(phones)
     this.#plan()
   }
 
@@ -46,7 +46,7 @@ export class Attention {
 
   /** Often the leader's tab, where it matters most. */
   #tab(): SimTab | null {
-    const open = this.#sim.tabs.filter((tab) => tab.isOpen)
+    const open = this.#sim.tabs.filter((tab) => tab.isOpen && !tab.browser.isKeeper)
     const leading = open.find((tab) => tab.page.peerId === this.#sim.leader?.self.peerId)
     if (leading && this.#prng.chance(0.4)) return leading
     return open.length > 0 ? this.#prng.pick(open) : null

@@ -1,6 +1,7 @@
 import type { JoinOptions } from '../client/options.js'
 import type { Merges } from '../host/carry/records.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
+import { isKeeperId } from '../shared/keeper.js'
 import { MemoryVariables } from '../storage/memory-variables.js'
 import type { SharedRecord, Storage } from '../storage/storage.js'
 import type { IdentityStore } from '../tabs/browser.js'
@@ -51,6 +52,11 @@ export class SimBrowser {
     this.clock = new DeviceClock(world, clock)
     this.locks = new SimLocks(world, id)
     this.#prng = world.prng.fork(`browser ${id}`)
+  }
+
+  /** True for the machine of a keeper (M7). It has one process, which is never hidden and has no users. */
+  get isKeeper(): boolean {
+    return isKeeperId(this.id)
   }
 
   /** The store of identities as a thread has it: every answer takes a moment. */

@@ -35,6 +35,6 @@ export function clampTimers(sim: Simulation, { prng, grain }: Clamps, isOver: ()
     // If the faults have already ended, nothing would end this.
     if (isOver()) return
     sim.world.coverage.hit(`fault clamp ${grain}`)
-    for (const tab of sim.tabs) tab.throttle(grain)
+    for (const tab of sim.tabs) if (!tab.browser.isKeeper) tab.throttle(grain)
   })
 }

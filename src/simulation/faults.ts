@@ -141,6 +141,12 @@ export class Faults {
     return open.length > 0 ? this.#prng.pick(open) : null
   }
 
+  /** For faults that only a browser has. */
+  #anyBrowserTab(): SimTab | null {
+    const tab = this.#anyTab()
+    return tab?.browser.isKeeper ? null : tab
+  }
+
   /** Ends a fault after a while, unless all faults have ended before. */
   #for(typical: number, max: number, label: string, end: () => void): void {
     this.#sim.world.after(this.#prng.tail(typical, max), label, () => {
@@ -189,7 +195,7 @@ export class Faults {
   }
 
   aside(): boolean {
-    const tab = this.#anyTab()
+    const tab = this.#anyBrowserTab()
     tab?.putAside()
     if (tab) this.#for(2_000, 15_000, 'come back', () => tab.comeBack())
     return tab?.isAside === true
@@ -218,7 +224,7 @@ export class Faults {
   }
 
   throttle(prng: Prng): boolean {
-    const tab = this.#anyTab()
+    const tab = this.#anyBrowserTab()
     tab?.throttle(prng.pick([1_000, 1_000, 10_000]))
     if (tab) this.#for(5_000, 20_000, 'unthrottle', () => tab.throttle(0))
     return tab !== null
@@ -313,7 +319,9 @@ export class Faults {
 
   newTab(): boolean {
     if (this.#sim.tabs.length >= tabsMax) return false
-    this.#sim.openTab(this.#anyBrowser())
+    const browser = this.#anyBrowser()
+    if (browser.isKeeper) return false
+    this.#sim.openTab(browser)
     return true
   }
 

@@ -28,9 +28,12 @@ export interface Plan extends WorkloadOptions {
   readonly ambush: Prng | null
   /** Whether most tabs of a browser stand still for long. */
   readonly standstill: Prng | null
+  /** Whether the room has a keeper (M7). Only a room with a signaling server can have one. */
+  readonly keeper: Prng | null
 }
 
-export function drawPlan(seed: string): Plan {
+/** `isKept`: the room has a keeper and a signaling server, whatever the seed says. */
+export function drawPlan(seed: string, isKept = false): Plan {
   const prng = new Prng(`${seed}/upheavals`)
   const isCalm = prng.chance(0.4)
   const roomFaults = drawRoomFaults(prng)
@@ -40,8 +43,10 @@ export function drawPlan(seed: string): Plan {
   const usesSemaphore = new Prng(`${seed}/shares`).chance(0.4)
   const separatesBrowsers = new Prng(`${seed}/strangers`).chance(0.4)
   const schism = streamFor(seed, 'schism', 0.4)
+  const options = drawOptions(seed, clamps, isCalm ? null : snapshotEvery)
+  const registrar = isKept || options.registrar === true
   return {
-    options: drawOptions(seed, clamps, isCalm ? null : snapshotEvery),
+    options: { ...options, registrar },
     prng,
     roomFaults: isCalm ? null : roomFaults,
     breaksMinority,
@@ -51,6 +56,7 @@ export function drawPlan(seed: string): Plan {
     schism: separatesBrowsers ? null : schism,
     ambush: streamFor(seed, 'ambush', 0.25),
     standstill: streamFor(seed, 'standstill', 0.2),
+    keeper: registrar ? streamFor(seed, 'keeper', isKept ? 1 : 0.4) : null,
     usesSemaphore,
     resizesSemaphore: usesSemaphore && new Prng(`${seed}/resizes`).chance(0.5),
     usesLocks: new Prng(`${seed}/settles`).chance(0.4),

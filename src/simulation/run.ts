@@ -7,6 +7,7 @@ import { Ambush } from './ambush.js'
 import { Attention } from './attention.js'
 import { clampTimers } from './clamps.js'
 import { drawWeights, Faults, type FaultWeights } from './faults.js'
+import { Keeper } from './keeper.js'
 import { checkHistory } from './linearizability/check.js'
 import type { Operation } from './linearizability/history.js'
 import { groupsForOneLock } from './lock-groups.js'
@@ -28,6 +29,8 @@ export interface RunOptions {
   readonly faults?: Partial<FaultWeights>
   /** Overrides which users the seed has. */
   readonly users?: Partial<WorkloadOptions>
+  /** True: the room has a keeper, whatever the seed says. */
+  readonly keeper?: boolean
   readonly surgery?: Surgery
   /** How long faults strike, ms of virtual time. */
   readonly chaosMs?: number
@@ -70,10 +73,12 @@ const progressWithin = 15_000
  */
 export async function runSeed(seed: string | number, options: RunOptions = {}): Promise<RunResult> {
   const { surgery = {} } = options
-  const plan = drawPlan(String(seed))
+  const plan = drawPlan(String(seed), options.keeper)
   const sim = new Simulation(String(seed), { ...plan.options, surgery }, new Trace(options.print ?? null))
   const workload = new Workload(sim, { ...plan, ...options.users })
-  sim.onpage = (page, tab) => workload.start(page, tab)
+  sim.onpage = (page, tab) => {
+    if (!tab.browser.isKeeper) workload.start(page, tab)
+  }
   let undecided: readonly string[] = []
   try {
     await story(sim, workload, options, plan)
@@ -113,6 +118,7 @@ function judge({ world }: Simulation, workload: Workload): readonly string[] {
 async function story(sim: Simulation, workload: Workload, options: RunOptions, plan: Plan): Promise<void> {
   const prng = sim.world.prng.fork('story')
   openTabs(sim, prng)
+  const keeper = plan.keeper && new Keeper(sim, plan.keeper)
   const attention = plan.attention && new Attention(sim, plan.attention)
   const ambush = plan.ambush && new Ambush(sim, plan.ambush)
   const standstill = plan.standstill && new Standstill(sim, plan.standstill)
@@ -123,6 +129,7 @@ async function story(sim: Simulation, workload: Workload, options: RunOptions, p
   clampTimers(sim, plan.clamps, () => faults.isOver)
   await sim.world.run(options.chaosMs ?? prng.between(5_000, 18_000))
   roomFaults?.end()
+  keeper?.end()
   attention?.end()
   ambush?.end()
   standstill?.end()

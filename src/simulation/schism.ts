@@ -77,8 +77,10 @@ class Schism {
   async play(): Promise<void> {
     const { world } = this.#sim
     await this.#gather()
-    this.#sim.onpage = (page) => this.#use(page)
-    for (const { page } of this.#open) this.#use(page)
+    this.#sim.onpage = (page, { browser }) => {
+      if (!browser.isKeeper) this.#use(page)
+    }
+    for (const { page } of this.#ofUsers) this.#use(page)
     await world.run(this.#prng.between(500, 3_000))
     const kind = this.#prng.pick(schisms)
     world.note(`schism: ${kind}`)
@@ -97,6 +99,11 @@ class Schism {
 
   get #open(): SimTab[] {
     return this.#sim.tabs.filter((tab) => tab.isOpen)
+  }
+
+  /** The open tabs without the keeper, which neither writes nor calls `recover()`. */
+  get #ofUsers(): SimTab[] {
+    return this.#open.filter(({ browser }) => !browser.isKeeper)
   }
 
   /**
@@ -195,7 +202,7 @@ class Schism {
     const end = world.now + ms
     while (world.now < end) {
       await world.run(this.#prng.tail(1_500, 5_000))
-      const stuck = this.#prng.shuffled(this.#open.filter(({ page }) => page.room.status === 'no-quorum'))
+      const stuck = this.#prng.shuffled(this.#ofUsers.filter(({ page }) => page.room.status === 'no-quorum'))
       const asking = this.#prng.chance(0.5) ? stuck.slice(0, 1) : stuck.slice(0, this.#prng.integer(0, 4))
       for (const { page } of asking) this.#recover(page)
       if (this.#open.length > 0 && this.#prng.chance(0.15)) this.#prng.pick(this.#open).reload()

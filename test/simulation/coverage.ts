@@ -5,6 +5,7 @@
  */
 import { attentions } from '../../src/simulation/attention.js'
 import { allFaults } from '../../src/simulation/faults.js'
+import { keeperFaults } from '../../src/simulation/keeper.js'
 import { defects } from '../../src/simulation/minority.js'
 import { allRoomFaults } from '../../src/simulation/room-faults.js'
 import { schisms } from '../../src/simulation/schism.js'
@@ -12,6 +13,7 @@ import { schisms } from '../../src/simulation/schism.js'
 export const faults: readonly string[] = [
   ...[allFaults, allRoomFaults].flatMap((weights) => Object.keys(weights).map((kind) => `fault ${kind}`)),
   ...attentions.map((name) => `attention ${name}`),
+  ...keeperFaults.map((name) => `keeper ${name}`),
   ...Object.keys(defects).map((name) => `for ever ${name}`),
   ...schisms.map((name) => `schism ${name}`),
   'schism recovered',
@@ -148,6 +150,8 @@ export const branches: readonly string[] = [
   'host resident',
   'host restarted from its disk',
   'host stopped: storage',
+  'keeper leads',
+  'keeper votes alone',
   'item admit',
   'item alive',
   'item condition',

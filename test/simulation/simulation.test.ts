@@ -24,6 +24,12 @@ describe('a run', () => {
     expect(second.events).toBe(first.events)
   })
 
+  it('with a keeper is led by it', async () => {
+    const { violation, coverage } = await runSeed(1, { keeper: true, chaosMs: 5_000 })
+    expect(violation).toBeNull()
+    expect(coverage.get('keeper leads')).toBeGreaterThan(0)
+  })
+
   it('differs from that of another seed', async () => {
     const [first, second] = [await runSeed(3), await runSeed(5)]
     expect(first.hash).not.toBe(second.hash)

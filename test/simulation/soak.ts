@@ -32,6 +32,7 @@ npm run soak -- --minutes 30         seeds until the time is over
 npm run soak -- --from 5000 --seeds 200
 npm run soak -- --chaos 90000        faults for 90 s of virtual time in each run
 npm run soak -- --all-primitives     every run has users of every primitive
+npm run soak -- --keeper             every run has a keeper
 npm run soak -- --seed 42 --trace    one seed, with everything that happens in it
 npm run soak -- --history FILE       and writes what the users did, as JSON lines
 npm run soak -- --coverage           and shows how often each fault and branch was hit, and which lines of the core and
@@ -54,6 +55,7 @@ const { values } = readOptions({
     variables: { type: 'boolean', default: false },
     nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
+    keeper: { type: 'boolean', default: false },
     cores: { type: 'string', default: '2' },
     /** For child processes only: "1/2" runs every second seed. */
     shard: { type: 'string' },
@@ -69,12 +71,14 @@ const minutes = values.minutes === undefined ? minutesMax : Number(values.minute
 const runOptions: RunOptions = {
   ...(values.chaos !== undefined && { chaosMs: Number(values.chaos) }),
   ...(values['all-primitives'] && { users: allPrimitives }),
+  keeper: values.keeper,
 }
 /** The options that change a run, for child processes and for the command that replays it. */
 const runFlags = [
   ...(values.variables ? ['--variables'] : []),
   ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
+  ...(values.keeper ? ['--keeper'] : []),
   ...(values.chaos === undefined ? [] : ['--chaos', values.chaos]),
 ]
 const flags = runFlags.map((flag) => ` ${flag}`).join('')
