@@ -16,7 +16,7 @@ import type { Failure } from '../shared/failure.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 9
+export const bridgeVersion = 10
 
 /** A message of one life, in either direction. The page numbers the lives in a worker. */
 export interface Envelope {

@@ -24,7 +24,10 @@ export interface TakeOptions {
    * day. It does not limit the work of a page that runs. Default: `timing.lease`, 10,000.
    */
   lease?: number
-  /** The task is dead-lettered when so many tries have failed or crashed: 1 to `Infinity`. Default: 5. */
+  /**
+   * The task is dead-lettered when so many tries have failed or crashed: 1 to `Infinity`. A page that
+   * leaves, closes, reloads or navigates uses no try. Default: 5.
+   */
   tries?: number
   /**
    * How long the task waits after its first failed try, ms, from 0 to a day. Doubles with each

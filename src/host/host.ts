@@ -5,6 +5,7 @@
  */
 
 import type { MachineState } from '../machine/machine.js'
+import { hasSession } from '../machine/session/view.js'
 import type { Network } from '../network/link.js'
 import { votersOf } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
@@ -82,7 +83,7 @@ export class Host {
   }
 
   /** Handles a message of the page that gets no reply. */
-  notice(notice: Notice): void {
+  notice(notice: Exclude<Notice, { type: 'note' }>): void {
     const { turns, shutdown, presence, timing, page } = this.#parts
     if (notice.type === 'declare') {
       // Presence needs no turn, and does not wake an idle room.
@@ -97,7 +98,7 @@ export class Host {
     } else turns.run(() => this.#noticeInTurn(notice))
   }
 
-  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' }>): void {
+  #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' }>): void {
     const { inbox, admission, conditions, relay, page, leadership } = this.#parts
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
@@ -172,6 +173,11 @@ export class Host {
 
   get machine(): MachineState {
     return this.#parts.machine
+  }
+
+  /** True if that life has a session, as far as this host has applied the log. */
+  hasSession(life: Pick<Peer, 'peerId' | 'incarnation'>): boolean {
+    return hasSession(this.machine, life)
   }
 
   /** The history whose entries this peer's core writes. */

@@ -42,7 +42,7 @@ export interface InboxParts {
   >
   readonly peers: Pick<Peers, 'all' | 'isSending' | 'noteRtt' | 'peer' | 'receive' | 'receiveFromPage' | 'send'>
   readonly refusals: Pick<Refusals, 'count'>
-  readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'tick'>
+  readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'orderly' | 'tick'>
   readonly conditions: Pick<PageConditions, 'met' | 'told'>
   readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'unreachable'>
   readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick'>
@@ -193,16 +193,17 @@ export class Inbox implements PeersListener {
     const { peerId, incarnation } = life
     presence.ended(pageLifeOf(life), proof === 'death')
     if (!departures.note(peerId, incarnation, proof, lastNumber)) return
-    this.#parts.channels.departed(peerId)
+    const present = peers.peer(peerId)
+    // The connected peer may be a later life, which has its own channels and may be the leader.
+    const isOver = !present || departures.isOver(present)
+    if (isOver) this.#parts.channels.departed(peerId)
     timing.idle.noteActivity()
     this.#parts.log.note(
       'member',
       `${shortId(peerId)} ${proof === 'goodbye' ? 'has left' : 'has ended without a goodbye'}`,
     )
     if (proof === 'goodbye') options.listener?.parted?.(life)
-    // The leader may be a later life of that peer.
-    const present = peers.peer(peerId)
-    if (raft.leader === peerId && (!present || departures.isOver(present))) {
+    if (raft.leader === peerId && isOver) {
       raft.forgetLeader(heir)
       this.#reportLeader({ type: 'departed', peerId, incarnation, proof, lastNumber })
     }
@@ -215,11 +216,12 @@ export class Inbox implements PeersListener {
    * browser can prove a death (L2), and goodbyes are not relayed (F4).
    */
   #reportLeader(departed: Extract<Item, { type: 'departed' }>): void {
-    const { options, peers, relay } = this.#parts
+    const { options, peers, relay, departures } = this.#parts
     for (const { peerId, browserId } of peers.all()) {
       const isDeath = departed.proof === 'death'
       const knows = isDeath ? browserId === options.self.browserId : relay.isLinkedTo(peerId, departed.peerId)
-      if (peerId !== departed.peerId && !knows) peers.send(peerId, departed)
+      if (peerId !== departed.peerId && !knows)
+        departures.orderly.report(peerId, departed, departed.proof, departed.lastNumber)
     }
   }
 

@@ -121,7 +121,7 @@ export class HostParts {
     })
 
     this.context = this.#createContext(abilities)
-    this.departures = new Departures(this.context)
+    this.departures = new Departures(this.context, options.noted)
     this.inherited = new InheritedLosses(options.shared ?? null)
     this.conditions = new PageConditions(this.context, () => this.admission.isLearnerOnly)
     this.leadership = new Leadership(this.context, this.departures, this.conditions, {
@@ -150,6 +150,7 @@ export class HostParts {
       merges: options.merges ?? null,
       lineage: () => this.history.lineage,
       continues: options.continues ?? false,
+      opening: () => this.departures.orderly.tellEarlier(raft.leader, options.self),
       wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
       log: this.log,

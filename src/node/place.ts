@@ -1,4 +1,5 @@
 /** Where one life of a Node peer stores its room: in a directory, or in memory. */
+import type { NoteStore } from '../client/page/goodbye-note.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
 import type { Merges } from '../host/carry/records.js'
 import { Directory } from '../storage/lmdb/directory.js'
@@ -11,10 +12,12 @@ import { MemoryRecord } from '../storage/shared-record.js'
 import type { VariableStorage } from '../storage/variables.js'
 import type { TabStorage } from '../tabs/platform.js'
 import { leftoversIn } from './leftovers.js'
+import { notesIn } from './notes.js'
 
 export interface Place extends Omit<TabStorage, 'claim' | 'browserId'> {
   readonly variables: VariableStorage
   readonly leftovers: VariablesPort['leftovers']
+  readonly notes: NoteStore | null
   /** Frees the room at once. Resolves when the writes under way have ended. */
   close(): Promise<void>
 }
@@ -35,6 +38,7 @@ export function placeInMemory(browserId: string): Place {
     merges: new MemoryRecord<Merges>(),
     variables: new MemoryVariables(),
     leftovers: null,
+    notes: null,
     close: async () => {},
   }
 }
@@ -43,14 +47,15 @@ export function placeInMemory(browserId: string): Place {
 export async function placeInDirectory(path: string, room: string): Promise<StoredPlace> {
   const directory = await Directory.open(path)
   try {
-    return placeOf(directory, room, await leftoversIn(directory, room))
+    const [leftovers, notes] = await Promise.all([leftoversIn(directory, room), notesIn(directory, room)])
+    return placeOf(directory, room, leftovers, notes)
   } catch (error) {
     await directory.close()
     throw error
   }
 }
 
-function placeOf(directory: Directory, room: string, leftovers: Place['leftovers']): StoredPlace {
+function placeOf(directory: Directory, room: string, leftovers: Place['leftovers'], notes: NoteStore): StoredPlace {
   const id = JSON.stringify([directory.path, room])
   if (taken.has(id)) throw inUse(directory.path)
   taken.add(id)
@@ -63,10 +68,11 @@ function placeOf(directory: Directory, room: string, leftovers: Place['leftovers
     merges: identities.merges(),
     variables: new LmdbVariables(directory, room),
     leftovers,
+    notes,
     forget: () => identities.forgetRoom(),
     close: async () => {
       taken.delete(id)
-      // The page stores its leftovers right after it has closed its worker.
+      // The page stores its leftovers and its note right after it has closed its worker.
       await Promise.resolve()
       await directory.close()
     },

@@ -3,6 +3,7 @@ import WebSocket from 'ws'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
 import { type Joining, localNameOf } from '../client/options.js'
+import type { NoteStore } from '../client/page/goodbye-note.js'
 import { PageNetwork } from '../client/page/network.js'
 import type { NetworkPlatform } from '../client/page/network-platform.js'
 import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
@@ -116,6 +117,10 @@ export class NodePlatform implements PagePlatform {
       watch: (listener) => this.#place?.leftovers?.watch(listener) ?? (() => {}),
       forget: (keys) => this.#place?.leftovers?.forget(keys),
     }
+  }
+
+  notes(): NoteStore | null {
+    return this.#place?.notes ?? null
   }
 
   listen(): () => void {

@@ -10,6 +10,7 @@ import { DeviceClock, type DeviceClockOptions } from './clock.js'
 import { copyOf } from './copy.js'
 import { SimDisk, type WriteListener } from './disk.js'
 import { SimLocks } from './locks.js'
+import { SimNotes } from './notes.js'
 import type { Prng } from './prng.js'
 import type { Thread } from './thread.js'
 import type { World } from './world.js'
@@ -27,6 +28,7 @@ export class SimBrowser {
   readonly archived = new Map<PeerId, number>()
   /** The disk of the variables. It never fails here; `test/variables` simulates its faults. */
   variables = new MemoryVariables()
+  readonly notes = new SimNotes()
   roomId: string | null = null
   /** A phone may stop hidden pages. */
   isPhone = false
@@ -98,6 +100,7 @@ export class SimBrowser {
   forgetRoom(): void {
     for (const peerId of [...this.disks.keys()]) this.lose(peerId)
     this.archived.clear()
+    this.notes.stored.clear()
     this.variables = new MemoryVariables()
     this.roomId = null
     this.merges = undefined

@@ -1,4 +1,5 @@
 import type { Claimed } from '../bridge/protocol.js'
+import type { NoteStore } from '../client/page/goodbye-note.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { OpenLinks, PageLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
 import type { Goodbye } from '../host/page/protocol.js'
@@ -77,6 +78,10 @@ export class SimPlatform implements PagePlatform {
     return () => {
       this.#isListening = false
     }
+  }
+
+  notes(): NoteStore {
+    return this.#place.browser.notes.of(this.#place.thread)
   }
 
   recallIdentity(): string | null {

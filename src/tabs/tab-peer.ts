@@ -22,6 +22,7 @@ import { Cleanup } from './cleanup.js'
 import { DeathWatch } from './death-watch.js'
 import { leaveHistory, type Settled, settleRoom, storeRoomId, type TabContext } from './identity.js'
 import { BrowserMerges } from './merges.js'
+import { Notes } from './notes.js'
 import type { HostWiring, TabPlatform, TabStorage } from './platform.js'
 import { startResident } from './resident.js'
 import { StrayLogs } from './stray-logs.js'
@@ -48,6 +49,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   /** Rejects `begin` while there is no host yet that could report a failure of the disk. */
   #failBegin: (error: unknown) => void = () => {}
   #watch: DeathWatch | null = null
+  readonly #notes = new Notes((note) => this.#platform.post({ comity: 'event', event: { type: 'noteUsed', note } }))
+  #isReady = false
   #residents: Residents | null = null
   #cleanup: Cleanup | null = null
   #merges: BrowserMerges | null = null
@@ -128,7 +131,10 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   }
 
   notice(notice: Notice): void {
-    this.#host?.notice(notice)
+    if (notice.type === 'note') {
+      this.#notes.changed(notice.note, notice.exists, !this.#host)
+      this.#reviewNotes()
+    } else this.#host?.notice(notice)
   }
 
   noticeVariables(notice: VariablesNotice): void {
@@ -182,7 +188,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const { claim, identities, browserId, cleanupStore } = tab
     const context = this.#contextOf(tab)
     const { room, locks, clock } = context
-    const createHost = (wiring: HostWiring) => this.#platform.createHost(wiring, room, request)
+    const createHost = (wiring: HostWiring) =>
+      this.#platform.createHost({ ...wiring, noted: () => this.#notes.lives }, room, request)
     this.#watch = new DeathWatch(room, locks, clock, (life) => this.#died(life))
     this.#residents = new Residents({
       ...context,
@@ -253,7 +260,10 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #hear(event: HostEvent, tab: TabStorage, state: BeginRequest['state']): void {
     const { post } = this.#platform
     if (event.type === 'status') this.#hearStatus(event.status, tab)
-    if (event.type === 'status' || event.type === 'members') this.#lookSoon()
+    if (event.type === 'status' || event.type === 'members') {
+      this.#lookSoon()
+      this.#reviewNotes()
+    }
     if (this.#isLost) return
     if (event.type === 'failed' && isTakenOver(event.failure)) this.lose()
     else if (event.type === 'failed' && isWriteLost(event.failure)) {
@@ -266,12 +276,18 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   #hearStatus({ raftLeader, phase }: HostStatus, tab: TabStorage): void {
     this.#leaderlessSince = raftLeader === null ? (this.#leaderlessSince ?? this.#platform.clock.now().monotonic) : null
+    this.#isReady = phase === 'ready'
     const roomId = phase === 'ready' && !this.#hasCopy && this.#host?.lineage?.roomId
     if (!roomId) return
     this.#hasCopy = true
     void this.#remember(roomId, tab)
       .then(() => this.#carry())
       .catch(() => {})
+  }
+
+  /** A note does not prove that its life is over, since a frozen page leaves one too. The locks do (L2). */
+  #reviewNotes(): void {
+    if (this.#host && this.#isReady) for (const life of this.#notes.review(this.#host)) this.#watch?.watch(life)
   }
 
   #died(life: PeerLife): void {

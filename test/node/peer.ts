@@ -33,6 +33,16 @@ const tasks: Record<string, (room: Room) => Promise<unknown>> = {
     await room.leave()
     say({ links })
   },
+  /** Says the number of its try, and exits at once after `leave()`. */
+  async leaveTask(room) {
+    say((await room.queue('jobs/').take()).tries)
+    await room.leave()
+    process.exit()
+  },
+  async dropTask(room) {
+    say((await room.queue('jobs/').take()).tries)
+    process.exit()
+  },
   async throw(room) {
     void write(room)
     await room.store.set('last', true)

@@ -56,6 +56,17 @@ it('ends on an uncaught error in the middle of its writes', async () => {
   expect([code, stderr]).toEqual([1, expect.stringContaining('the program has a bug')])
 })
 
+it('[S11] counts the try of a process that exits with a task, unless it has awaited leave()', async () => {
+  const directory = temporaryPath()
+  const room = await join('room', { directory })
+  await room.store.set('jobs/1', 'work')
+  await room.leave()
+  const tries: number[] = []
+  for (const task of ['leaveTask', 'leaveTask', 'dropTask', 'leaveTask'])
+    tries.push(Number((await start(task, { directory }).closed).stdout))
+  expect(tries).toEqual([1, 1, 1, 2])
+})
+
 const kills = isThorough ? 100 : 5
 
 it(`loses no acknowledged write in ${kills} kills at random moments`, { timeout: kills * 30_000 }, async () => {

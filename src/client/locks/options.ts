@@ -61,7 +61,8 @@ export interface LockOptions<A = Value> {
   /**
    * How long no page gets the lock after its holder crashed or its lease ran out, ms, from 0 to
    * `lease`. In this time, writes that the holder had sent to other systems can arrive. After
-   * `release`, `steal` and `revoke` there is no delay. Default: 0. Consul calls this lock-delay.
+   * `release`, `steal` and `revoke` there is no delay, nor after the holder has left, closed or
+   * reloaded. Default: 0. Consul calls this lock-delay.
    */
   lockDelay?: number
   /** Any value to show to other pages in `LockInfo`, such as a user's name. */

@@ -16,6 +16,7 @@ import { listenToPage } from './listen.js'
 import type { PagePeer } from './peer.js'
 import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
+import { storedNotes } from './stored-notes.js'
 
 const peers = new Set<PagePeer>()
 
@@ -38,6 +39,7 @@ export const browserPlatform: PagePlatform = {
   postTabGoodbyes,
   warn: (text) => console.warn(text),
   leftovers: (room) => new Leftovers(room),
+  notes: storedNotes,
   batons: (room) => new BrowserBatons(room),
 
   async startWorker({ urls, links, worker, keys }) {
@@ -96,6 +98,8 @@ export async function forgetRoom(joining: Joining): Promise<void> {
   if (!forgotten.ok) throw errorOf(forgotten.failure)
   forgetIdentity(room)
   forgetBaton(room)
+  const notes = storedNotes(room)
+  notes.watch(notes.remove)()
   const leftovers = new Leftovers(room)
   await leftovers.opened
   leftovers.watch(({ key }) => leftovers.forget([key]))()

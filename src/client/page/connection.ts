@@ -46,6 +46,7 @@ export interface ConnectionListener {
   reset?(reset: Reset & { readonly locks: readonly string[] }, successor: Successor | null): void
   testament?(event: Extract<HostEvent, { type: 'testament' }>): void
   merges?(merges: Merges): void
+  noteUsed?(note: string): void
   signal?(from: string, text: string): void
   /** Something has changed that certainty depends on, so states must be computed again. */
   clocks?(): void
@@ -373,6 +374,9 @@ export class RoomConnection {
         break
       case 'merges':
         for (const listener of this.#listeners) listener.merges?.(event.merges)
+        break
+      case 'noteUsed':
+        for (const listener of this.#listeners) listener.noteUsed?.(event.note)
         break
       case 'signal':
         for (const listener of this.#listeners) listener.signal?.(event.from, event.text)

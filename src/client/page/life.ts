@@ -4,6 +4,8 @@ import type { Claimed } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord } from '../../host/page/protocol.js'
 import { errorOf } from '../error-of.js'
 import { type Joining, localNameOf } from '../options.js'
+import type { RoomConnection } from './connection.js'
+import { GoodbyeNote } from './goodbye-note.js'
 import type { OpenLinks, PageLinks, PagePlatform, PeerPort } from './platform.js'
 import type { PageRegistrar } from './registrar.js'
 
@@ -18,6 +20,8 @@ export class PageLife {
   links: PageLinks | null = null
   /** What the worker has prepared for the page's last moment (M1). */
   goodbyes: readonly Goodbye[] = []
+  /** Null without a disk, and until this life has an identity. */
+  note: GoodbyeNote | null = null
   /** Null without signaling servers. */
   registrar: PageRegistrar | null = null
   /** As this life's host has told them: empty while it has no log. Null until it has an identity. */
@@ -39,7 +43,7 @@ export class PageLife {
    * The life can end at any step. Then a worker or lock that comes later is given up at once, and
    * the promise may stay pending.
    */
-  async start(joining: Joining, onlost: () => void): Promise<StartedLife> {
+  async start(joining: Joining, connection: RoomConnection, onlost: () => void): Promise<StartedLife> {
     const platform = this.#platform
     const { storage } = joining
     const room = localNameOf(joining)
@@ -56,13 +60,16 @@ export class PageLife {
     const claimed = claim.value
     if (claimed.storage === 'indexeddb') platform.rememberIdentity(room, claimed.peerId)
     this.#releaseLock = await platform.beginLife(claimed, onlost)
+    const notes = claimed.storage === 'indexeddb' && platform.notes(room)
+    if (notes) this.note = new GoodbyeNote(notes, claimed, port, connection)
     if (this.#isOver) this.end()
     return { port, claimed, openLinks: await links }
   }
 
-  /** Closes the links, tells the worker to end this life, and releases the life lock, all synchronously. */
+  /** Writes the note, closes the links, tells the worker to end this life, and releases the life lock, all synchronously. */
   end(): void {
     this.#isOver = true
+    this.note?.end()
     this.links?.close()
     this.#port?.close()
     this.#releaseLock()

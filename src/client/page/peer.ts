@@ -285,7 +285,10 @@ export class PagePeer implements SharedRoom {
     try {
       const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.localName)
       this.#batons = leftovers ? this.#platform.batons?.(this.localName) : undefined
-      const [started] = await Promise.all([life.start(this.#joining, () => lost(null)), leftovers?.opened])
+      const [started] = await Promise.all([
+        life.start(this.#joining, this.connection, () => lost(null)),
+        leftovers?.opened,
+      ])
       if (this.#life !== life) return
       const { port, claimed } = started
       const isFirst = !this.#claimed
@@ -451,6 +454,8 @@ export class PagePeer implements SharedRoom {
    */
   freeze(): void {
     if (!this.connection.isHolding && this.storage === 'indexeddb') this.suspend()
+    // The browser may discard the frozen page without a further event (S11).
+    else this.#life?.note?.write()
   }
 
   #endThisLife(): void {
@@ -486,6 +491,7 @@ export class PagePeer implements SharedRoom {
 
   /** Begins a new life after a freeze or the back/forward cache (L3). */
   resume(): void {
+    this.#life?.note?.withdraw()
     if (!this.suspended) return
     this.suspended = false
     void this.#enter()

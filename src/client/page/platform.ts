@@ -10,6 +10,7 @@ import type { Joining } from '../options.js'
 import type { Batons } from '../variables/batons.js'
 import type { VariablesPort } from '../variables/page-variables.js'
 import type { RoomConnection } from './connection.js'
+import type { NoteStore } from './goodbye-note.js'
 import type { PageNetwork, PageNetworkEvents } from './network.js'
 import type { PagePeer } from './peer.js'
 
@@ -53,6 +54,8 @@ export interface PagePlatform {
   /** Shows a warning to the developer. */
   warn(text: string): void
   leftovers(room: string): VariablesPort['leftovers']
+  /** Where pages note their orderly ends (S11). Called once the worker has started, for a peer with a disk. */
+  notes(room: string): NoteStore | null
   /** Where the authors of variables pass from page to page. Absent if there are no further pages. */
   batons?(room: string): Batons
   /** Passes the events of the page's life cycle to the peer. Returns a function that ends this. */

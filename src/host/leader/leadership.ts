@@ -45,6 +45,7 @@ export class Leadership {
   readonly #context: HostContext
   readonly #candidates: Candidates
   readonly #conditions: PageConditions
+  readonly #departures: Departures
   readonly #actions: LeadershipActions
   readonly #check: QuorumCheck
   readonly #handover = new Handover()
@@ -64,6 +65,7 @@ export class Leadership {
     this.#context = context
     this.#candidates = new Candidates(context, departures, conditions)
     this.#conditions = conditions
+    this.#departures = departures
     this.#actions = actions
     this.#silenceActedAt = context.now
     this.leases = new SessionLeases(context)
@@ -154,6 +156,10 @@ export class Leadership {
 
   #append(read: readonly Read[], proposer: PeerId): boolean {
     const { raft, clusterTime, machine } = this.#context
+    for (const { instruction } of read) {
+      const close = this.#departures.orderly.closeBefore(instruction)
+      if (close) this.propose([encodeInstruction(close)])
+    }
     const bytes = read.map((one) => one.bytes)
     const result = raft.propose(clusterTime, bytes, proposer)
     if (!result.accepted) return false

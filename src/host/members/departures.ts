@@ -10,6 +10,7 @@ import { elapsedAtLeast, elapsedAtMost, type Instant } from '../../shared/instan
 import type { HostContext } from '../context.js'
 import { sameIncarnation } from '../wire/frame.js'
 import type { Peer } from '../wire/peers.js'
+import { OrderlyEnds } from './orderly-ends.js'
 
 /**
  * A departure is reported again after this long, ms, while the peer still has a session or is a
@@ -35,11 +36,13 @@ interface Departure {
 }
 
 export class Departures {
+  readonly orderly: OrderlyEnds
   readonly #context: HostContext
   readonly #gone = new Map<PeerId, Departure>()
 
-  constructor(context: HostContext) {
+  constructor(context: HostContext, noted?: () => readonly PeerLife[]) {
     this.#context = context
+    this.orderly = new OrderlyEnds(context, noted)
   }
 
   /**
@@ -69,6 +72,7 @@ export class Departures {
 
   /** Returns true if the departure is new. */
   note(peerId: PeerId, incarnation: Incarnation, proof: 'goodbye' | 'death', lastNumber: number): boolean {
+    if (proof === 'goodbye') this.orderly.heard({ peerId, incarnation })
     const known = this.#gone.get(peerId)
     if (known && known.incarnation.counter >= incarnation.counter) return false
     // Kept even if a later life is connected. That may be a resident (L4), which opens no session,
@@ -143,7 +147,7 @@ export class Departures {
     const close = { type: 'close', peerId, incarnation: gone.incarnation } as const
     // A peer that died may have done something last that the room does not know of. So its locks
     // end as unclean, if the machine's version can store that (F5).
-    const isUnclean = gone.proof === 'death' && machine.version >= 2
+    const isUnclean = !this.orderly.has(session) && machine.version >= 2
     this.#context.submit([encodeInstruction(isUnclean ? { ...close, proof: 'death' } : close)])
   }
 
@@ -151,6 +155,6 @@ export class Departures {
     if (leader === peerId && !this.#isBack(peerId, gone.incarnation)) return
     gone.toldAt = this.#context.now
     const { incarnation, proof, lastNumber } = gone
-    this.#context.send(leader, { type: 'departed', peerId, incarnation, proof, lastNumber })
+    this.orderly.report(leader, { peerId, incarnation }, proof, lastNumber)
   }
 }

@@ -53,6 +53,8 @@ export interface PageSideOptions {
   /** The peer that should lead if this one leaves, or null. */
   readonly heir: () => PeerId | null
   readonly log: EventLog
+  /** Called before each request to open a session. */
+  readonly opening: () => void
 }
 
 export class PageSide {
@@ -80,6 +82,7 @@ export class PageSide {
       pendingMax: () => (context.machine.settings ?? defaultSettings).limits.pendingProposals,
       state: options.state,
       tokenFloor: options.tokenFloor,
+      opening: options.opening,
       opened: () => this.#lease.sessionOpened(),
       ended: (_session, isSeen) => {
         this.#lease.sessionEnded()
@@ -186,7 +189,7 @@ export class PageSide {
   }
 
   notice(
-    notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' | 'channel' }>,
+    notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }>,
   ): void {
     if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {
       this.#deferred.push(() => this.notice(notice))

@@ -205,6 +205,8 @@ export type Notice =
   /** For all other pages of the room, until this page leaves. */
   | { readonly type: 'declare'; readonly declaration: Declaration }
   | { readonly type: 'channel'; readonly notice: ChannelNotice }
+  /** The browser has this note of an orderly end, or has it no longer (S11). Allowed before there is a host. */
+  | { readonly type: 'note'; readonly note: string; readonly exists: boolean }
 
 /** What the host tells the page. */
 export type HostEvent =
@@ -280,6 +282,8 @@ export type HostEvent =
   | { readonly type: 'reset'; readonly reset: Reset; readonly successor: Successor | null }
   /** What the browser keeps of ended histories (N5). The stores are sent only to a page without a disk. */
   | { readonly type: 'merges'; readonly merges: Merges }
+  /** The session of that note has ended, so the page can delete the note (S11). */
+  | { readonly type: 'noteUsed'; readonly note: string }
   /** New declarations of another page. Null: that page has gone, and its declarations with it. */
   | { readonly type: 'declared'; readonly peerId: PeerId; readonly declarations: readonly Declaration[] | null }
   /**

@@ -89,6 +89,8 @@ export interface OwnSessionOptions {
   readonly state: Uint8Array | null
   /** The highest fencing token that this browser knows from earlier histories (T1). */
   readonly tokenFloor: number
+  /** Called before each request to open a session. */
+  readonly opening?: () => void
   /** A session has been opened. */
   readonly opened: (session: SessionId) => void
   /**
@@ -345,7 +347,9 @@ export class OwnSession {
   #send(again: boolean): void {
     if (!this.#wanted) return
     if (this.#id === null) {
-      if (again) this.#transmit([this.#openInstruction()])
+      if (!again) return
+      this.#options.opening?.()
+      this.#transmit([this.#openInstruction()])
       return
     }
     let bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)

@@ -30,6 +30,12 @@ export function findSessionOfPeer(state: MachineState, peerId: PeerId): SessionV
   return record ? findSession(state, record.session) : null
 }
 
+/** Whether the peer's living session is that of this very life. */
+export function hasSession(state: MachineState, life: Pick<SessionView, 'peerId' | 'incarnation'>): boolean {
+  const found = findSessionOfPeer(state, life.peerId)?.incarnation
+  return found?.counter === life.incarnation.counter && found.nonce === life.incarnation.nonce
+}
+
 /** All living sessions, the oldest first. */
 export function listSessions(state: MachineState): SessionView[] {
   return [...state.sessions.values()].map((session) => view(state, session))
