@@ -39,6 +39,7 @@ class GamePage {
     this.#again.addEventListener('click', () => void this.#table.restart())
     this.#connectRestart()
     page.room.members.subscribe(() => this.render())
+    if (this.#isWatching) this.#chooseRole()
     setInterval(() => this.#showTime(), tickEvery)
     this.render()
   }
@@ -102,7 +103,14 @@ class GamePage {
     this.#isWatching = isWatching
     remember(watchKey, isWatching)
     if (isWatching) void this.#table.watch()
+    this.#chooseRole()
     this.render()
+  }
+
+  /** A spectator gives up its vote, so that the game goes on when its laptop sleeps. */
+  #chooseRole(): void {
+    // The choice stays in force without a quorum, which the status line shows. A tab in memory plays without a vote.
+    this.#page.room.setRole(this.#isWatching ? 'learner' : 'voter').catch(() => {})
   }
 
   #pick(field: number): void {

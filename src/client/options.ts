@@ -50,7 +50,7 @@ export interface JoinOptions<P = Value> {
    * `room.settings.storage` has the present choice.
    */
   storage?: 'indexeddb' | 'memory'
-  /** `voter` (the default) can become a voter. `learner` never does. */
+  /** `voter` (the default) can become a voter. `learner` does not. `room.setRole()` changes this later. */
   role?: 'voter' | 'learner'
   /**
    * Data about this peer that the others see in `members`, such as a user's name. Ignored while the

@@ -96,7 +96,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     const known = shared.get(name)
     if (known && !known.peer.leaving) {
       if (!known.peer.isIdle) {
-        refuseContradiction(known.joining, joining, options)
+        refuseContradiction({ ...known.joining, learnerOnly: known.peer.learnerOnly }, joining, options)
         if (joining.debug) known.peer.logTo(joining.debug)
         return known
       }
@@ -151,22 +151,13 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
  * new `state` alone does not replace it.
  */
 function canContinue({ joining: first, peer }: Shared, joining: Joining): boolean {
-  const fixed = ({
-    urls,
-    token,
-    links,
-    iceServers,
-    storage,
-    learnerOnly,
-    state,
-    channels,
-    partition,
-    ...more
-  }: Joining) => {
+  const fixed = ({ urls, token, links, iceServers, storage, state, channels, partition, ...more }: Joining) => {
     const declared = peer.storage === 'memory' ? null : state && [...state]
     const ice = [typeof iceServers === 'function' || iceServers, more.hasIceServers, more.serverRelay]
-    return JSON.stringify([urls, token !== null, links, ice, storage, learnerOnly, declared, channels, partition])
+    return JSON.stringify([urls, token !== null, links, ice, storage, declared, channels, partition])
   }
+  // After `setRole` both the role of the first `join` and the present one fit.
+  if (joining.learnerOnly !== first.learnerOnly && joining.learnerOnly !== peer.learnerOnly) return false
   return fixed(first) === fixed(joining) && (first.create === joining.create || peer.members.length > 0)
 }
 

@@ -24,6 +24,7 @@ import type { Waiting, WaitWatch } from './page/waiting.js'
 import { type Intents, RoomIntents } from './presence/intents.js'
 import { type Presence, RoomPresence } from './presence/presence.js'
 import { RoomQueue, type WorkQueue } from './queue.js'
+import { type RolePeer, setRole } from './role.js'
 import type { Member, Metrics, Room, RoomReset, RoomStatus, Settings } from './room.js'
 import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
@@ -35,10 +36,9 @@ import type { PageVariables } from './variables/page-variables.js'
 import { openVariable, type Variable, type VariableOptions } from './variables/variable.js'
 
 /** The peer that all handles of a page share. */
-export interface SharedRoom {
+export interface SharedRoom extends RolePeer {
   readonly name: string
   readonly peerId: string
-  readonly storage: 'indexeddb' | 'memory'
   /** True if the browser has promised to keep the storage. */
   readonly isPersisted: boolean
   /** True while the page is frozen or in the back/forward cache. */
@@ -242,6 +242,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     const metrics = await connection.call({ type: 'metrics' })
     const refused = { ...metrics.refused, unsealed: connection.unsealedSignals }
     return { ...metrics, refused, locks: connection.meter.snapshot(), semaphores: connection.permitMeter.snapshot() }
+  }
+
+  setRole(role: unknown): Promise<Member['role']> {
+    return setRole(this.#scope, this.#shared, role)
   }
 
   leave(): Promise<void> {

@@ -29,6 +29,7 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
     isPersisted: false,
     hasSecret: false,
     suspended: false,
+    learnerOnly: false,
     connection,
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },

@@ -46,7 +46,7 @@ export interface Member<P = Value> {
   readonly keeper?: true
   /**
    * A voter counts for the quorum. A learner only receives the log. The room changes roles by
-   * itself.
+   * itself, as far as `setRole` allows.
    */
   readonly role: 'voter' | 'learner'
   /** True if this peer has a link to it. Always true for this peer itself. */
@@ -254,6 +254,21 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * `RoomLeftError`, or with `error` if the room has failed.
    */
   metrics(): Promise<Metrics>
+  /**
+   * Changes what the option `role` chose, for all handles of this page. A `learner` gives up its vote, so the
+   * room goes on while it sleeps; a `voter` may be chosen to vote. A leader hands over first, and the last voter
+   * keeps its vote until another peer can take over.
+   *
+   * Resolves with the role that this peer has: as soon as the room has committed the one that was asked for, and
+   * after 10 s with the other one, if this peer is the last voter or is not chosen. The only member of a room, and a
+   * call that a later one contradicts, do not wait that long. The choice stays in force, and `members` shows a
+   * later change.
+   *
+   * Rejects with `NoQuorumError` if the room has no quorum or does not answer within 10 s; the choice stays in force
+   * then too. Rejects with `TypeError`, `RoomLeftError`, and with `OptionsMismatchError` if a peer in memory asks to
+   * vote in a room on disk.
+   */
+  setRole(role: 'voter' | 'learner'): Promise<'voter' | 'learner'>
   /**
    * Forms a new quorum from the peers that are left, if the old one will not come back.
    *

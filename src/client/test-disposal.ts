@@ -30,6 +30,7 @@ export async function endBlocks(): Promise<unknown[]> {
     isPersisted: false,
     hasSecret: false,
     suspended: false,
+    learnerOnly: false,
     connection,
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },

@@ -29,15 +29,19 @@ export class Admission {
   readonly #parts: AdmissionParts
   #askedAt = Number.NEGATIVE_INFINITY
   #round = 0
+  /** True if the page has asked not to vote, in `join` or later. */
+  learnerOnly: boolean
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts
+    this.learnerOnly = parts.options.learnerOnly
   }
 
   /** True if this peer may not vote. */
   get isLearnerOnly(): boolean {
     const { options, stateMachine } = this.#parts
-    const { learnerOnly, inMemory = false } = options
+    const { inMemory = false } = options
+    const { learnerOnly } = this
     return learnerOnly || (inMemory && stateMachine.machine.settings?.storage !== 'memory')
   }
 

@@ -103,7 +103,10 @@ export class Host {
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
     else if (notice.type === 'condition') conditions.changed(notice.condition)
-    else if (notice.type === 'signal') relay.signal(notice.to, notice.text)
+    else if (notice.type === 'role') {
+      admission.learnerOnly = notice.learnerOnly
+      conditions.roleKnown()
+    } else if (notice.type === 'signal') relay.signal(notice.to, notice.text)
     else page.notice(notice)
     // The page has destroyed the vote that it held (M2), which the leader may wait for. Or the page
     // is about to stop, and has no later turn to hand over leadership.

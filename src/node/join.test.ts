@@ -120,3 +120,14 @@ it('rejects with the limit if the server finds the room full, and joins once a s
   await second.leave()
   expect((await enter(options)).status).toBe('ready')
 })
+
+it('[M4] gives up its vote and the lead by setRole, and takes a vote again', async () => {
+  const options = { signaling: (await serve()).url, webrtc: false }
+  const a = await enter({ ...options, directory: temporaryPath() })
+  const b = await enter({ ...options, directory: temporaryPath() })
+  expect(await a.setRole('learner')).toBe('learner')
+  expect((await b.metrics()).voters).toEqual([b.peerId])
+  expect(await a.setRole('voter')).toBe('voter')
+  const inMemory = await enter(options)
+  await expect(inMemory.setRole('voter')).rejects.toMatchObject({ code: 'options-mismatch', option: 'storage' })
+})

@@ -40,6 +40,7 @@ test('three tabs and a spectator: a turn is played with the last move, and goes 
   const c = await enter(await context.newPage(), demo)
   const all = [spectator, a, b, c]
   for (const page of all) await expect(page.getByTestId(/^player-/)).toHaveText([/picking/, /picking/, /picking/])
+  await expect(spectator.getByTestId('role')).toHaveText('learner')
 
   await pick(a, topLeft)
   await pick(b, middle)

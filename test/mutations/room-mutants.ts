@@ -1139,8 +1139,8 @@ const membership: readonly RoomMutant[] = [
   {
     ...autopilot,
     name: 'voters stop voting while another one is away',
-    find: 'if (staying.some(isWaitedFor) || !isFit(situation, leader)) return []',
-    replace: 'if (!isFit(situation, leader)) return []',
+    find: 'if (staying.some(isWaitedFor)) return []',
+    replace: 'void isWaitedFor',
     cites: ['M4'],
   },
   {
@@ -1180,6 +1180,22 @@ const membership: readonly RoomMutant[] = [
     find: "return learnerOnly || (inMemory && stateMachine.machine.settings?.storage !== 'memory')",
     replace: 'return learnerOnly || (inMemory && learnerOnly)',
     cites: ['F2', 'M4'],
+  },
+  {
+    file: 'host/leader/candidates.ts',
+    tests: { files: ['test/scenario/roles.test.ts'], title: 'leaves one voter' },
+    name: 'that has given up its vote goes on leading',
+    find: 'isUnfit(condition) || condition.learnerOnly',
+    replace: 'isUnfit(condition)',
+    cites: ['M4'],
+  },
+  {
+    file: 'client/page/peer.ts',
+    tests: { files: ['test/scenario/roles.test.ts'], title: 'own join to 1' },
+    name: 'does not hear of a role that its page chose while its host started',
+    find: 'if (learnerOnly !== this.learnerOnly) this.#tellRole()',
+    replace: '',
+    cites: ['M4'],
   },
 ]
 

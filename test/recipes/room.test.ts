@@ -44,4 +44,15 @@ it('hears of a lost quorum, a recovery and leave()', async () => {
   expect(report).not.toHaveBeenCalled()
 })
 
+it('a spectator gives up its vote, and takes it again', async () => {
+  const story = new RecipeStory('spectator', { registrar: true })
+  const [a] = (await story.open(1, 1, 1)) as [SimTab]
+  const showVote = vi.fn()
+  const setWatching = (await story.run(a, block('setWatching'), { showVote }, 'setWatching')) as (
+    isWatching: boolean,
+  ) => Promise<void>
+  for (const isWatching of [true, false]) await story.settle(setWatching(isWatching))
+  expect(showVote.mock.calls).toEqual([[false], [true]])
+})
+
 itRunsEveryBlock('docs/room.md')

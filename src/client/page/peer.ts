@@ -166,6 +166,20 @@ export class PagePeer implements SharedRoom {
     return this.#joining.partition
   }
 
+  get learnerOnly(): boolean {
+    return this.#joining.learnerOnly
+  }
+
+  set learnerOnly(learnerOnly: boolean) {
+    if (learnerOnly === this.learnerOnly) return
+    this.#joining = { ...this.#joining, learnerOnly }
+    this.#tellRole()
+  }
+
+  #tellRole(): void {
+    this.connection.notify({ type: 'role', learnerOnly: this.learnerOnly })
+  }
+
   /** True if this browser has nothing of the room, and waits for the signaling servers. */
   get needsSignaling(): boolean {
     return this.#life?.registrar?.isNeeded ?? false
@@ -244,6 +258,7 @@ export class PagePeer implements SharedRoom {
    * Continues with the options of a later `join`, as far as they can change while the peer runs.
    */
   updateOptions(joining: Joining): void {
+    this.learnerOnly = joining.learnerOnly
     this.#joining = joining
     this.#life?.links?.updateOptions(joining)
     this.#startDebugLog()
@@ -328,6 +343,7 @@ export class PagePeer implements SharedRoom {
     if (this.#life !== life) return
     if (begun.ok) this.#attach(new PatientPort(port))
     else this.#end(errorOf(begun.failure))
+    if (learnerOnly !== this.learnerOnly) this.#tellRole()
   }
 
   #startVariables(

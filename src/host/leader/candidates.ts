@@ -107,7 +107,6 @@ export class Candidates {
     const { self } = this.#context
     const { peerId, incarnation, browserId, resident } = self
     const { own } = this.#conditions
-    const fitness = fitnessOf(own)
     return {
       peerId,
       incarnation,
@@ -118,10 +117,7 @@ export class Candidates {
       learnerOnly: resident || own.learnerOnly,
       caughtUp: true,
       keeper: isKeeperId(browserId),
-      ...fitness,
-      // A peer that should not vote leads only because it founded the room. It hands over as soon
-      // as another peer can lead.
-      unfit: fitness.unfit || own.learnerOnly,
+      ...fitnessOf(own),
     }
   }
 
@@ -171,7 +167,9 @@ function isMute({ round }: ProgressStatus, currentRound: number): boolean {
 function fitnessOf(condition: Condition | null): Fitness {
   if (!condition) return { ...unknown, unfit: false, settled: false, returned: true }
   const { visible, phone, frozen, rtt, stayed, fitFor } = condition
-  const unfit = isUnfit(condition)
+  // A peer that has asked not to vote is not handed leadership. If it leads, it hands over as soon as
+  // another peer can lead.
+  const unfit = isUnfit(condition) || condition.learnerOnly
   return { unfit, settled: fitFor >= settledAfter, returned: fitFor < stayed, visible, phone, frozen, rtt, stayed }
 }
 

@@ -25,7 +25,7 @@ export interface Candidate {
   readonly learnerOnly: boolean
   /** Its log has kept up with the leader's. */
   readonly caughtUp: boolean
-  /** Its page may stop at any moment without a word: it is hidden on a phone, or frozen. */
+  /** Its page may stop at any moment without a word: it is hidden on a phone, or frozen. Or it is `learnerOnly`. */
   readonly unfit: boolean
   /** Its browser has announced that the page will be frozen, and has not resumed it since. */
   readonly frozen: boolean
@@ -277,12 +277,14 @@ function chosenOf(situation: Situation, staying: readonly PeerId[], ready: boole
  * Voters that are too many, once all chosen peers vote. Unfit ones do not have to wait for that.
  * While a voter is away, the reachable ones must stay, since nothing commits without them; a voter
  * that announced before that it may stop is not waited for. A leader that is about to hand over
- * leaves this to its successor.
+ * leaves this to its successor, except for voters that have asked not to vote: it may find no successor.
  */
 function surplus(situation: Situation, staying: readonly PeerId[], joining: readonly PeerId[]): PeerId[] {
   const { leader } = situation
   const isWaitedFor = (peerId: PeerId) => !isLive(situation, peerId) && isFit(situation, peerId)
-  if (staying.some(isWaitedFor) || !isFit(situation, leader)) return []
+  if (staying.some(isWaitedFor)) return []
+  if (!isFit(situation, leader))
+    return staying.filter((peerId) => peerId !== leader && situation.candidates.get(peerId)?.learnerOnly)
   const chosen = chosenOf(situation, staying, false)
   const tooMany = staying.filter((peerId) => peerId !== leader && !chosen.includes(peerId)).sort(preferring(situation))
   const unfit = tooMany.filter((peerId) => !isFit(situation, peerId))

@@ -68,7 +68,7 @@ export class PageConditions {
     this.#tellAll()
   }
 
-  /** The room's settings, and with them whether this peer may vote, are known now. */
+  /** Whether this peer may vote is known now, by the room's settings, or its page has changed that. */
   roleKnown(): void {
     this.#tellAll()
   }

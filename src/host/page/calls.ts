@@ -13,6 +13,7 @@ import { defaultSettings } from '../../machine/settings.js'
 import { originsSince } from '../../machine/store/origins.js'
 import { listStore } from '../../machine/store/view.js'
 import { viewWaits } from '../../machine/waits.js'
+import { isVoter, membersOf } from '../../raft/configuration.js'
 import type { Entry, PeerId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
 import { unreachable } from '../../shared/assert.js'
@@ -161,6 +162,9 @@ export class PageSide {
       case 'metrics':
         answerTo<'metrics'>(reply)({ ok: true, value: this.#metrics() })
         break
+      case 'role':
+        this.#read(answerTo<'role'>(reply), (machine) => this.#role(machine))
+        break
       case 'recover':
         this.#options.recover(answerTo<'recover'>(reply), call.founds)
         break
@@ -189,7 +193,10 @@ export class PageSide {
   }
 
   notice(
-    notice: Exclude<Notice, { type: 'frame' | 'condition' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }>,
+    notice: Exclude<
+      Notice,
+      { type: 'frame' | 'condition' | 'role' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }
+    >,
   ): void {
     if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {
       this.#deferred.push(() => this.notice(notice))
@@ -377,6 +384,17 @@ export class PageSide {
       handle: this.#handleOf(session, request),
     }))
     return { waits }
+  }
+
+  #role({ settings }: MachineState): Answers['role'] {
+    const { raft, self } = this.#context
+    const { configuration, configurationIndex, commitIndex } = raft.status()
+    const role = isVoter(configuration, self.peerId) ? 'voter' : 'learner'
+    return {
+      role: configurationIndex <= commitIndex ? role : null,
+      isOnlyMember: membersOf(configuration).every((peerId) => peerId === self.peerId),
+      roomStorage: (settings ?? defaultSettings).storage,
+    }
   }
 
   #record(view: LockView) {

@@ -66,6 +66,8 @@ export type Call =
    */
   | { readonly type: 'release'; readonly handle: LockHandle; readonly name?: string }
   | { readonly type: 'metrics' }
+  /** Whether this peer votes. Linearizable. */
+  | { readonly type: 'role' }
   /** Begins a new history with the peers that are left (N3). Answered when these have a quorum. */
   | { readonly type: 'recover'; readonly founds?: Founding }
   /** Removes unmerged writes (N5). The tab answers it, since they belong to the browser. */
@@ -110,6 +112,13 @@ export interface Answers {
   'store.entries': { readonly revision: number; readonly entries: readonly EntryRecord[] }
   release: null
   metrics: HostMetrics
+  role: {
+    /** Null while a change of members is not committed. */
+    readonly role: MemberRecord['role'] | null
+    readonly isOnlyMember: boolean
+    /** Where the room's founder stored its log. */
+    readonly roomStorage: RoomSettings['storage']
+  }
   recover: null
   dismiss: null
   export: Uint8Array
@@ -170,6 +179,8 @@ export type Notice =
   /** The page was alive at `sentAt`, by its own clocks (S4). */
   | { readonly type: 'alive'; readonly sentAt: Instant }
   | { readonly type: 'condition'; readonly condition: PageCondition }
+  /** Replaces the host's option `learnerOnly`. */
+  | { readonly type: 'role'; readonly learnerOnly: boolean }
   | {
       readonly type: 'watch'
       readonly id: WatchId
