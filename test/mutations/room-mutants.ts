@@ -1191,7 +1191,7 @@ const membership: readonly RoomMutant[] = [
   },
   {
     file: 'client/page/peer.ts',
-    tests: { files: ['test/scenario/roles.test.ts'], title: 'own join to 1' },
+    tests: { files: ['test/scenario/roles.test.ts'], title: 'before the page can reach its host' },
     name: 'does not hear of a role that its page chose while its host started',
     find: 'if (learnerOnly !== this.learnerOnly) this.#tellRole()',
     replace: '',

@@ -182,6 +182,16 @@ describe('[M4] setRole', () => {
     }
   })
 
+  it('holds if it is called after the worker has started, and before the page can reach its host', async () => {
+    const { story, tabs } = await room('starting host', 1)
+    const spectator = story.sim.openTab(story.sim.createBrowser())
+    await story.until(() => spectator.page.peerId !== '')
+    expect(spectator.page.connection.attached).toBe(false)
+    expect(await setRoles(story, [spectator], 'learner')).toEqual(['learner'])
+    await story.pass(8_000)
+    expect(votersOf(story)).toEqual(idsOf(tabs))
+  })
+
   it('holds after a merge', async () => {
     const { story, tabs } = await room('merge', 3)
     const [spectator, ...players] = tabs as [SimTab, ...SimTab[]]
