@@ -43,6 +43,7 @@ export interface OutputsParts {
     | 'reportUnreachable'
     | 'role'
     | 'stableIndex'
+    | 'status'
     | 'tell'
     | 'term'
   >
@@ -174,8 +175,21 @@ export class Outputs {
     const { stateMachine, raft, writeQueue } = this.#parts
     const compacted = stateMachine.compact(raft.stableIndex)
     if (!compacted) return
-    raft.compact(compacted.snapshot, compacted.keepFrom)
+    raft.compact(compacted.snapshot, Math.min(compacted.keepFrom, this.#firstNeededEntry()))
     writeQueue.addExtra({ compacted: { group: roomGroup, ...compacted } })
+  }
+
+  /**
+   * The first entry that follows a snapshot on its way to a member, or Infinity. The leader keeps the
+   * entries from there on in memory, `logEntries` at most. Without them the member would need another
+   * snapshot, and in a busy room it would never catch up.
+   */
+  #firstNeededEntry(): number {
+    const { stateMachine, raft } = this.#parts
+    const { settings, appliedIndex } = stateMachine.machine
+    const oldest = appliedIndex - (settings?.limits.logEntries ?? 0)
+    const sent = raft.status().progress.flatMap(({ snapshot }) => (snapshot ? [snapshot.index] : []))
+    return Math.min(...sent.filter((index) => index >= oldest)) + 1
   }
 
   /** The room's settings are known or have changed. `timing/timing.ts` reads its part by itself. */
