@@ -32,6 +32,7 @@ export const moreFiles: readonly string[] = [
   // These are slow, and a file of `npm test` shows the main promises of their subject.
   'src/raft/groups/chaos.test.ts',
   'test/scenario/roles.test.ts',
+  'test/simulation/goodbyes.test.ts',
   'test/simulation/nights.test.ts',
   'test/browser/chaos.spec.ts',
   'test/browser/frameworks.spec.ts',

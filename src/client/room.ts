@@ -316,7 +316,9 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
   persist(): Promise<boolean>
   /**
    * Leaves the room and releases everything that was acquired through this handle. The peer itself
-   * leaves `linger` ms after the last handle of the page. Later calls do nothing.
+   * leaves `linger` ms after the last handle of the page. It first gives up its vote, so that the
+   * other members keep their quorum. With `linger: 0` the promise waits for that: a few round trips,
+   * about 5 s if a member does not answer, and 31 s at most. It never rejects. Later calls do nothing.
    */
   leave(): Promise<void>
   addEventListener<K extends keyof RoomEventMap>(

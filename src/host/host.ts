@@ -74,12 +74,24 @@ export class Host {
     const { shutdown, turns, page, timing } = this.#parts
     const handle = () => page.call(call as HostCall, reply as (reply: Reply<never>) => void)
     if (shutdown.isStopped) reply({ ok: false, failure: left })
+    else if (call.type === 'leave') turns.run(() => this.#beginToLeave(reply as (reply: Reply<null>) => void))
     else if (isLocal(call)) turns.run(handle)
     else
       turns.gather(() => {
         timing.idle.noteActivity()
         handle()
       })
+  }
+
+  #beginToLeave(reply: (reply: Reply<null>) => void): void {
+    const { leaving, options, timing } = this.#parts
+    timing.idle.noteActivity()
+    leaving.begin(() =>
+      options.soon(() => {
+        reply({ ok: true, value: null })
+        this.leave()
+      }),
+    )
   }
 
   /** Handles a message of the page that gets no reply. */

@@ -1,6 +1,7 @@
 /** Handles what arrives from other peers: their messages, and changes of the links to them. */
 
 import type { DownReason, Lane, Link } from '../network/link.js'
+import { isVoter } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
 import type { Raft } from '../raft/raft.js'
@@ -38,7 +39,15 @@ export interface InboxParts {
   readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
   readonly raft: Pick<
     Raft,
-    'doubtLeader' | 'forgetLeader' | 'leader' | 'reportUnderWay' | 'reportUnreachable' | 'step' | 'takePromisedVote'
+    | 'configuration'
+    | 'term'
+    | 'doubtLeader'
+    | 'forgetLeader'
+    | 'leader'
+    | 'reportUnderWay'
+    | 'reportUnreachable'
+    | 'step'
+    | 'takePromisedVote'
   >
   readonly peers: Pick<Peers, 'all' | 'isSending' | 'noteRtt' | 'peer' | 'receive' | 'receiveFromPage' | 'send'>
   readonly refusals: Pick<Refusals, 'count'>
@@ -143,10 +152,21 @@ export class Inbox implements PeersListener {
         this.#parts.history.recovery.item(peer.peerId, item)
         break
       case 'yield':
-        this.#takeVote(peer, item.vote)
+        this.#takeVote(peer, item.vote, true)
+        break
+      case 'lastVote':
+        if (item.to === this.#parts.options.self.peerId) {
+          this.departed(item, 'goodbye', 0)
+          this.#takeVote(item, item.term)
+        } else if (item.peerId === peer.peerId) this.#parts.peers.send(item.to, item)
         break
       case 'condition':
         this.#parts.conditions.told(peer, item)
+        // M8: a voter that leaves waits for the leader.
+        if (item.learnerOnly && isActingLeader && isVoter(this.#parts.raft.configuration, peer.peerId)) {
+          timing.idle.noteActivity()
+          leadership.tick()
+        }
         break
       case 'ping':
         this.#parts.peers.send(peer.peerId, { type: 'pong', time: item.time })
@@ -165,8 +185,15 @@ export class Inbox implements PeersListener {
 
   #step(peer: Peer, message: Message): void {
     const { departures, history, timing, raft, page } = this.#parts
-    // M1: late messages of a life that has said goodbye are void, above all that it leads.
-    if (departures.isOver(peer) || history.isBetweenHistories) return
+    if (history.isBetweenHistories) return
+    // M1: late messages of a life that has said goodbye are void, above all that it leads. Its last
+    // entries still count, since one of them may add the voter that the next election needs.
+    if (departures.isOver(peer)) {
+      if (message.type !== 'append' || raft.leader !== null || message.term !== raft.term) return
+      raft.step(message)
+      raft.forgetLeader()
+      return
+    }
     if (message.type === 'heartbeat') {
       if (timing.idle.heartbeat(message)) page.beat()
       return
@@ -182,9 +209,9 @@ export class Inbox implements PeersListener {
    * M2. N3: a peer that has told the position of its log for a new history does not lead the old
    * one, since the new one would lack what is agreed there from now on.
    */
-  #takeVote({ peerId }: Peer, vote: number): void {
+  #takeVote({ peerId }: PeerLife, vote: number, stays = false): void {
     const { history, raft } = this.#parts
-    if (!history.isBetweenHistories) raft.takePromisedVote(peerId, vote)
+    if (!history.isBetweenHistories) raft.takePromisedVote(peerId, vote, stays)
   }
 
   /** That life has ended for good. `heir`: the peer that should lead after it. */

@@ -22,6 +22,7 @@ import { Inbox } from './inbox.js'
 import { EventLog } from './inspection/event-log.js'
 import { LastState } from './last-state.js'
 import { Leadership } from './leader/leadership.js'
+import { Leaving } from './leaving.js'
 import { LifeProof } from './log/life-proof.js'
 import { foundedRoom, refuseLogOfOther } from './log/room-check.js'
 import { defaultSnapshotSizes, StateMachine } from './log/state-machine.js'
@@ -64,6 +65,7 @@ export class HostParts {
   readonly housekeeping: Housekeeping
   readonly admission: Admission
   readonly lastState: LastState
+  readonly leaving: Leaving
   readonly shutdown: Shutdown
   readonly historyActions: HistoryActions
 
@@ -126,6 +128,7 @@ export class HostParts {
     this.conditions = new PageConditions(this.context, () => this.admission.isLearnerOnly)
     this.leadership = new Leadership(this.context, this.departures, this.conditions, {
       withdrawVote: () => this.page.withdrawVote(),
+      yielded: (vote) => this.page.yielded(vote),
       handedOver: (to) => {
         this.log.note('election', `this peer hands leadership to ${shortId(to)}`)
         options.listener?.handedOver?.(to)
@@ -158,6 +161,7 @@ export class HostParts {
     this.loading = new Loading(this.context)
 
     const { networks, departures, inherited, conditions, leadership, relay, presence, channels, page, loading } = this
+    this.leaving = new Leaving(context, { conditions, departures, leadership, page })
     this.shutdown = new Shutdown({
       options,
       networks,
@@ -302,6 +306,7 @@ export class HostParts {
   #finishTurn(): boolean {
     this.housekeeping.run()
     this.outputs.handle()
+    this.leaving.review()
     const { ending } = this.history
     if (ending) this.historyActions.leave(ending)
     return !ending

@@ -72,6 +72,25 @@ export function parseProbe(text: string): v.InferOutput<typeof probeSchema> | un
   return parseText(probeSchema, text)
 }
 
+/** The goodbye of a closing page (M1): a frame for the receiver's worker, in base64. Release 0.3.0 ignores it. */
+const goodbyeSchema = v.object({
+  v: v.literal(version),
+  kind: v.literal('goodbye'),
+  frame: v.pipe(
+    v.string(),
+    v.transform((text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0))),
+  ),
+})
+
+export function goodbyeText(frame: Uint8Array): string {
+  return JSON.stringify({ v: version, kind: 'goodbye', frame: btoa(String.fromCharCode(...frame)) })
+}
+
+/** The frame of a goodbye, which is not validated. Undefined for any other text. */
+export function parseGoodbye(text: string): Uint8Array | undefined {
+  return parseText(goodbyeSchema, text)?.frame
+}
+
 export function parseMeshMessage(text: string): MeshMessage | undefined {
   return parseText(messageSchema, text)
 }

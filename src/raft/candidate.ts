@@ -110,14 +110,14 @@ export function campaignAsHeir(state: RaftState): boolean {
  * next term. Every committed entry is in both logs, so this peer lacks none. The vote is void once
  * this peer is in a later term.
  */
-export function takePromisedVote(state: RaftState, from: PeerId, term: number): void {
+export function takePromisedVote(state: RaftState, from: PeerId, term: number, stays: boolean): void {
   if (!isPairWith(configurationOf(state.log), state.peerId, from)) return
   if (state.term === term - 1 && state.role !== 'leader') {
     dropLeader(state)
     becomeCandidate(state)
   }
   if (state.term !== term || state.role !== 'candidate') return
-  state.predecessor = from
+  state.predecessor = { peerId: from, stays }
   state.votes.set(from, true)
   concludeVote(state)
 }

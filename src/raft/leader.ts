@@ -57,14 +57,19 @@ export function becomeLeader(state: RaftState): void {
 
 /**
  * The first entry of a term commits the entries of earlier terms (Raft paper 5.4.2 and 8). If this
- * peer leads by a promised vote, its first entry removes the old leader, so it commits alone. This
- * is safe because the old leader has gone and appended no configuration after its promise (M2).
+ * peer leads by a promised vote, its first entry takes the old leader's vote away, so it commits
+ * alone. This is safe because the old leader has stopped leading, and changed no voter after its
+ * promise (M2).
  */
 function firstEntry({ log, term, predecessor, forkConfiguration }: RaftState): Entry {
   const slot = { term, index: lastIndex(log) + 1, time: lastTime(log) }
   if (forkConfiguration !== null) return { type: 'configuration', ...slot, configuration: forkConfiguration }
   if (predecessor === null) return { type: 'noop', ...slot }
-  return { type: 'configuration', ...slot, configuration: without(configurationOf(log), predecessor) }
+  const before = configurationOf(log)
+  const alone = without(before, predecessor.peerId)
+  const learners = [...before.learners, predecessor.peerId].sort(compareIds)
+  const configuration = predecessor.stays ? { ...before, voters: alone.voters, learners } : alone
+  return { type: 'configuration', ...slot, configuration }
 }
 
 export function appendAsLeader(state: RaftState, leading: Leading, entry: Entry): void {

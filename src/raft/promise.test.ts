@@ -77,9 +77,9 @@ describe('[M2] the leader of two voters', () => {
     expect(core('b', { entries: log(pair, [1]) }).promiseVote()).toBe(false)
   })
 
-  it('changes no configuration until the promise is revoked', () => {
+  it('changes no voter until the promise is revoked', () => {
     const raft = promising()
-    for (const next of [configuration(['a']), configuration(pair), configuration([...pair, 'c'])])
+    for (const next of [configuration(['a']), configuration(['a', 'c']), configuration([...pair, 'c'])])
       expect(raft.proposeConfiguration(0, next)).toEqual({ accepted: false, reason: 'promised', leader: 'a' })
     raft.revokePromise()
     expect(raft.promisedVote).toBeNull()
@@ -87,6 +87,16 @@ describe('[M2] the leader of two voters', () => {
     expect(raft.proposeConfiguration(0, configuration(['a']))).toMatchObject({ accepted: true })
     drain(raft)
     expect(raft.commitIndex).toBe(3)
+  })
+
+  it('stands while a learner is added, and is made while that change is pending', () => {
+    const withLearner = { ...configuration(pair), learners: ['c'] }
+    const raft = promising()
+    expect(raft.proposeConfiguration(0, withLearner)).toMatchObject({ accepted: true })
+    expect(raft.promisedVote).toEqual({ to: 'b', term: 3 })
+    const later = leaderOfTwo()
+    later.proposeConfiguration(0, withLearner)
+    expect(later.promiseVote()).toBe(true)
   })
 
   it('the write of a revoked promise does not make a later one durable', () => {

@@ -1,20 +1,21 @@
 import { isPairWith } from './configuration.js'
 import type { PeerId } from './entry.js'
-import { configurationOf, hasPendingChange } from './log.js'
+import { configurationOf, possibleConfigurations } from './log.js'
 import { hasCommittedInTerm, type RaftState } from './state.js'
 
 /**
  * M2: the leader of two voters promises its vote of the next term to the other one, before it
- * leaves. This requires that the configuration and an entry of this term are committed, because
- * then both logs contain all committed entries. Returns true if the promise stands.
+ * leaves. This requires that these two voters and an entry of this term are committed, because
+ * then both logs contain all committed entries. Learners may change meanwhile, since they are in no
+ * quorum. Returns true if the promise stands.
  */
 export function promiseVote(state: RaftState): boolean {
   if (state.promise !== null) return true
   const { log, peerId } = state
   const to = otherVoterOf(state)
   if (state.leading === null || to === null) return false
-  if (!isPairWith(configurationOf(log), peerId, to)) return false
-  if (hasPendingChange(log) || !hasCommittedInTerm(state)) return false
+  if (!hasCommittedInTerm(state)) return false
+  if (!possibleConfigurations(log).every((configuration) => isPairWith(configuration, peerId, to))) return false
   state.promise = { to, isDurable: false }
   return true
 }

@@ -1,4 +1,4 @@
-import { changeProblem, normalized, stepTowards } from './configuration.js'
+import { changeProblem, isPairWith, normalized, stepTowards } from './configuration.js'
 import type { Configuration, PeerId } from './entry.js'
 import { entryOverheadBytes } from './entry-bytes.js'
 import { appendAsLeader, appendConfiguration, isIndispensable } from './leader.js'
@@ -13,7 +13,7 @@ export type ProposeResult =
  * - `not-leader`: ask `leader`, if it is known.
  * - `uncommitted-full`: too many bytes are uncommitted. Try again after the next commit.
  * - `transferring`: leadership is being handed over.
- * - `promised`: the vote of the next term is promised (M2). Revoke the promise first.
+ * - `promised`: the vote of the next term is promised (M2). Revoke the promise before the voters change.
  * - `pending-change`: an earlier configuration is not committed yet.
  * - `no-commit-in-term`: a new leader has to commit an entry before it changes the configuration.
  * - `contradictory`: a peer is both voter and learner, or the configuration is joint.
@@ -70,7 +70,7 @@ export function proposeConfiguration(state: RaftState, time: number, next: Confi
 
 function configurationProblem(state: RaftState, next: Configuration): ProposeProblem | null {
   if (state.leading?.transfer) return 'transferring'
-  if (state.promise !== null) return 'promised'
+  if (state.promise !== null && !isPairWith(next, state.peerId, state.promise.to)) return 'promised'
   if (!hasCommittedInTerm(state)) return 'no-commit-in-term'
   if (isChangeBlocked(state, next)) return 'pending-change'
   return changeProblem(next)

@@ -6,7 +6,16 @@ import type { Configuration, Entry, EntryId, Incarnation, PeerId } from './entry
 import { adoptSnapshot, doubtLeader, forgetLeader, retime } from './follower.js'
 import { fork, found, joinFork } from './fork.js'
 import { stepDown } from './leader.js'
-import { compactLog, configurationOf, entriesBetween, lastIndex, lastTime, termAt } from './log.js'
+import {
+  compactLog,
+  configurationOf,
+  entriesBetween,
+  hasPendingChange,
+  lastIndex,
+  lastTime,
+  mayBeVoter,
+  termAt,
+} from './log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
 import { checkOptions, checkTiming, type RaftOptions, type RaftTiming } from './options.js'
 import { noteAwaited } from './pair.js'
@@ -146,7 +155,7 @@ export class Raft {
   /**
    * Leader of two voters only (M2): promises its vote of the next term to the other voter, which
    * may use it once this peer is gone. Returns true if the promise stands. `promisedVote` is set
-   * once it is durable. Until the promise is revoked, no configuration can be appended. A leader
+   * once it is durable. Until the promise is revoked, only the learners can change. A leader
    * that steps down enters the promised term.
    */
   promiseVote(): boolean {
@@ -168,10 +177,11 @@ export class Raft {
 
   /**
    * The leader has left for good and has given its vote of `term` to this peer (M2). A vote that
-   * comes too late or is meant for another peer does no harm.
+   * comes too late or is meant for another peer does no harm. `stays`: the leader has only stepped
+   * down, and becomes a learner.
    */
-  takePromisedVote(from: PeerId, term: number): void {
-    takePromisedVote(this.#state, from, term)
+  takePromisedVote(from: PeerId, term: number, stays = false): void {
+    takePromisedVote(this.#state, from, term, stays)
   }
 
   /**
@@ -381,6 +391,16 @@ export class Raft {
   /** The configuration in force: the newest one in the log, committed or not. */
   get configuration(): Configuration {
     return configurationOf(this.#state.log)
+  }
+
+  /** True while the configuration in force is not known to be committed. */
+  get hasPendingChange(): boolean {
+    return hasPendingChange(this.#state.log)
+  }
+
+  /** True if this peer votes in the newest committed configuration, or in a later one. */
+  get mayBeVoter(): boolean {
+    return mayBeVoter(this.#state.log, this.#state.peerId)
   }
 
   /** The term of an entry. Null if the entry is compacted or not in the log. */

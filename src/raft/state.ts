@@ -113,9 +113,9 @@ export interface RaftState {
   promise: PromisedVote | null
   /**
    * Candidate only: the old leader that gave it its promised vote. The candidate's first entry as
-   * leader removes that peer (M2).
+   * leader removes that peer, or makes it a learner if it `stays` (M2).
    */
-  predecessor: PeerId | null
+  predecessor: { readonly peerId: PeerId; readonly stays: boolean } | null
   /** Candidate only: the configuration that begins a new history (N3). */
   forkConfiguration: Configuration | null
   role: Role

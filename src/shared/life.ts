@@ -83,3 +83,9 @@ export function variablesName(room: string): string {
 export function yjsPrefix(room: string): string {
   return `comity-yjs:${JSON.stringify(room)}:`
 }
+
+/**
+ * The longest time that a peer stays after its page has asked it to leave, ms (M8). Over the slowest
+ * supported links a hand-over and a change of members take about half of it.
+ */
+export const leaveWithinMax = 30_000

@@ -203,6 +203,15 @@ export class Ether {
     for (const wire of this.#wires.values()) wire.lastWord(network, peerId, frame, delay)
   }
 
+  /** How long a last frame of that network's page takes to that peer, ms. Null if it is lost. */
+  pageDelay(network: SimNetwork, peerId: string): number | null {
+    for (const wire of this.#wires.values()) {
+      const delay = wire.pageDelay(network, peerId)
+      if (delay !== null) return delay
+    }
+    return null
+  }
+
   listening(network: SimNetwork): void {
     // Peers with a link to the earlier life learn of the new one.
     for (const wire of this.#wires.values()) wire.replaced(network.station)

@@ -138,7 +138,7 @@ export class SimPlatform implements PagePlatform {
         lookUp: async () => ({ ok: true, value: await registrar.lookUp() }),
         register: async (roomId, existing) => ({ ok: true, value: await registrar.register(roomId, existing) }),
       },
-      sendGoodbyes: (goodbyes) => this.#sendGoodbyes(goodbyes, ['webrtc', 'webrtc-relayed']),
+      sendGoodbyes: (goodbyes) => this.#sendGoodbyes(goodbyes, ['webrtc', 'webrtc-relayed', 'signaling']),
       updateOptions: () => {},
       beginAgain: () => {},
       // Simulated pages send no signals, so a peer without a link never answers.
@@ -163,14 +163,17 @@ export class SimPlatform implements PagePlatform {
    * the other page.
    */
   #sendGoodbye(record: HostRecord, { peerId, link, frame }: Goodbye): void {
-    const { world, ether } = this.#stage
-    const delay = world.prng.fork(`goodbye ${world.events} ${peerId}`).tail(link === 'broadcast' ? 1 : 10, 200)
+    const { world, ether, registrar } = this.#stage
+    const prng = world.prng.fork(`goodbye ${world.events} ${peerId} ${link}`)
     if (link === 'broadcast') {
-      ether.lastWord(record.network, peerId, frame, delay)
+      ether.lastWord(record.network, peerId, frame, prng.tail(1, 200))
       return
     }
     const to = this.#stage.pagesReachedBy(record.browser).find(({ peer }) => peer.peerId === peerId)
+    const signalDelay = () => (registrar?.isUp ? registrar.signalDelay() : null)
+    const delay = link === 'signaling' ? signalDelay() : ether.pageDelay(record.network, peerId)
+    if (delay === null) return
     to?.thread.post(delay, 'goodbye', () => to.peer.connection.pageFrame(record.self.peerId, frame))
-    ether.lastWord(record.network, peerId, null, delay + 1)
+    if (link !== 'signaling') ether.lastWord(record.network, peerId, null, delay + 1)
   }
 }

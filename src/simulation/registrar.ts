@@ -48,6 +48,11 @@ export class SimRegistrar {
     }
   }
 
+  /** How long a signal takes from one client to another, ms. */
+  signalDelay(): number {
+    return this.#prng.tail(...this.#delay) + this.#prng.tail(...this.#delay)
+  }
+
   goDown(): void {
     this.#isUp = false
   }

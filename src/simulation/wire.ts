@@ -25,6 +25,8 @@ export interface Conditions {
 
 /** A bulk lane carries this many bytes in a ms, so a large snapshot takes a while. */
 const bulkBytesPerMs = 500
+/** With more bytes than this under way, a further frame waits in the sender. It is a few packets above SCTP's first window. */
+const congestedAbove = 16 * 1024
 
 /** A link with its two ends. Each end learns about the other only through events of the world. */
 export class Wire {
@@ -83,6 +85,11 @@ export class Wire {
     else if (b.isOf(network) && b.to.peerId === peerId) a.lastWord(frame, delay)
   }
 
+  /** See `LinkEnd.pageDelay`. Null if this is not the link from that network to that peer. */
+  pageDelay(network: SimNetwork, peerId: string): number | null {
+    return this.#ends.find((end) => end.isOf(network) && end.to.peerId === peerId)?.pageDelay() ?? null
+  }
+
   /** Tabs of one browser learn of a peer's new life at once. */
   replaced(station: Station): void {
     for (const end of this.#ends) {
@@ -127,6 +134,8 @@ export class LinkEnd implements Link {
   #onDown: () => void = () => {}
   #state: 'opening' | 'up' | 'down' = 'opening'
   #isBroken = false
+  /** The page's goodbye has left, so the frames before it arrive although their sender has ended. */
+  #hasSentAll = false
 
   constructor(world: World, network: SimNetwork, other: SimNetwork, conditions: Conditions) {
     this.#world = world
@@ -201,8 +210,19 @@ export class LinkEnd implements Link {
     this.from.thread.post(delay, `down ${this.to.peerId} ${reason}`, () => this.fall(reason))
   }
 
+  /**
+   * How long a frame takes that the page sends just before it closes the connection, ms. Null if it
+   * is lost: the link is broken, or the frame waits behind bulk data, which the close discards.
+   */
+  pageDelay(): number | null {
+    const isFull = this.#buffered.control + this.#buffered.bulk > congestedAbove
+    if (this.#isBroken || isFull || this.#conditions.isBlocked(this.from, this.to)) return null
+    return Math.max(this.#conditions.delay(), this.#busyUntil.control - this.#world.now + 0.01)
+  }
+
   /** The other page has said goodbye, with a last frame or only by closing. */
   lastWord(frame: Uint8Array | null, delay: number): void {
+    if (this.#other && this.kind === 'webrtc') this.#other.#hasSentAll = true
     this.from.thread.post(delay, `last word of ${this.to.peerId}`, () => {
       if (frame) this.receive('control', frame)
       this.fall('remote')
@@ -264,7 +284,7 @@ export class LinkEnd implements Link {
     this.#world.after(delay, label, () => {
       this.#conditions.loaded(-1)
       arrived()
-      if (this.#isBroken) this.#world.coverage.hit('network frame lost with its link')
+      if (this.#isBroken && !this.#hasSentAll) this.#world.coverage.hit('network frame lost with its link')
       else this.to.thread.post(0, label, () => this.#other?.receive(lane, frame))
     })
   }

@@ -126,7 +126,6 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       if (this.#host) this.#host.call<T>(call, resolve)
       else if (!this.#hasSuccessor)
         resolve({ ok: false, failure: { code: 'room-left', message: 'the room has not been joined' } })
-      if (call.type === 'leave') this.#host?.leave()
     })
   }
 

@@ -43,6 +43,14 @@ const tasks: Record<string, (room: Room) => Promise<unknown>> = {
     say((await room.queue('jobs/').take()).tries)
     process.exit()
   },
+  /** Writes, leaves when the key `leave` appears, and exits at once. */
+  async leave(room) {
+    await room.store.set(room.peerId, true)
+    say('written')
+    await new Promise<void>((resolve) => room.store.observe('leave').subscribe((entry) => entry && resolve()))
+    await room.leave()
+    process.exit(0)
+  },
   async throw(room) {
     void write(room)
     await room.store.set('last', true)

@@ -39,6 +39,31 @@ it('exits by itself after leave(), from a direct link and a directory', async ()
   expect(await start('visit', options).closed).toEqual({ code: 0, stdout: '{"links":["webrtc"]}\n', stderr: '' })
 })
 
+it.each([
+  ['the last one opens it alone', false],
+  ['a newcomer finds it at the keeper', true],
+])('[M8] two peers leave one after the other, the first with an exit at once: %s', async (_, isKept) => {
+  const keep = isKept ? { keep: { directory: temporaryPath(), log: () => {} } } : {}
+  const server = await createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0, ...keep })
+  onTestFinished(() => server.close())
+  // No lease ends within the test, so the room has to go on without that.
+  const options = { signaling: server.url, timing: { lease: 600_000 } }
+  const first = start('leave', { ...options, directory: temporaryPath() })
+  await first.begun()
+  const directory = temporaryPath()
+  const second = await join('room', { ...options, directory })
+  const voters = async () => (await second.metrics()).voters.length
+  await expect.poll(voters, { timeout: 60_000 }).toBe(isKept ? 3 : 2)
+  await second.store.set('leave', true)
+  expect((await first.closed).code).toBe(0)
+  await second.leave()
+
+  const next = await join('room', { ...options, ...(!isKept && { directory }), signal: AbortSignal.timeout(30_000) })
+  onTestFinished(() => next.leave())
+  await next.store.set('again', true)
+  expect(await next.store.entries('')).toHaveLength(3)
+})
+
 it('works by the relay without the optional packages, and names the one that an option needs', async () => {
   const bare = await buildProgram(entry)
   onTestFinished(() => bare.remove())

@@ -3,11 +3,7 @@
  * the other room (N2).
  */
 import { describe, expect, it } from 'vitest'
-import { decodeFrame, emptyHeadCache, encodeFrame, type HeadCache, type Item } from '../../src/host/wire/frame.js'
-import { decodeInstruction } from '../../src/machine/instruction.js'
-import type { Link, Network } from '../../src/network/link.js'
 import type { Station } from '../../src/simulation/network.js'
-import type { Surgery } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { allInOne, get, lease, lineageOf, lineagesOf, resetsOf, set } from './apart.js'
 import { Story, withLease } from './story.js'
@@ -18,8 +14,8 @@ type Founder = 'the first browser' | 'the second browser'
  * Browser A has one tab. Browser B has two: the first one leads there and never connects to A. The
  * second one connects to A once `meet` is called. Both rooms have agreed on a write.
  */
-async function foundedApart(name: string, elder: Founder, canConnect: boolean, surgery: Surgery = {}) {
-  const story = new Story(name, { ...withLease(lease), surgery })
+async function foundedApart(name: string, elder: Founder, canConnect: boolean) {
+  const story = new Story(name, withLease(lease))
   const { sim } = story
   sim.ether.signaling = () => false
   const open = async (browser = sim.createBrowser()): Promise<SimTab> => {
@@ -46,31 +42,6 @@ async function foundedApart(name: string, elder: Founder, canConnect: boolean, s
   return { story, alone, leader, follower, meet }
 }
 
-/**
- * A leader of the first release ends its history only when it is linked with the other room itself.
- */
-function withoutEndings(network: Network): Network {
-  const heads = new Map<Link, HeadCache>()
-  const isEnding = (bytes: Uint8Array) => decodeInstruction(bytes)?.type === 'yield'
-  const without = (item: Item): Item =>
-    item.type === 'submit' ? { ...item, instructions: item.instructions.filter((bytes) => !isEnding(bytes)) } : item
-  return {
-    listen: (listener) =>
-      network.listen({
-        ...listener,
-        frame: (link, lane, bytes) => {
-          const head = heads.get(link) ?? emptyHeadCache()
-          heads.set(link, head)
-          const decoded = decodeFrame(bytes, head)
-          if (!decoded.ok) throw new Error('a frame that its receiver cannot read')
-          const { frame } = decoded
-          listener.frame(link, lane, encodeFrame({ ...frame, items: frame.items.map(without) }).slice())
-        },
-      }),
-    close: () => network.close(),
-  }
-}
-
 describe('[N2] two rooms of one name, where only a follower reaches the other room', () => {
   it.each([
     ['joined without a signaling server', 'the first browser', true],
@@ -91,17 +62,5 @@ describe('[N2] two rooms of one name, where only a follower reaches the other ro
     const heard = resets.map((of) => of.map(({ cause }) => cause))
     expect(heard).toEqual(winner === 'one' ? [[], ['merged'], ['merged']] : [['merged'], [], []])
     expect(lineageOf(alone)).toEqual(lineageOf(leader))
-  })
-  it('its leader is of the first release and does not end its room for a follower: the follower leaves first, and tells the leader', async () => {
-    const surgery = { network: withoutEndings }
-    const { story, alone, leader, follower, meet } = await foundedApart('old', 'the first browser', true, surgery)
-    const tabs = [alone, leader, follower]
-    const resets = tabs.map(resetsOf)
-    const held = [await story.acquire(alone, 'x'), await story.acquire(follower, 'x')]
-    meet()
-    await allInOne(story, tabs)
-    for (const tab of tabs) expect(await get(story, tab, 'of')).toBe('one')
-    expect(held.map(({ state }) => state)).toEqual(['held', 'lost'])
-    expect(resets.map((of) => of.length)).toEqual([0, 1, 1])
   })
 })

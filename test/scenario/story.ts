@@ -9,6 +9,7 @@ import { encodeFrame, type Frame, type Item, protocolVersion } from '../../src/h
 import { defaultSettings, defaultTiming } from '../../src/machine/settings.js'
 import { Simulation, type SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { Trace } from '../../src/simulation/trace.js'
 import type { HostRecord } from '../../src/simulation/worker.js'
 
 /** The state of a promise so far. */
@@ -22,8 +23,8 @@ export interface Watched<T> {
 export class Story {
   readonly sim: Simulation
 
-  constructor(seed: string, options: Partial<SimulationOptions> = {}) {
-    this.sim = new Simulation(seed, options)
+  constructor(seed: string, options: Partial<SimulationOptions> = {}, print?: (line: string) => void) {
+    this.sim = new Simulation(seed, options, print && new Trace(print))
   }
 
   get now(): number {

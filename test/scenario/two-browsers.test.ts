@@ -160,7 +160,7 @@ describe('[M2] two browsers', () => {
     const browser = story.sim.createBrowser()
     const third = story.sim.openTab(browser)
     await story.pass(1_500)
-    expect(third.page.room.status).toBe('joining')
+    expect(third.page.room.status).toBe('ready')
     expect(votersOf(story)).toHaveLength(2)
     await vote(story, 3)
     leader.close()

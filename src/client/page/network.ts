@@ -5,6 +5,7 @@
 import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import type { Goodbye, MemberRecord, Reply } from '../../host/page/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
+import { goodbyeText, parseGoodbye } from '../../network/mesh-signal.js'
 import type { SignalSeal } from '../../network/signal-seal.js'
 import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
@@ -181,13 +182,14 @@ export class PageNetwork {
   }
 
   /**
-   * Sends goodbyes through simple-peer's own channel (M1). Those for tabs of this browser are sent
-   * by the peer itself.
+   * Sends goodbyes through simple-peer's own channel and the signaling servers (M1). Those for tabs
+   * of this browser are sent by the peer itself.
    */
   sendGoodbyes(goodbyes: readonly Goodbye[]): void {
     for (const { peerId, link, frame } of goodbyes) {
       if (link === 'webrtc' || link === 'webrtc-relayed') this.#mesh.sendPageFrame(peerId, frame)
       else if (link === 'server-relay') this.#serverRelay.sendGoodbye(peerId, frame)
+      else if (link === 'signaling') this.#signaling?.signal(peerId, this.#sealed(peerId, goodbyeText(frame)))
     }
   }
 
@@ -336,10 +338,14 @@ export class PageNetwork {
    * linked peers.
    */
   #sendSignal(to: string, text: string): void {
-    const data = this.#seal ? this.#seal.close(this.#claimed.peerId, to, text) : text
+    const data = this.#sealed(to, text)
     if (this.#tabs?.send(to, data)) return
     const isSent = this.#isSignalingUp && this.#visible.has(to) && this.#signaling?.signal(to, data)
     if (!isSent) this.#connection.sendSignal(to, data)
+  }
+
+  #sealed(to: string, text: string): string {
+    return this.#seal ? this.#seal.close(this.#claimed.peerId, to, text) : text
   }
 
   #receiveSignal(from: string, text: string): void {
@@ -348,7 +354,9 @@ export class PageNetwork {
       this.#connection.unsealedSignals += 1
       return
     }
-    if (this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
+    const goodbye = parseGoodbye(data)
+    if (goodbye) this.#connection.pageFrame(from, goodbye)
+    if (goodbye || this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
     // The other peer may need this connection, even if this one does not.
     this.#topology.asked(from, performance.now())
     this.#updateConnections()

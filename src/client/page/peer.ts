@@ -9,6 +9,7 @@ import type { Shared } from '../../host/history/losses.js'
 import type { Founding, MemberRecord, Successor } from '../../host/page/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
+import { leaveWithinMax } from '../../shared/life.js'
 import type { Value } from '../../shared/value.js'
 import { PageDocuments } from '../documents/documents.js'
 import { errorOf } from '../error-of.js'
@@ -28,10 +29,7 @@ import type { PagePlatform, PeerPort } from './platform.js'
 import { PageRegistrar } from './registrar.js'
 import { WaitWatch } from './waiting.js'
 
-/**
- * Longest wait for the answer to a goodbye, ms. After that the other peers notice the absence by
- * themselves.
- */
+/** Longest wait for a worker that is still starting, and for its answer after its own bound (M8), ms. */
 const leaveWithin = 1_000
 /**
  * If the browser does not carry out a write, as a phone does with an app that it suspends, the peer
@@ -45,6 +43,8 @@ const badDiskWithin = 60_000
 const lookUpWithin = 2_000
 /** Longest delay of a `join` by the claim of an earlier author of variables, ms. It takes a read and a write. */
 const claimWithin = 2_000
+
+const ignore = (): void => {}
 
 export class PagePeer implements SharedRoom {
   readonly connection: RoomConnection
@@ -408,12 +408,15 @@ export class PagePeer implements SharedRoom {
     return this.#leaving
   }
 
-  /** Says goodbye before the links close. */
+  /** Lets the worker give up the peer's vote (M8), and says goodbye before the links close. */
   async #leave(before: Promise<void> = Promise.resolve()): Promise<void> {
     if (this.#isClosed) return
-    const goodbye = before.then(() => this.connection.call({ type: 'leave' }))
-    const late = new Promise<void>((resolve) => this.#platform.clock.after(leaveWithin, resolve))
-    await Promise.race([goodbye.catch(() => {}), late])
+    // The worker closes the session, so other peers may get what this page has held.
+    this.connection.loseHolds()
+    const answered = this.#within(leaveWithin, before)
+    const goodbye = answered.then(() => this.connection.call({ type: 'leave' })).then(ignore, ignore)
+    await this.#within(leaveWithin, goodbye)
+    if (this.connection.attached) await this.#within(leaveWithinMax + leaveWithin, goodbye)
     this.#life?.links?.sendGoodbyes(this.#life.goodbyes)
     this.#end(new RoomLeftError())
   }

@@ -9,7 +9,7 @@ import { membersMax } from '../../shared/room-size.js'
 import type { HostContext } from '../context.js'
 import type { Departures } from '../members/departures.js'
 import { type Condition, isUnfit, type PageConditions } from '../members/page-condition.js'
-import { CatchUp } from './catch-up.js'
+import { CatchUp, type Haste } from './catch-up.js'
 import type { Candidate } from './voters.js'
 
 /**
@@ -24,6 +24,11 @@ const settledAfter = 5_000
  * two reviews of an idle room. Other leaders wait until the link counts as dead.
  */
 const keeperHearsWithin = 1_000
+/**
+ * A mute member counts as absent if it has also sent nothing for this long, ms. Rounds alone mislead:
+ * a busy leader begins many within one round trip. Peers ping each other every second.
+ */
+const absentAfter = 1_500
 
 interface Admission {
   readonly learnerOnly: boolean
@@ -102,6 +107,15 @@ export class Candidates {
     return candidates
   }
 
+  /** True if another peer is there that could take over, now or once it has the log (M8). */
+  hasSuccessor(progressOfAll: readonly ProgressStatus[]): boolean {
+    return this.#context.peers.all().some(({ peerId }) => {
+      const progress = progressOfAll.find((entry) => entry.peerId === peerId)
+      const { absent, gone, learnerOnly, frozen } = this.#candidate(peerId, progress)
+      return !absent && !gone && !learnerOnly && !frozen
+    })
+  }
+
   /** The leader itself. */
   get self(): Candidate {
     const { self } = this.#context
@@ -115,10 +129,18 @@ export class Candidates {
       gone: resident,
       silent: false,
       learnerOnly: resident || own.learnerOnly,
+      leaving: this.#conditions.isLeaving,
       caughtUp: true,
       keeper: isKeeperId(browserId),
       ...fitnessOf(own),
     }
+  }
+
+  get #haste(): Haste {
+    if (this.#conditions.isFrozen) return 'last look'
+    // M2: until a second voter has the promised vote, the only voter takes the room along when it closes.
+    const isAlone = this.#context.raft.configuration.voters.length === 1 && !this.#context.self.resident
+    return isAlone || this.#conditions.isLeaving ? 'no rounds' : 'none'
   }
 
   #candidate(peerId: PeerId, progress: ProgressStatus | undefined): Candidate {
@@ -130,17 +152,19 @@ export class Candidates {
     if (isHeard || !this.#seenAt.has(peerId)) this.#seenAt.set(peerId, now)
     const silence = elapsedAtLeast(this.#seenAt.get(peerId) ?? now, now)
     const resident = peer?.resident === true
+    const unanswered = raft.currentRound - (progress?.round ?? 0)
     return {
       peerId,
       incarnation: peer?.incarnation ?? null,
       browserId: peer?.browserId ?? null,
       live: isReachable && (progress === undefined || !isMute(progress, raft.currentRound)),
+      absent: !isReachable || (unanswered > muteAfterRounds && !peers.isReachable(peerId, absentAfter)),
       gone: resident || this.#departures.isGone(peerId),
       silent: silence > leaseOf(machine),
       // The latest condition counts more than the request to be admitted, which was made before the
       // peer knew the room.
       learnerOnly: resident || (condition ?? this.#admissions.get(peerId))?.learnerOnly === true,
-      caughtUp: this.#catchUp.keepsUp(peerId, progress, raft.commitIndex, this.#conditions.isFrozen),
+      caughtUp: this.#catchUp.keepsUp(peerId, progress, raft.commitIndex, this.#haste),
       keeper: isKeeperId(peer?.browserId),
       ...fitnessOf(condition),
     }

@@ -10,7 +10,7 @@ function progressOf(change: Partial<ProgressStatus>): ProgressStatus {
 
 /** The answers for a series of states of one learner: a dot means "not yet". */
 function answers(states: readonly (Partial<ProgressStatus> | undefined)[], catchUp = new CatchUp()): string {
-  return states.map((state) => (catchUp.keepsUp('l', state && progressOf(state), 100, false) ? 'x' : '.')).join('')
+  return states.map((state) => (catchUp.keepsUp('l', state && progressOf(state), 100, 'none') ? 'x' : '.')).join('')
 }
 
 it('[M4] a learner is promoted after it has kept up for three rounds that it has answered', () => {
@@ -29,7 +29,7 @@ it('[M4] a learner up to 64 entries behind keeps up, one 65 behind does not', ()
 it('[M4] a learner needs what was committed when it began to keep up, and no later entry', () => {
   const catchUp = new CatchUp()
   expect(answers([{ matchIndex: 90 }, { matchIndex: 99, round: 9 }], catchUp)).toBe('..')
-  expect(catchUp.keepsUp('l', progressOf({ round: 10 }), 164, false)).toBe(true)
+  expect(catchUp.keepsUp('l', progressOf({ round: 10 }), 164, 'none')).toBe(true)
 })
 
 it.each<[string, Partial<ProgressStatus> | undefined]>([
@@ -45,7 +45,7 @@ it.each<[string, Partial<ProgressStatus> | undefined]>([
 it('[M4] a new leader counts from the start, and counts each learner separately', () => {
   const catchUp = new CatchUp()
   expect(answers([{ round: 1 }, { round: 4 }], catchUp)).toBe('.x')
-  expect(catchUp.keepsUp('other', progressOf({ peerId: 'other', round: 4 }), 100, false)).toBe(false)
+  expect(catchUp.keepsUp('other', progressOf({ peerId: 'other', round: 4 }), 100, 'none')).toBe(false)
   catchUp.restart()
   expect(answers([{ round: 4 }, { round: 7 }], catchUp)).toBe('.x')
 })
@@ -55,5 +55,5 @@ it.each<[string, boolean, Partial<ProgressStatus>]>([
   ['a learner that is further behind', false, { matchIndex: 35 }],
   ['a learner that has to be probed', false, { state: 'probe' }],
 ])('[S4] in the last review before the leader stops, having the log is enough: %s', (_title, wanted, state) => {
-  expect(new CatchUp().keepsUp('l', progressOf(state), 100, true)).toBe(wanted)
+  expect(new CatchUp().keepsUp('l', progressOf(state), 100, 'last look')).toBe(wanted)
 })

@@ -12,6 +12,12 @@ const roundsToPromote = 3
 const lagMax = 64
 
 /**
+ * - `no rounds`: the leader needs another voter soon, so having the log once is enough.
+ * - `last look`: the leader stops with this turn, so having nearly all of the log is enough (S4).
+ */
+export type Haste = 'none' | 'no rounds' | 'last look'
+
+/**
  * Leader only: which learners have kept up, so that commits would not wait for them if they voted.
  * A learner that falls behind starts again.
  */
@@ -19,12 +25,8 @@ export class CatchUp {
   /** The round since which each learner has kept up without a break, and the commit index of that time. */
   readonly #since = new Map<PeerId, { readonly round: number; readonly commitIndex: number }>()
 
-  /**
-   * Called at each review of the members; what happens between two reviews is not seen.
-   * `isLastLook`: this leader stops before further rounds could run, so having the log now is
-   * enough (S4).
-   */
-  keepsUp(peerId: PeerId, progress: ProgressStatus | undefined, commitIndex: number, isLastLook: boolean): boolean {
+  /** Called at each review of the members; what happens between two reviews is not seen. */
+  keepsUp(peerId: PeerId, progress: ProgressStatus | undefined, commitIndex: number, haste: Haste): boolean {
     if (progress?.state !== 'replicate' || commitIndex - progress.matchIndex > lagMax) {
       this.#since.delete(peerId)
       return false
@@ -32,8 +34,8 @@ export class CatchUp {
     const since = this.#since.get(peerId) ?? { round: progress.round, commitIndex }
     this.#since.set(peerId, since)
     // A few entries may be megabytes, for which a slow line needs many rounds.
-    if (!isLastLook && progress.matchIndex < since.commitIndex) return false
-    return isLastLook || progress.round - since.round >= roundsToPromote
+    if (haste !== 'last look' && progress.matchIndex < since.commitIndex) return false
+    return haste !== 'none' || progress.round - since.round >= roundsToPromote
   }
 
   /** A new leadership begins: rounds are counted from the start. */

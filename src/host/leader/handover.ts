@@ -20,12 +20,14 @@ export interface PossibleLeader {
   readonly ready: boolean
   /** It was never unfit in this life, or has been fit again for long enough (M4). */
   readonly steady: boolean
+  /** Known of the leader only: it says goodbye as soon as it has handed over (M8). */
+  readonly leaving?: boolean
   /** It never goes home (M7). */
   readonly keeper?: boolean
 }
 
 /**
- * - `now`: this leader's page stops with this turn.
+ * - `now`: this leader's page stops with this turn, or waits to leave.
  * - `soon`: this leader's page may stop at any moment, or a keeper can lead.
  * - `in time`: the other peer would be better, but the room works well meanwhile.
  */
@@ -71,7 +73,7 @@ export function betterLeader(
   behind: ReadonlySet<PeerId> = new Set(),
 ): Move | null {
   const others = voters.filter(({ peerId, ready }) => ready && peerId !== leader.peerId).sort(byFitness)
-  if (leader.frozen) {
+  if (leader.frozen || leader.leaving) {
     const running = others.filter(({ frozen }) => !frozen)
     return moveTo(running.find(({ peerId }) => !behind.has(peerId)) ?? running[0], 'now')
   }

@@ -31,6 +31,8 @@ import { type Candidate, nextConfiguration } from './voters.js'
 export interface LeadershipActions {
   /** True once the vote that this leader has promised cannot be used any more (M2). */
   withdrawVote(): boolean
+  /** This leader has stepped down and sent its promised vote. */
+  yielded(vote: { readonly to: PeerId; readonly term: number }): void
   /** A transfer of leadership to that voter has begun. */
   handedOver(to: PeerId): void
 }
@@ -57,6 +59,8 @@ export class Leadership {
    */
   #tickedAt = 0
   #leading = false
+  /** Since when a change of voters has waited for the page to destroy the promised vote (M2). */
+  #withdrawingSince: Instant | null = null
   readonly #lastLed = new LastLed()
   /** The appended instructions that are not applied yet, by their bytes in the log. */
   readonly #decoded = new WeakMap<Uint8Array, Instruction>()
@@ -81,6 +85,7 @@ export class Leadership {
     const { raft, now } = this.#context
     this.#leading = true
     this.#tickedAt = 0
+    this.#withdrawingSince = null
     this.#candidates.countRoundsAnew()
     this.#upgrade.restart()
     const before = this.#lastLed.begin(raft.term, now)
@@ -211,8 +216,8 @@ export class Leadership {
 
   /** Answers may have arrived that a change of voters waits for. */
   answered(): void {
-    // S4: a page that is about to stop has no further housekeeping.
-    const isLast = this.#conditions.isFrozen
+    // S4: a page that is about to stop has no further housekeeping, and one that leaves should not wait for it.
+    const isLast = this.#conditions.isFrozen || this.#conditions.isLeaving
     if (isLast || this.#check.isOpen) this.#reviewVoters()
     if (isLast) this.#reviewLeader()
   }
@@ -263,18 +268,40 @@ export class Leadership {
       candidates,
       votersMax: machine.settings?.limits.voters ?? 1,
       mayRemoveSilent: elapsedAtLeast(this.#silenceActedAt, now) > leaseOf(machine),
+      isBlocked: (proposed) => raft.isChangeBlocked(proposed),
     })
-    // M2. A resident has no page that could send the promised vote with its goodbye.
-    if (!next && !self.resident) raft.promiseVote()
-    const isDue = next !== null && !raft.isChangeBlocked(next) && this.#actions.withdrawVote()
+    const isDue = next !== null && !raft.isChangeBlocked(next)
+    const changesVoters = isDue && next.voters.join() !== raft.configuration.voters.join()
+    if (!changesVoters) this.#withdrawingSince = null
     if (!isDue) this.#check.restart()
-    // The vote is withdrawn before answers are counted: the page may take long to confirm, and old
-    // answers prove nothing.
-    else if (this.#isConfirmed(next, status)) {
+    else if (this.#isConfirmed(next, status) && (!changesVoters || this.#isVoteWithdrawn())) {
+      this.#withdrawingSince = null
       if (!raft.proposeConfiguration(clusterTime, next).accepted) this.#check.restart()
       else if (removesSilent(status.configuration, next, candidates)) this.#silenceActedAt = now
     }
+    // M2. A resident has no page that could send the promised vote with its goodbye.
+    if (!this.#withdrawingSince && !self.resident) raft.promiseVote()
     this.#candidates.forgetAbsent()
+  }
+
+  /**
+   * M2: the vote is withdrawn last, so that a closing page is without one only for the hop to its
+   * worker and back. If the page takes long to confirm, the answers of the voters are old and prove
+   * nothing, so they are asked again.
+   */
+  #isVoteWithdrawn(): boolean {
+    const { now, patience } = this.#context
+    this.#withdrawingSince ??= now
+    if (!this.#actions.withdrawVote()) return false
+    if (elapsedAtMost(this.#withdrawingSince, now) <= patience) return true
+    this.#withdrawingSince = now
+    this.#check.restart()
+    return false
+  }
+
+  /** True if another peer is there that could take over from this leader (M8). */
+  get hasSuccessor(): boolean {
+    return this.#candidates.hasSuccessor(this.#context.raft.status().progress)
   }
 
   /**
@@ -288,7 +315,7 @@ export class Leadership {
     const candidates = this.#candidates.all(status.progress)
     const voters = status.configuration.voters.flatMap((peerId) => {
       const candidate = candidates.get(peerId)
-      return candidate ? [this.#possibleLeader(candidate)] : []
+      return candidate && !candidate.learnerOnly ? [this.#possibleLeader(candidate)] : []
     })
     const behind = new Set(
       status.progress.flatMap(({ peerId, matchIndex }) => (matchIndex < raft.lastIndex ? [peerId] : [])),
@@ -321,6 +348,7 @@ export class Leadership {
     if (!stops || vote?.to !== to) return raft.transferLeadership(to) === 'started'
     this.#context.send(to, { type: 'yield', vote: vote.term })
     raft.stepDown()
+    this.#actions.yielded(vote)
     return true
   }
 

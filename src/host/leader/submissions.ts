@@ -6,13 +6,14 @@ import type { Peer } from '../wire/peers.js'
 
 /**
  * Decodes an instruction that another peer sends to the leader. Returns null if that peer may not
- * ask for it. A peer may open its own session and send commands in it. Only the leader decides
- * which session has ended, how much time has passed (S6), and which version the machine has (F5).
+ * ask for it. A peer may open its own session, send commands in it, and close it. Only the leader
+ * decides which other session has ended, how much time has passed (S6), and which version the machine has (F5).
  */
 export function readSubmission(bytes: Uint8Array, peer: Peer, machine: MachineState): Instruction | null {
   const instruction = decodeInstruction(bytes)
   switch (instruction?.type) {
-    case 'open': {
+    case 'open':
+    case 'close': {
       const isOwn = instruction.peerId === peer.peerId && sameIncarnation(instruction.incarnation, peer.incarnation)
       return isOwn ? instruction : null
     }

@@ -10,7 +10,7 @@ const life = (counter: number): Incarnation => ({ counter, nonce: `n${counter}` 
  * A peer in short notation: its letter, then flags: `-` away, `g` gone, `s` silent, `l` never
  * votes, `b` behind, `1` to `9` its browser (by default one of its own), `h` hidden, `p` a phone,
  * `f` frozen, `u` not settled, `r` unfit before and not settled again, `y` younger than the others,
- * `w` far away, `k` a keeper.
+ * `w` far away, `k` a keeper, `x` a leader that leaves.
  */
 function candidate(text: string): Candidate {
   const [peerId = '', ...flags] = text
@@ -20,11 +20,13 @@ function candidate(text: string): Candidate {
     incarnation: flags.includes('-') ? null : life(1),
     browserId: browser ?? `browser of ${peerId}`,
     live: !flags.includes('-'),
+    absent: flags.includes('-'),
     gone: flags.includes('g'),
+    leaving: flags.includes('x'),
     silent: flags.includes('s'),
-    learnerOnly: flags.includes('l'),
+    learnerOnly: flags.includes('l') || flags.includes('x'),
     caughtUp: !flags.includes('b') && !flags.includes('-'),
-    unfit: flags.includes('f') || (flags.includes('h') && flags.includes('p')),
+    unfit: flags.includes('f') || flags.includes('x') || (flags.includes('h') && flags.includes('p')),
     frozen: flags.includes('f'),
     settled: !flags.includes('u') && !flags.includes('r'),
     returned: flags.includes('r'),
@@ -70,6 +72,20 @@ it.each([
   ['removes none without a quorum', 'Kk A-s B-s', null],
   ['changes nothing as a follower', 'A Kk B-s', null],
 ])('[M7] a keeper %s', (_title, text, expected) => {
+  expect(next(text)).toBe(expected)
+})
+
+it.each([
+  ['of two becomes a learner', 'A Bl', 'A|B'],
+  ['are a majority, and stop in one step', 'A Bl Cl Dl E', 'AE|BCD'],
+  ['is replaced by a learner in the same step', 'A B Cl | D', 'ABD|C'],
+  ['of two is not replaced in the same step', 'A Bl | C', 'A|BC'],
+  ['takes an absent voter along, without which nothing would commit', 'A Bl C-', 'A|BC'],
+  ['leaves an absent voter that the others can do without', 'A B C Dl E-', 'ABCE|D'],
+  ['stops under a leader that leaves too', 'Ax Bl', 'A|B'],
+  ['leads, and promotes even a hidden phone', 'Ax | Bhp', 'AB|'],
+  ['leads, and stays the last one beside a spectator and a frozen page', 'Ax | Bl Cf', null],
+])('[M8] a voter that asks not to vote %s', (_title, text, expected) => {
   expect(next(text)).toBe(expected)
 })
 
@@ -352,7 +368,10 @@ describe('in random situations', () => {
         const joined = step.voters.filter((peerId) => !was.has(peerId))
         const left = before.voters.filter((peerId) => !is.has(peerId))
         const members = [...step.voters, ...step.learners].sort()
-        expect(left.length * 2 < was.size || left.length === 1 || left.length === 0).toBe(true)
+        // M8: voters that ask not to vote stop together, and stay members.
+        const isAsked = (peerId: PeerId) => candidates.get(peerId)?.learnerOnly && members.includes(peerId)
+        const isResignation = left.length > 0 && left.every(isAsked)
+        expect(left.length * 2 < was.size || left.length <= 1 || isResignation).toBe(true)
         expect(step.voters.length).toBeGreaterThan(0)
         if (joined.length > 0) expect(step.voters.length).toBeLessThanOrEqual(Math.max(was.size, votersMax, 2))
         expect(step.learners.some((peerId) => is.has(peerId))).toBe(false)
@@ -383,7 +402,7 @@ describe('in random situations', () => {
           left.length > 0 &&
           left.every((peerId) => candidates.get(peerId)?.gone || (isOfSilence(peerId) && step.voters.some(isOfSilence)))
         const isRelief = candidates.get(leader)?.unfit === true && step.voters.length === was.size
-        if (joined.length + left.length > 0 && !isGone && !isRelief)
+        if (joined.length + left.length > 0 && !isGone && !isRelief && !isResignation)
           expect([1, 2, 3, 5, 7]).toContain(step.voters.length)
       }),
       { numRuns: 3000 },

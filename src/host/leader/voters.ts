@@ -14,6 +14,8 @@ export interface Candidate {
   readonly browserId: string | null
   /** Reachable now. The leader itself always is. */
   readonly live: boolean
+  /** It is known not to answer. A member that has not answered a new leader yet is neither live nor absent. */
+  readonly absent?: boolean
   /**
    * It said goodbye, its present life is proven dead, or it is a resident: a dead tab's node in
    * another tab (L4).
@@ -21,8 +23,10 @@ export interface Candidate {
   readonly gone: boolean
   /** Silent for longer than a lease. */
   readonly silent: boolean
-  /** It asked never to vote. */
+  /** It asked not to vote: by its role, or since it is leaving (M8). */
   readonly learnerOnly: boolean
+  /** Known of the leader only: it says goodbye as soon as it has handed over (M8). */
+  readonly leaving?: boolean
   /** Its log has kept up with the leader's. */
   readonly caughtUp: boolean
   /** Its page may stop at any moment without a word: it is hidden on a phone, or frozen. Or it is `learnerOnly`. */
@@ -53,6 +57,8 @@ export interface Situation {
    * A lease has passed since a silent voter was last removed, or since this leader's election (M3).
    */
   readonly mayRemoveSilent: boolean
+  /** True for a change that has to wait for the commit of an earlier one. Default: none has to. */
+  readonly isBlocked?: (next: Configuration) => boolean
 }
 
 /**
@@ -62,6 +68,7 @@ export interface Situation {
  * - Learners that are gone or silent are removed.
  * - Voters that are gone are removed, and silent ones one at a time (M3, M2). Learners that have
  *   caught up vote in their place.
+ * - Voters that ask not to vote become learners (M8).
  * - If the leader's page may stop, a fit learner becomes a voter, so that the leader can hand over.
  * - A peer that asks is admitted as a learner, up to `membersMax` members.
  * - Learners that have caught up and settled vote, one for each browser. Voters that are unfit or
@@ -84,8 +91,9 @@ export function nextConfiguration(situation: Situation): Configuration | null {
   const { configuration } = situation
   // A new leader first finishes a joint change that is under way.
   if (isJoint(configuration)) return null
-  const steps = [learnersLeft, votersLeft, relieved, admitted, rearranged, retired]
-  const next = steps.flatMap((step) => step(situation)).find((proposed) => canCommit(situation, proposed)) ?? null
+  const steps = [learnersLeft, votersLeft, resigned, relieved, admitted, rearranged, retired]
+  const isPossible = (proposed: Configuration) => canCommit(situation, proposed) && !situation.isBlocked?.(proposed)
+  const next = steps.flatMap((step) => step(situation)).find(isPossible) ?? null
   const members = next ?? configuration
   const incarnations = refreshed(members, situation)
   return next || incarnations !== configuration.incarnations ? { ...members, incarnations } : null
@@ -128,6 +136,29 @@ function votersLeft(situation: Situation): Configuration[] {
   return leaving.length > 0 ? exchanges(situation, leaving) : []
 }
 
+/**
+ * M8: the voters that ask not to vote become learners, all in one step, while they still help to
+ * commit it. If the other voters could not commit without them, the absent ones become learners too.
+ * Learners take the free seats in the same step only if three voters or more result: a joint change
+ * to two could not be finished if the new voter closed.
+ */
+function resigned(situation: Situation): Configuration[] {
+  const { configuration, candidates, leader, votersMax } = situation
+  const others = configuration.voters.filter((peerId) => peerId !== leader)
+  const stopping = others.filter((peerId) => candidates.get(peerId)?.learnerOnly && !candidates.get(peerId)?.gone)
+  if (stopping.length === 0) return []
+  const staying = configuration.voters.filter((peerId) => !stopping.includes(peerId))
+  const joining = chosenOf(situation, staying, true).filter((peerId) => !staying.includes(peerId))
+  const size = staying.length + joining.length
+  const absent = staying.filter((peerId) => candidates.get(peerId)?.absent)
+  const ways = [
+    ...(size >= 3 && size <= votersMax && configuration.voters.length > 2 ? [{ stopping, joining }] : []),
+    { stopping, joining: [] },
+    { stopping: [...stopping, ...absent], joining: [] },
+  ]
+  return ways.map((way) => exchanged(configuration, { leaving: [], ...way }))
+}
+
 function isPairOf({ voters }: Configuration, leader: PeerId): boolean {
   return voters.length === 2 && voters.includes(leader)
 }
@@ -144,15 +175,15 @@ function retired(situation: Situation): Configuration[] {
  * If the leader's page may stop and no other voter is fitter, the best learner becomes a voter so
  * that the leader can hand over, whatever the number of voters is then. Up to three voters, or the
  * room's maximum, a seat is added; two are always allowed. Above that it replaces the worst voter.
- * A leader that is being frozen accepts any peer that is not frozen (S4).
+ * A leader that is being frozen (S4) or leaves (M8) accepts any peer that is not frozen.
  */
 function relieved(situation: Situation): Configuration[] {
   const { configuration, leader, votersMax } = situation
   if (isFit(situation, leader)) return []
   const others = configuration.voters.filter((peerId) => peerId !== leader && isLive(situation, peerId))
-  const isStopping = isFrozen(situation, leader)
+  const isStopping = isFrozen(situation, leader) || situation.candidates.get(leader)?.leaving === true
   const isBetter = (peerId: PeerId) => (isStopping ? !isFrozen(situation, peerId) : isFit(situation, peerId))
-  if (others.some(isBetter)) return []
+  if (others.some((peerId) => mayVote(situation, peerId) && isBetter(peerId))) return []
   const canLead = (peerId: PeerId) => isReady(situation, peerId) || (isStopping && isAwake(situation, peerId))
   const [heir] = configuration.learners.filter(canLead).sort(preferring(situation))
   const worst = [...others].sort(preferring(situation)).at(-1)
@@ -277,14 +308,12 @@ function chosenOf(situation: Situation, staying: readonly PeerId[], ready: boole
  * Voters that are too many, once all chosen peers vote. Unfit ones do not have to wait for that.
  * While a voter is away, the reachable ones must stay, since nothing commits without them; a voter
  * that announced before that it may stop is not waited for. A leader that is about to hand over
- * leaves this to its successor, except for voters that have asked not to vote: it may find no successor.
+ * leaves this to its successor.
  */
 function surplus(situation: Situation, staying: readonly PeerId[], joining: readonly PeerId[]): PeerId[] {
   const { leader } = situation
   const isWaitedFor = (peerId: PeerId) => !isLive(situation, peerId) && isFit(situation, peerId)
-  if (staying.some(isWaitedFor)) return []
-  if (!isFit(situation, leader))
-    return staying.filter((peerId) => peerId !== leader && situation.candidates.get(peerId)?.learnerOnly)
+  if (staying.some(isWaitedFor) || !isFit(situation, leader)) return []
   const chosen = chosenOf(situation, staying, false)
   const tooMany = staying.filter((peerId) => peerId !== leader && !chosen.includes(peerId)).sort(preferring(situation))
   const unfit = tooMany.filter((peerId) => !isFit(situation, peerId))

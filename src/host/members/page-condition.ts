@@ -56,6 +56,7 @@ export class PageConditions {
   #enteredAt: number | null = null
   #fitSince = Number.NEGATIVE_INFINITY
   #rttTold: number | null = null
+  #isLeaving = false
 
   constructor(context: HostContext, learnerOnly: () => boolean) {
     this.#context = context
@@ -79,6 +80,16 @@ export class PageConditions {
     this.#own = condition
     if (!wasFit && !isUnfit(condition)) this.#fitSince = this.#context.now.monotonic
     this.#tellAll()
+  }
+
+  /** This peer is about to leave, so it asks not to vote (M8). */
+  leave(): void {
+    this.#isLeaving = true
+    this.#tellAll()
+  }
+
+  get isLeaving(): boolean {
+    return this.#isLeaving
   }
 
   met(peerId: PeerId): void {
@@ -114,7 +125,7 @@ export class PageConditions {
     const fitFor = isUnfit(this.#own) ? 0 : monotonic - Math.max(enteredAt, this.#fitSince)
     return {
       ...this.#own,
-      learnerOnly: this.#learnerOnly(),
+      learnerOnly: this.#isLeaving || this.#learnerOnly(),
       stayed: Math.max(0, monotonic - enteredAt),
       fitFor: Math.max(0, fitFor),
       rtt: this.#rtt(),

@@ -183,10 +183,6 @@ export class PageSide {
           planImport(machine, call.variables, decodeBackup(call.data), call.overwrite),
         )
         break
-      case 'leave':
-        this.#session.close()
-        answerTo<'leave'>(reply)({ ok: true, value: null })
-        break
       default:
         unreachable(call)
     }
@@ -324,6 +320,25 @@ export class PageSide {
     return this.#session.isWaiting || this.#reads.pending > 0
   }
 
+  /** The page was told that the room has no quorum. */
+  get hasNoQuorum(): boolean {
+    return this.#status.hasNoQuorum
+  }
+
+  /** Ends the session once its commands are answered (M8). */
+  closeSession(): void {
+    this.#session.close()
+  }
+
+  get isSessionClosed(): boolean {
+    return this.#session.isClosed
+  }
+
+  /** This leader has stepped down and sent its promised vote. The goodbye goes on carrying it (M2). */
+  yielded(vote: { readonly to: PeerId; readonly term: number }): void {
+    this.#testament.yielded(vote)
+  }
+
   /** A heartbeat of an idle room was sent or answered (M6). */
   beat(): void {
     this.#lease.beat()
@@ -412,11 +427,11 @@ export class PageSide {
 }
 
 /** The calls that reach the host. */
-export type HostCall = Exclude<Call, { type: 'dismiss' }>
+export type HostCall = Exclude<Call, { type: 'dismiss' | 'leave' }>
 
 function needsRoom(call: Call): boolean {
   if ('consistency' in call) return call.consistency !== 'local'
-  return call.type !== 'metrics' && call.type !== 'recover' && call.type !== 'leave'
+  return call.type !== 'metrics' && call.type !== 'recover'
 }
 
 /** Turns a refusal into a reply. Any other exception stops the host. */

@@ -4,12 +4,14 @@
  * the page has destroyed it, it cannot be used any more.
  */
 import type { Link } from '../../network/link.js'
+import { votersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
 import type { Goodbye } from './protocol.js'
 
 type GoodbyeItem = Extract<Item, { type: 'goodbye' }>
+type Vote = { readonly to: PeerId; readonly term: number }
 
 export class Testament {
   readonly #context: HostContext
@@ -24,6 +26,8 @@ export class Testament {
   #voteAtPage: number | null = null
   /** The number of the testament that replaces the vote, until the page confirms it. */
   #withdrawal: number | null = null
+  /** The vote that this peer has sent when it stepped down. That message may be lost. */
+  #yielded: Vote | null = null
 
   /** `heir` names the peer that should lead next, for the goodbyes of a leader. */
   constructor(
@@ -65,6 +69,11 @@ export class Testament {
     this.#context.raft.revokePromise()
   }
 
+  /** The goodbye carries this vote until its term has a leader. */
+  yielded(vote: Vote): void {
+    this.#yielded = vote
+  }
+
   /** Peers have come or left, or commands were sent. */
   changed(): void {
     this.#isDirty = true
@@ -79,15 +88,17 @@ export class Testament {
       .all()
       .map(({ peerId, incarnation }) => `${peerId}.${incarnation.counter}.${this.#waysTo(peerId).map(({ id }) => id)}`)
     const heir = this.#heir()
-    const key = `${session} ${lastNumber} ${this.#vote()?.term} ${heir} ${lives.join()}`
+    const key = `${session} ${lastNumber} ${this.#vote()?.term} ${heir} ${lives.join()} ${this.#voters()}`
     if (key === this.#sentKey) return
     this.#sentKey = key
     this.#send(heir)
   }
 
   /** Null while a vote is being withdrawn, even if the core has promised another one since. */
-  #vote(): { readonly to: PeerId; readonly term: number } | null {
-    return this.#withdrawal === null ? this.#context.raft.promisedVote : null
+  #vote(): Vote | null {
+    const { raft } = this.#context
+    if (raft.leader !== null) this.#yielded = null
+    return this.#withdrawal === null ? (raft.promisedVote ?? this.#yielded) : null
   }
 
   /** The links beside which the page sends its goodbye to that peer. */
@@ -101,14 +112,28 @@ export class Testament {
     return (usesAll || !best ? links : [best]).filter(({ kind }) => kind !== 'peer-relay')
   }
 
+  #voteToPassOn(via: PeerId): Item[] {
+    const { peerId, incarnation } = this.#context.self
+    const vote = this.#vote()
+    return vote && vote.to !== via ? [{ type: 'lastVote', peerId, incarnation, ...vote }] : []
+  }
+
+  #voters(): readonly PeerId[] {
+    return votersOf(this.#context.raft.configuration)
+  }
+
   #send(heir: PeerId | null = this.#heir()): void {
-    const { peers } = this.#context
+    const { peers, self } = this.#context
+    const voters = this.#voters()
     const goodbyes = peers.all().flatMap((peer): Goodbye[] => {
       const { peerId, incarnation } = peer
-      return this.#waysTo(peerId).map((link) => {
-        const frame = peers.frameFor(peer, [this.goodbye(peerId, heir)])
-        return { peerId, incarnation, link: link.kind, frame: link.sealGoodbye?.(frame) ?? frame }
-      })
+      const frame = peers.frameFor(peer, [this.goodbye(peerId, heir), ...this.#voteToPassOn(peerId)])
+      const ways = this.#waysTo(peerId).map(
+        (link): Goodbye => ({ peerId, incarnation, link: link.kind, frame: link.sealGoodbye?.(frame) ?? frame }),
+      )
+      // Only voters act on a goodbye, and a signal to each member of a crowd would exceed the server's rate.
+      const isSignaled = voters.includes(peerId) && peer.browserId !== self.browserId
+      return isSignaled ? [...ways, { peerId, incarnation, link: 'signaling', frame }] : ways
     })
     this.#number += 1
     this.#voteSent = this.#vote()?.term ?? null

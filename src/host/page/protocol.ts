@@ -87,7 +87,7 @@ export type Call =
       readonly overwrite: boolean
       readonly variables: NamedValues
     }
-  /** Sends goodbyes, ends the session and stops. The host answers nothing after it. */
+  /** Ends the session, gives up the vote (M8), sends goodbyes and stops. The host answers nothing after it. */
   | { readonly type: 'leave' }
 
 /**
@@ -315,6 +315,7 @@ export type HostEvent =
 export interface Goodbye {
   readonly peerId: PeerId
   readonly incarnation: Incarnation
-  readonly link: LinkKind
+  /** `signaling`: as a signal, which does not wait behind the data of the link. */
+  readonly link: LinkKind | 'signaling'
   readonly frame: Uint8Array
 }

@@ -414,9 +414,10 @@ describe('the end of the session while the peer lives', () => {
     expect(kinds()).toEqual(['outcome-unknown'])
   })
 
-  it('opens no further session after a goodbye', () => {
+  it('[M8] closes its session, and opens no further one', () => {
     opened()
     session.close()
+    expect(context.taken()).toMatchObject([{ type: 'close', peerId: 'me' }])
     session.applied(context.script.close('me'))
     context.wait(10_000)
     session.tick()

@@ -14,6 +14,7 @@ import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 import { sameIncarnation } from '../wire/frame.js'
 import { partBytesMin } from '../wire/part-sender.js'
+import { closeVersion } from '../wire/versions.js'
 
 /** Most commands that are sent and unanswered. The machine keeps no more answers (S2). */
 const windowSize = 128
@@ -136,7 +137,7 @@ export class OwnSession {
 
   /** True while the session is not open yet or commands are unanswered. */
   get isWaiting(): boolean {
-    return this.#wanted && (this.#id === null || this.pending > 0)
+    return this.#wanted && (this.#id === null || this.pending > 0 || this.#closing)
   }
 
   /**
@@ -158,9 +159,23 @@ export class OwnSession {
     this.#send(true)
   }
 
-  /** Opens no further session. A goodbye ends the current one. */
+  /**
+   * Ends the session once its commands are answered, and opens no further one. A session that is
+   * being opened is ended as soon as it is open.
+   */
   close(): void {
     this.#closing = true
+    this.#send(false)
+  }
+
+  /** After `close`: the session has ended, or only a goodbye can end it, since the leader is too old. */
+  get isClosed(): boolean {
+    return !this.#wanted || (this.pending === 0 && this.#hasOldLeader)
+  }
+
+  get #hasOldLeader(): boolean {
+    const { raft, peers } = this.#context
+    return raft.leader !== null && peers.peer(raft.leader) !== null && peers.version(raft.leader) < closeVersion
   }
 
   submit(command: Command, options: SubmitOptions): void {
@@ -337,7 +352,7 @@ export class OwnSession {
   }
 
   #outstanding(): boolean {
-    return this.#wanted && (this.#id === null || this.#sent.length > 0)
+    return this.#wanted && (this.#id === null || this.#sent.length > 0 || this.#closing)
   }
 
   /**
@@ -368,6 +383,10 @@ export class OwnSession {
     const from = again ? 0 : this.#unsent
     const instructions = this.#sent.slice(from).map(({ encoded }) => encoded)
     if (instructions.length > 0) this.#transmit(instructions)
+    else if (this.#closing && this.pending === 0 && !this.#hasOldLeader) {
+      const { peerId, incarnation } = this.#context.self
+      this.#transmit([encodeInstruction({ type: 'close', peerId, incarnation })])
+    }
   }
 
   #encode(session: SessionId, number: number, command: Command): Uint8Array {

@@ -46,6 +46,10 @@ export class RoomStatus {
     return this.#context.machine.settings !== null && this.#status?.phase === 'no-quorum'
   }
 
+  get hasNoQuorum(): boolean {
+    return this.#status?.phase === 'no-quorum'
+  }
+
   happened(entry: Entry, events: readonly MachineEvent[]): void {
     if (entry.type === 'configuration') this.#membersDirty = true
     for (const { type } of events) if (type === 'session.opened' || type === 'session.ended') this.#membersDirty = true

@@ -100,6 +100,17 @@ export type Item =
    * (M2). The sender stays in the room.
    */
   | { readonly type: 'yield'; readonly vote: number }
+  /**
+   * Part of a leader's goodbye: its promised vote of that term, for the voter `to` (M2). The receiver
+   * passes it on, since the goodbye to that voter may be lost.
+   */
+  | {
+      readonly type: 'lastVote'
+      readonly peerId: PeerId
+      readonly incarnation: Incarnation
+      readonly to: PeerId
+      readonly term: number
+    }
   /** The condition of the sender's page, and for how long it has been so, ms (M4). */
   | {
       readonly type: 'condition'

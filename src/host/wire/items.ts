@@ -59,6 +59,7 @@ const codeOf = {
   lastState: 28,
   full: 40,
   linksChanged: 41,
+  lastVote: 43,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 /** A `raft` item with the field `shortened`. */
@@ -138,6 +139,12 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       break
     case 'yield':
       writeCount(writer, item.vote)
+      break
+    case 'lastVote':
+      writeText(writer, item.peerId)
+      writeIncarnation(writer, item.incarnation)
+      writeText(writer, item.to)
+      writeCount(writer, item.term)
       break
     case 'condition':
       writeFlag(writer, item.visible)
@@ -269,6 +276,10 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
     }
     case codeOf.yield:
       return { type: 'yield', vote: readCount(reader) }
+    case codeOf.lastVote: {
+      const life = { peerId: readPeerId(reader), incarnation: readIncarnation(reader) }
+      return { type: 'lastVote', ...life, to: readPeerId(reader), term: readCount(reader) }
+    }
     case codeOf.condition: {
       const [visible, phone, frozen] = [readFlag(reader), readFlag(reader), readFlag(reader)]
       const learnerOnly = readFlag(reader)

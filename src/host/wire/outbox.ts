@@ -124,7 +124,8 @@ export class FrameOutbox {
   /** A frame as the present link to that peer would carry it, for the page's testament (M1). */
   frameFor(peer: Peer, items: readonly Item[]): Uint8Array {
     const version = this.#connections.best(peer.peerId)?.version ?? this.#handshake.speaks.newest
-    const frame = this.#frame(version, peer.peerId, peer.incarnation, items)
+    const known = items.filter((item) => dialectOf(this.#protocol, version)?.knows(item))
+    const frame = this.#frame(version, peer.peerId, peer.incarnation, known)
     return encodeFrame(frame, emptyHeadCache(), this.#protocol).slice()
   }
 

@@ -28,9 +28,11 @@ export type Protocol = readonly [Dialect, ...Dialect[]]
 
 /** The newest protocol version. Raised with every addition. Versions below 3 had no greeting. */
 export const protocolVersion = 6
+/** The first version in which a leader lets a peer close its own session (M8). */
+export const closeVersion = 6
 
 /** The types of items that wire 5 does not know. A peer of wire 5 would drop the whole frame, so it is not sent them. */
-const unknownToVersion5: ReadonlySet<Item['type']> = new Set([])
+const unknownToVersion5: ReadonlySet<Item['type']> = new Set(['lastVote'])
 
 /** The version of the previous release, and today's. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [

@@ -94,6 +94,11 @@ export class LogChecker {
   }
 
   /** The highest index that any host has applied. */
+  /** The newest committed configuration, or null before the first one. */
+  get configuration(): Configuration | null {
+    return this.#configuration
+  }
+
   get lastIndex(): number {
     return this.#hashes.length
   }

@@ -1,0 +1,80 @@
+/**
+ * A peer that leaves while its page is alive (M8). It asks not to vote, as a spectator would, and
+ * keeps voting and acknowledging until the room has agreed to that. Only then it says goodbye.
+ */
+import { membersOf, votersOf } from '../raft/configuration.js'
+import type { PeerId } from '../raft/entry.js'
+import { elapsedAtLeast, type Instant } from '../shared/instant.js'
+import { leaveWithinMax } from '../shared/life.js'
+import type { HostContext } from './context.js'
+import type { Leadership } from './leader/leadership.js'
+import type { Departures } from './members/departures.js'
+import type { PageConditions } from './members/page-condition.js'
+import type { PageSide } from './page/calls.js'
+
+/**
+ * A peer stays for at most this many election time-outs, which follow its round trips (M5): about 5 s on
+ * fast links. That covers an election, a voter that turns out to be absent, and a joint change.
+ */
+const leaveWithinElections = 16
+
+export interface LeavingParts {
+  readonly conditions: Pick<PageConditions, 'leave'>
+  readonly departures: Pick<Departures, 'isGone'>
+  readonly leadership: Pick<Leadership, 'hasSuccessor'>
+  readonly page: Pick<PageSide, 'closeSession' | 'hasNoQuorum' | 'isSessionClosed'>
+}
+
+export class Leaving {
+  readonly #context: HostContext
+  readonly #parts: LeavingParts
+  #since: Instant | null = null
+  #done: (() => void) | null = null
+
+  constructor(context: HostContext, parts: LeavingParts) {
+    this.#context = context
+    this.#parts = parts
+  }
+
+  /** Calls `done` once, within a turn, when the room needs this peer no more or the time is over. */
+  begin(done: () => void): void {
+    this.#since = this.#context.now
+    this.#done = done
+    // In this order. A leader that ends the session then knows that it must not promote this peer.
+    this.#parts.conditions.leave()
+    this.#parts.page.closeSession()
+  }
+
+  /** Called at the end of each turn. */
+  review(): void {
+    const done = this.#done
+    if (!done || (this.#isNeeded() && !this.#isLate())) return
+    this.#done = null
+    done()
+  }
+
+  #isNeeded(): boolean {
+    const { raft, self, peers } = this.#context
+    const { departures, leadership, page } = this.#parts
+    if (page.hasNoQuorum) return false
+    const voters = votersOf(raft.configuration)
+    if (raft.role === 'leader') {
+      const isLast = voters.length === 1 && !raft.hasPendingChange && !leadership.hasSuccessor
+      return !isLast || !page.isSessionClosed
+    }
+    if (raft.mayBeVoter) return true
+    const isThere = (peerId: PeerId) => peers.isReachable(peerId) && !departures.isGone(peerId)
+    // L4: a resident may run in this peer's worker, and would end with it.
+    if (voters.some((peerId) => peers.link(peerId)?.kind === 'memory' && peers.peer(peerId)?.resident)) return true
+    return membersOf(raft.configuration).includes(self.peerId) && voters.some(isThere) && !page.isSessionClosed
+  }
+
+  /** A change of members waits behind large entries, so a transfer that moves gets more time. */
+  #isLate(): boolean {
+    const { now, patience, peers } = this.#context
+    const elapsed = elapsedAtLeast(this.#since ?? now, now)
+    if (elapsed >= leaveWithinMax) return true
+    if (elapsed < leaveWithinElections * patience) return false
+    return !peers.all().some(({ peerId }) => peers.isTransferring(peerId, patience))
+  }
+}

@@ -1,0 +1,108 @@
+/** Goodbyes at busy times. `test/simulation/goodbyes.ts` has the sweeps, and `npm run sweep` runs them in full. */
+import { describe, expect, it } from 'vitest'
+import { protocol } from '../../src/host/wire/versions.js'
+import type { SimulationOptions } from '../../src/simulation/simulation.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { describeGoodbye, type Goodbye, goesOn, instants } from '../simulation/goodbyes.js'
+import { Story } from './story.js'
+
+async function gather(seed: string, browsers: number[], options: Partial<SimulationOptions> = {}) {
+  const story = new Story(seed, { registrar: true, ...options })
+  const tabs = await story.open(...browsers)
+  const leader = story.leaderOf(tabs)
+  return { story, leader, others: tabs.filter((tab) => tab !== leader) as [SimTab, SimTab] }
+}
+
+const write = (story: Story, tab: SimTab, within = 1_000) => story.settle(tab.page.room.store.set('key', 1), within)
+
+const stories: Goodbye[] = [
+  { browsers: 2, keeper: false, who: 'leader', how: 'leave', during: 'join' },
+  { browsers: 2, keeper: false, who: 'leader', how: 'close', during: 'join' },
+  { browsers: 2, keeper: false, who: 'leader', how: 'close', during: 'transfer' },
+  { browsers: 2, keeper: false, who: 'leader', how: 'close', during: 'its own leave' },
+  { browsers: 2, keeper: true, who: 'all', how: 'leave', during: 'join' },
+  { browsers: 3, keeper: false, who: 'all', how: 'leave', during: 'election' },
+  { browsers: 3, keeper: false, who: 'follower', how: 'leave', during: 'crash' },
+  { browsers: 4, keeper: false, who: 'all but one', how: 'leave', during: 'join' },
+]
+
+it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
+  '[M2, M8] %s: the room goes on',
+  async (_name, goodbye) => {
+    const stuck = []
+    for (const at of instants.filter((_, i) => i % 11 === 1)) if (!(await goesOn(goodbye, at))) stuck.push(at)
+    expect(stuck).toEqual([])
+  },
+)
+
+describe('[M8] leave()', () => {
+  it('of two peers one after the other: the last one opens the room alone, and writes at once', async () => {
+    const { story, leader, others } = await gather('in turn', [1, 1])
+    for (const tab of [leader, others[0]]) await story.settle(tab.page.room.leave(), 500)
+    others[0].reload()
+    await write(story, others[0])
+  })
+
+  it('shows the other pages one departure', async () => {
+    const { story, leader, others } = await gather('members', [1, 1])
+    const sizes: number[] = []
+    others[0].page.room.members.subscribe(({ length }) => sizes.push(length))
+    await story.settle(leader.page.room.leave())
+    await story.pass(3_000)
+    expect(sizes.filter((size, i) => size !== sizes[i - 1])).toEqual([2, 1])
+  })
+
+  it('lets the writes before it finish', async () => {
+    const { story, others } = await gather('writes', [1, 1, 1])
+    const { room } = others[0].page
+    const writes = Array.from({ length: 300 }, (_, i) => room.store.set(`key ${i}`, i))
+    await story.settle(Promise.all([...writes, room.leave()]))
+    expect(await story.settle(others[1].page.room.store.entries(''))).toHaveLength(300)
+  })
+
+  it('twice gives one promise', async () => {
+    const { story, leader, others } = await gather('twice', [1, 1])
+    const first = leader.page.room.leave()
+    expect(leader.page.room.leave()).toBe(first)
+    await story.settle(first, 500)
+    await write(story, others[0])
+  })
+
+  it('without a quorum ends at once, and when the quorum goes meanwhile, as soon as the page knows', async () => {
+    const { story, leader, others } = await gather('no quorum', [1, 1, 1])
+    story.cutOff(others[0], [leader, others[1]])
+    story.cutOff(others[1], [leader])
+    await story.settle(others[0].page.room.leave(), 3_000)
+    await story.until(() => others[1].page.room.status === 'no-quorum')
+    await story.settle(others[1].page.room.leave(), 10)
+  })
+
+  it('ends within its bound if the only successor never gets the log', async () => {
+    const story = new Story('no successor', { registrar: true })
+    const [founder] = (await story.open(1)) as [SimTab]
+    const newcomer = story.sim.openTab(story.sim.createBrowser())
+    await story.until(() => newcomer.page.peerId !== '')
+    for (const disk of newcomer.browser.disks.values()) disk.condition.writeMs = 60_000
+    await story.until(() => founder.page.members.length === 2)
+    await story.settle(founder.page.room.leave(), 6_000)
+    founder.reload()
+    await write(story, founder)
+  })
+
+  it('gives up the vote beside a leader of wire 5, which takes no request to close a session', async () => {
+    const abilities = ({ browserId }: { browserId: string }) =>
+      browserId === 'a' ? { protocol: [protocol[0]] as const } : {}
+    const { story, leader, others } = await gather('old leader', [1, 1, 1], { surgery: { abilities } })
+    await story.settle(Promise.all(others.map((tab) => tab.page.room.leave())), 500)
+    await write(story, leader)
+  })
+})
+
+it('[M2] a third peer passes the vote on, when neither the link nor a server carries the goodbye', async () => {
+  const { story, leader, others } = await gather('passed on', [2, 1])
+  const voter = others.find((tab) => tab.browser !== leader.browser) as SimTab
+  story.sim.registrar?.goDown()
+  story.cutOff(leader, [voter])
+  leader.close()
+  await story.until(() => voter.page.room.leader === voter.page.peerId, 100, 'the vote')
+})

@@ -1,0 +1,15 @@
+/** A sample of the sweeps: each story at a few instants. `npm run sweep` runs each one at each 10 ms. */
+import { expect, it } from 'vitest'
+import { isThorough } from '../thorough.js'
+import { allGoodbyes, describeGoodbye, goesOn, instants, mayStop } from './goodbyes.js'
+
+/** A prime, so that the stories take turns through all instants. */
+const every = isThorough ? 31 : instants.length
+
+it.each(allGoodbyes().map((goodbye, number) => [describeGoodbye(goodbye), goodbye, number] as const))(
+  '[M1, M2, M8] %s',
+  async (_name, goodbye, number) => {
+    for (const at of instants.filter((_, i) => (i + 37 * number) % every === 0))
+      expect((await goesOn(goodbye, at)) || mayStop(goodbye, at), `the room goes on at ${at} ms`).toBe(true)
+  },
+)
