@@ -4,17 +4,19 @@
  */
 import { membersOf, votersOf } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
+import { voteResult } from '../raft/quorum.js'
 import { elapsedAtLeast, type Instant } from '../shared/instant.js'
 import { leaveWithinMax } from '../shared/life.js'
 import type { HostContext } from './context.js'
+import { absentAfter } from './leader/candidates.js'
 import type { Leadership } from './leader/leadership.js'
 import type { Departures } from './members/departures.js'
 import type { PageConditions } from './members/page-condition.js'
 import type { PageSide } from './page/calls.js'
 
 /**
- * A peer stays for at most this many election time-outs, which follow its round trips (M5): about 5 s on
- * fast links. That covers an election, a voter that turns out to be absent, and a joint change.
+ * A peer waits for each leader for this many election time-outs, which follow its round trips (M5): about
+ * 5 s on fast links. That covers a few elections, or a voter that turns out to be absent and a joint change.
  */
 const leaveWithinElections = 16
 
@@ -28,17 +30,22 @@ export interface LeavingParts {
 export class Leaving {
   readonly #context: HostContext
   readonly #parts: LeavingParts
-  #since: Instant | null = null
+  #since: Instant
+  /** The last term with a known leader, and since when this peer has waited for that leader. */
+  #led: { readonly term: number; readonly since: Instant }
   #done: (() => void) | null = null
 
   constructor(context: HostContext, parts: LeavingParts) {
     this.#context = context
     this.#parts = parts
+    this.#since = context.now
+    this.#led = { term: 0, since: context.now }
   }
 
   /** Calls `done` once, within a turn, when the room needs this peer no more or the time is over. */
   begin(done: () => void): void {
     this.#since = this.#context.now
+    this.#led = { term: 0, since: this.#since }
     this.#done = done
     // In this order. A leader that ends the session then knows that it must not promote this peer.
     this.#parts.conditions.leave()
@@ -56,25 +63,28 @@ export class Leaving {
   #isNeeded(): boolean {
     const { raft, self, peers } = this.#context
     const { departures, leadership, page } = this.#parts
-    if (page.hasNoQuorum) return false
+    const isThere = (peerId: PeerId) =>
+      peerId === self.peerId || (peers.isReachable(peerId, absentAfter) && !departures.isGone(peerId))
+    // An election among voters that are there may just take long.
+    if (page.hasNoQuorum && voteResult(raft.configuration, isThere) !== 'won') return false
     const voters = votersOf(raft.configuration)
     if (raft.role === 'leader') {
       const isLast = voters.length === 1 && !raft.hasPendingChange && !leadership.hasSuccessor
       return !isLast || !page.isSessionClosed
     }
     if (raft.mayBeVoter) return true
-    const isThere = (peerId: PeerId) => peers.isReachable(peerId) && !departures.isGone(peerId)
+    const isListening = (peerId: PeerId) => peers.isReachable(peerId) && !departures.isGone(peerId)
     // L4: a resident may run in this peer's worker, and would end with it.
     if (voters.some((peerId) => peers.link(peerId)?.kind === 'memory' && peers.peer(peerId)?.resident)) return true
-    return membersOf(raft.configuration).includes(self.peerId) && voters.some(isThere) && !page.isSessionClosed
+    return membersOf(raft.configuration).includes(self.peerId) && voters.some(isListening) && !page.isSessionClosed
   }
 
   /** A change of members waits behind large entries, so a transfer that moves gets more time. */
   #isLate(): boolean {
-    const { now, patience, peers } = this.#context
-    const elapsed = elapsedAtLeast(this.#since ?? now, now)
-    if (elapsed >= leaveWithinMax) return true
-    if (elapsed < leaveWithinElections * patience) return false
+    const { now, patience, peers, raft } = this.#context
+    if (raft.leader !== null && raft.term !== this.#led.term) this.#led = { term: raft.term, since: now }
+    if (elapsedAtLeast(this.#since, now) >= leaveWithinMax) return true
+    if (elapsedAtLeast(this.#led.since, now) < leaveWithinElections * patience) return false
     return !peers.all().some(({ peerId }) => peers.isTransferring(peerId, patience))
   }
 }

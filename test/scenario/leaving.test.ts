@@ -36,6 +36,19 @@ it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
 )
 
 describe('[M8] leave()', () => {
+  it('stays through elections that take so long that the page reads no-quorum', async () => {
+    const { story, leader, others } = await gather('long election', [1, 1, 1])
+    // No vote is durable in time, so each election fails.
+    const disks = [...others[1].browser.disks.values()]
+    for (const { condition } of disks) condition.writeMs = 1_000
+    leader.crash()
+    await story.until(() => others[0].page.room.status === 'no-quorum')
+    const left = others[0].page.room.leave()
+    for (const { condition } of disks) condition.writeMs = 1
+    await story.settle(left)
+    await write(story, others[1])
+  })
+
   it('of two peers one after the other: the last one opens the room alone, and writes at once', async () => {
     const { story, leader, others } = await gather('in turn', [1, 1])
     for (const tab of [leader, others[0]]) await story.settle(tab.page.room.leave(), 500)

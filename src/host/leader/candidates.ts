@@ -28,7 +28,7 @@ const keeperHearsWithin = 1_000
  * A mute member counts as absent if it has also sent nothing for this long, ms. Rounds alone mislead:
  * a busy leader begins many within one round trip. Peers ping each other every second.
  */
-const absentAfter = 1_500
+export const absentAfter = 1_500
 
 interface Admission {
   readonly learnerOnly: boolean
