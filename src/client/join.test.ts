@@ -81,6 +81,17 @@ describe("join() while the page's peer says goodbye", () => {
     expect(ports.map(({ isClosed }) => isClosed)).toEqual([true, false])
   })
 
+  it('says why it waits if the old one needs long', async () => {
+    const first = await join('slow', options)
+    void first.leave()
+    await quiet()
+    const onWaiting = vi.fn()
+    const joining = join('slow', { ...options, onWaiting })
+    await vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith({ reason: 'loading', missing: [] }), 20_000)
+    await ports[0]?.answer('leave', null)
+    expect((await joining).status).toBe('ready')
+  })
+
   it('can have other options, since a leaving peer contradicts nothing', async () => {
     const first = await join('two', options)
     void first.leave()

@@ -114,7 +114,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     })
     // The leaving peer may be the only one that has the room, and it uses the identity of this tab.
     // So the new peer starts after it.
-    const opened = leaving ? leaving.then(() => peer.open()) : peer.open()
+    const opened = leaving ? peer.openAfter(leaving) : peer.open()
     const entry = { joining, peer, opened }
     shared.set(name, entry)
     opened.catch(() => {})

@@ -1207,9 +1207,9 @@ const pairs: readonly Mutant[] = [
 
 const promises: readonly Mutant[] = [
   {
-    name: 'the configuration changes while a vote is promised',
+    name: 'the voters change while a vote is promised',
     file: 'proposal.ts',
-    find: "if (state.promise !== null) return 'promised'",
+    find: "if (state.promise !== null && !isPairWith(next, state.peerId, state.promise.to)) return 'promised'",
     replace: '',
     cites: ['M2'],
   },
@@ -1251,21 +1251,21 @@ const promises: readonly Mutant[] = [
   {
     name: 'a vote is promised with three voters',
     file: 'promise.ts',
-    find: 'if (!isPairWith(configurationOf(log), peerId, to)) return false',
-    replace: '',
+    find: 'isPairWith(configuration, peerId, to)',
+    replace: 'configuration.voters.includes(to)',
     cites: ['M2'],
   },
   {
     name: 'a vote is promised before the configuration is committed',
     file: 'promise.ts',
-    find: 'hasPendingChange(log) || ',
-    replace: '',
+    find: 'possibleConfigurations(log).every',
+    replace: 'possibleConfigurations(log).slice(-1).every',
     cites: ['M2'],
   },
   {
     name: "a vote is promised before the term's first commit",
     file: 'promise.ts',
-    find: ' || !hasCommittedInTerm(state)',
+    find: 'if (!hasCommittedInTerm(state)) return false',
     replace: '',
     cites: ['M2'],
   },

@@ -4,6 +4,7 @@
  */
 import { votersWanted } from '../../src/host/leader/voters.js'
 import { votersMax } from '../../src/machine/settings.js'
+import { leaveWithinMax } from '../../src/shared/life.js'
 import { fairWeather } from '../../src/simulation/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from '../scenario/story.js'
@@ -180,7 +181,7 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
   story.isBusy = false
   await story.until(
     () => [...story.leaves.values()].every((leave) => leave.at !== null),
-    2 * worksWithin,
+    leaveWithinMax + 1_000,
     'the end of leave()',
   )
 

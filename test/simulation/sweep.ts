@@ -1,7 +1,7 @@
 /** `npm run sweep`: each story of `goodbyes.ts` at each instant, and the instants at which the room is stuck. */
 import process from 'node:process'
 import { readOptions } from '../../scripts/command-line.js'
-import { allGoodbyes, describeGoodbye, goesOn, instants } from './goodbyes.js'
+import { allGoodbyes, describeGoodbye, goesOn, instants, mayStop } from './goodbyes.js'
 
 const usage = `npm run sweep                                      all stories at each 10 ms
 npm run sweep -- --only 'close during join'        the stories whose names match this regular expression
@@ -29,6 +29,10 @@ for (const [number, goodbye] of stories.entries()) {
     }
   }
   if (stuck.length > 0) console.log(`${name}: stuck at ${stuck.length} of ${tried.length} instants: ${stuck.join(' ')}`)
+  if (stuck.some((at) => !mayStop(goodbye, at))) {
+    console.log(`FAILED ${name}: the docs promise that the room goes on`)
+    process.exitCode = 1
+  }
   const kind = `${goodbye.how} during ${goodbye.during}`
   const total = totals.get(kind) ?? { runs: 0, stuck: 0 }
   totals.set(kind, { runs: total.runs + tried.length, stuck: total.stuck + stuck.length })

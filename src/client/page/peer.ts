@@ -226,6 +226,14 @@ export class PagePeer implements SharedRoom {
     })
   }
 
+  /** Opens once an earlier peer of this page has left, which can take seconds (M8). `onWaiting` hears of the wait. */
+  async openAfter(left: Promise<unknown>): Promise<void> {
+    this.waiting.start(false)
+    await left
+    this.waiting.stop()
+    return this.open()
+  }
+
   onpeerchange(listener: () => void): () => void {
     this.#peerChanged.add(listener)
     return () => this.#peerChanged.delete(listener)

@@ -14,7 +14,7 @@ export interface Waiting {
    * - `no-quorum`: too few of the room's voters are online.
    * - `no-member`: this browser does not have the room, and has found no peer that has it.
    * - `unreachable`: signaling shows a peer, and no link to it comes up.
-   * - `loading`: the worker is starting, or receives the room from a member.
+   * - `loading`: the worker is starting, or receives the room from a member, or the page's last peer is leaving.
    */
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
   /** With `loading`, during a long download: its bytes, about twice a second. */
