@@ -204,6 +204,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'an owner that re-enters waits for itself',
     rule: 'API',
     surgery: { port: ownerless },
+    users: { usesLocks: true },
     within: 20,
     shows: ['liveness', 'leftovers'],
   },
