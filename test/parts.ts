@@ -63,6 +63,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/versions.spec.ts',
   'test/browser/week.spec.ts',
   'test/browser/yjs.spec.ts',
+  'test/node/threads.test.ts',
   'test/scenario/channels.test.ts',
   'test/scenario/deciding.test.ts',
   'test/scenario/handover.test.ts',

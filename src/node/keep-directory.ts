@@ -1,6 +1,7 @@
 /** A keeper's directory: which rooms it has, and how large it is. It is open for as long as the keeper runs. */
 import { readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
 import { storageFailure } from '../shared/storage-fault.js'
@@ -25,7 +26,7 @@ export class KeeperDirectory {
    */
   static async open(path: string): Promise<KeeperDirectory> {
     // Without direct links a lone page would need the server for each write.
-    if (!(await loadWebRtc()))
+    if (isMainThread && !(await loadWebRtc()))
       throw new UnsupportedError('webrtc', 'a keeper needs two more packages: run `npm install lmdb node-datachannel`')
     let directory: Directory | undefined
     try {

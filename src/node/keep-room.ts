@@ -81,7 +81,7 @@ export class KeptRoom {
 
   async #join(): Promise<void> {
     const { directory, createSocket, name, join, log } = this.#options
-    const settings: NodeSettings = { directory, webrtc: true, keeper: createSocket ? { createSocket } : {} }
+    const settings: NodeSettings = { directory, webrtc: undefined, keeper: createSocket ? { createSocket } : {} }
     let read: Promise<void> | undefined
     const rooms = createRooms({
       require: () => {},

@@ -1,4 +1,5 @@
 /** What Node gives one `PagePeer`: a worker in the same thread, a directory or memory, sockets and WebRTC. */
+import { isMainThread } from 'node:worker_threads'
 import WebSocket from 'ws'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
@@ -18,7 +19,7 @@ import { systemClock } from '../shared/system-clock.js'
 import { SocketPool } from '../signaling/socket-pool.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
-import { installWebRtc, loadWebRtc } from './webrtc.js'
+import { installWebRtc, leaveThread, loadWebRtc } from './webrtc.js'
 import { NodeWorker } from './worker.js'
 
 /** How long a server may take to confirm a close, ms. Until then the socket keeps the process alive. */
@@ -38,7 +39,7 @@ const looseClock: Clock = {
 
 const withoutRelay: Obstacle = {
   cause: 'blocked',
-  message: `this peer has no WebRTC, and the signaling server or the other peer does not relay. Allow the relay, or ${installWebRtc}`,
+  message: `this peer has no WebRTC, and the signaling server or the other peer does not relay. Allow the relay, or ${isMainThread ? installWebRtc : leaveThread}`,
 }
 
 /** The longest period of a timer in Node, ms. */
@@ -47,7 +48,7 @@ const timerMax = 2 ** 31 - 1
 export interface NodeSettings {
   /** An absolute path, or null for memory. */
   readonly directory: string | null
-  /** Undefined: if `node-datachannel` is installed. */
+  /** Undefined: if `node-datachannel` is installed, and this is the main thread. */
   readonly webrtc: boolean | undefined
   /** Set for a keeper (M7). `createSocket` reaches a server in its own process. */
   readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>>
@@ -132,6 +133,7 @@ export class NodePlatform implements PagePlatform {
     const { webrtc } = this.#settings
     const rtc = webrtc === false ? null : await loadWebRtc()
     if (rtc || (!webrtc && serverRelay)) return rtc
+    if (!isMainThread) throw new UnsupportedError('webrtc', `this peer needs WebRTC: ${leaveThread}`)
     throw new UnsupportedError('webrtc', `WebRTC in Node needs the package node-datachannel: ${installWebRtc}`)
   }
 

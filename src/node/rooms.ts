@@ -24,8 +24,8 @@ export interface NodeJoinOptions<P = Value> extends Omit<JoinOptions<P>, (typeof
    */
   directory?: string
   /**
-   * True: direct links are required, which need the package `node-datachannel`. False: the signaling
-   * server carries all frames, encrypted. Default: direct links if that package is installed.
+   * True: direct links are required, which need the package `node-datachannel` and the main thread. False:
+   * the signaling server carries all frames, encrypted. Default: direct links where they are possible.
    */
   webrtc?: boolean
 }

@@ -1,4 +1,5 @@
 /** WebRTC by the optional package `node-datachannel`, made to behave as a browser's where the mesh needs that. */
+import { isMainThread } from 'node:worker_threads'
 import type { DataChannel, PeerConnection } from 'node-datachannel'
 import type { RtcClasses } from '../network/webrtc.js'
 
@@ -7,15 +8,18 @@ type Polyfill = typeof import('node-datachannel/polyfill')
 
 /** What a user is told when WebRTC is needed and missing. */
 export const installWebRtc = 'run `npm install node-datachannel`'
+/** The same outside the main thread. The library has one state for the whole process, which a second thread would crash. */
+export const leaveThread =
+  'use the main thread or a child process, since node-datachannel is not safe in a worker thread'
 
 /** A channel closes this long after it was told to, ms, so that its last messages, such as a goodbye, arrive well before. */
 const closeAfter = 50
 
 let loading: Promise<RtcClasses | null> | undefined
 
-/** Null if the package is not installed, or has no binary for this machine. Sets no globals. */
+/** Null in a worker thread, and if the package is not installed or has no binary for this machine. Sets no globals. */
 export function loadWebRtc(): Promise<RtcClasses | null> {
-  loading ??= load()
+  loading ??= isMainThread ? load() : Promise.resolve(null)
   return loading
 }
 

@@ -7,6 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Server as HttpsServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { isMainThread } from 'node:worker_threads'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { addressKey } from './address.js'
 import type { Member } from './connection.js'
@@ -142,6 +143,11 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
     throw new TypeError(
       'keep: expected no redis, since each process would keep the same rooms: run comity keep instead',
     )
+  }
+  if (options.keep !== undefined && !isMainThread) {
+    const cause = 'a keeper in a worker thread has no WebRTC'
+    if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)
+    process.emitWarning(`comity signaling: ${cause}, so pages reach it only through the relay and within its quotas`)
   }
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
   const server = new WebSocketSignalingServer(options, ids)
