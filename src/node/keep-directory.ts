@@ -7,7 +7,7 @@ import { UnsupportedError } from '../client/errors.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
-import { placeInDirectory } from './place.js'
+import { keptKeyOf, placeInDirectory } from './place.js'
 import { loadWebRtc } from './webrtc.js'
 
 export class KeeperDirectory {
@@ -62,9 +62,8 @@ export class KeeperDirectory {
   /** Never rejects: a disk that fails this write fails the room too, and the next run writes it again. */
   async add(address: string): Promise<void> {
     if (this.has(address)) return
-    const hash = keyPartOf(address)
-    const key = ['kept', hash]
-    this.#stored.add(hash)
+    const key = keptKeyOf(address)
+    this.#stored.add(keyPartOf(address))
     await this.#directory.transact(key, (records) => records.put(key, true)).catch(() => {})
   }
 
@@ -72,7 +71,7 @@ export class KeeperDirectory {
   async discard(localName: string): Promise<void> {
     const place = await placeInDirectory(this.path, localName)
     const isUnused = (await place.identities.roomId()) === null
-    await (isUnused ? place.forget() : Promise.resolve()).finally(place.close)
+    await (isUnused ? place.forget(null) : Promise.resolve()).finally(place.close)
   }
 
   close(): Promise<void> {

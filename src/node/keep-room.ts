@@ -33,6 +33,8 @@ export class KeptRoom {
   #restart: NodeJS.Timeout | undefined
   #isStored = false
   #isClosed = false
+  #hasRead = false
+  #failure: Error | null = null
 
   constructor(options: KeptRoomOptions) {
     this.#options = options
@@ -41,6 +43,16 @@ export class KeptRoom {
   /** True once the peer has had the room. */
   get isStored(): boolean {
     return this.#isStored
+  }
+
+  /** True once the peer has read its disk, and has found that the room is not there. */
+  get isEmpty(): boolean {
+    return this.#hasRead && !this.#isStored
+  }
+
+  /** The error that has stopped the peer, until it runs again. */
+  get failure(): Error | null {
+    return this.#failure
   }
 
   /** True while the room has a leader and other members. Leaving now could leave the quorum with a silent one. */
@@ -108,6 +120,8 @@ export class KeptRoom {
     room.addEventListener('error', ({ detail }) => detail === room.error || log(`reports: ${detail.message}`))
     await read
     if (room.error) throw room.error
+    this.#hasRead = true
+    this.#failure = null
     room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
   }
 
@@ -127,9 +141,10 @@ export class KeptRoom {
     })
   }
 
-  #failed({ message }: Error): void {
+  #failed(failure: Error): void {
     if (this.#isClosed) return
-    this.#options.log(`has stopped, and starts again in ${restartAfter / 1_000} s: ${message}`)
+    this.#failure = failure
+    this.#options.log(`has stopped, and starts again in ${restartAfter / 1_000} s: ${failure.message}`)
     clearTimeout(this.#restart)
     this.#restart = setTimeout(() => void this.start().catch(() => {}), restartAfter)
   }

@@ -9,7 +9,9 @@ import {
   requireToken,
   type SignalingServerOptions,
 } from '../signaling/index.js'
-import { createSecret, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
+import { Directory } from '../storage/lmdb/directory.js'
+import { full } from '../storage/lmdb/faults.js'
+import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
 
 let directory: string
 let lines: string[]
@@ -23,6 +25,7 @@ beforeEach(() => {
 })
 
 afterEach(async () => {
+  vi.restoreAllMocks()
   for (const end of endings.reverse()) await end()
   rmSync(directory, { recursive: true })
 }, 60_000)
@@ -88,6 +91,68 @@ describe('[M7] a server that keeps rooms', () => {
     await write('minutes')
     await allClosed()
     expect([await read('minutes'), lines]).toEqual(['of minutes', []])
+  })
+
+  describe('lets no page found a stored room again', () => {
+    const forgetful = { limits: { roomLeftMs: 1, roomIdleMs: 1 } }
+    const claim = async (room: Room) => room.store.compareAndSet('winner', { revision: 0 }, room.peerId)
+
+    /** Resolves with the page's `join` once the page has heard why it waits. */
+    async function waitingFor(why: string, visit: (name: string, more: NodeJoinOptions) => Promise<Room>) {
+      const onWaiting = vi.fn()
+      const joined = visit('minutes', { onWaiting })
+      const told = { reason: 'no-member', missing: [], message: expect.stringContaining(why) }
+      const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
+      expect(await Promise.race([joined.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
+      return { joined }
+    }
+
+    it.each([
+      ['is full', 'its disk is full'],
+      ['hangs', 'has not opened it yet'],
+    ])('while its disk %s', { timeout: 120_000 }, async (fault, why) => {
+      const { visit, allClosed } = await serve({ limits: { lingerMs: 1 } }, forgetful)
+      const ann = await visit('minutes')
+      expect(await claim(ann)).toBe(true)
+      await ann.leave()
+      await allClosed()
+      let mend = () => {}
+      const mended = new Promise<void>((resolve) => {
+        mend = resolve
+      })
+      const { transact } = Directory.prototype
+      const spy = vi.spyOn(Directory.prototype, 'transact').mockImplementation(async function (
+        this: Directory,
+        ...given
+      ) {
+        if (fault === 'is full') throw full(directory)
+        await mended
+        return transact.apply(this, given)
+      })
+      const { joined } = await waitingFor(why, visit).finally(() => {
+        spy.mockRestore()
+        mend()
+      })
+      expect(await claim(await joined)).toBe(false)
+    })
+
+    it('without its secret, until forget() has deleted it', async () => {
+      const secret = await createSecret('minutes')
+      const first = await serve({ secretOf: () => ({ name: 'minutes', secret }) })
+      await first.write('minutes', { secret })
+      await first.server.close()
+      const second = await serve()
+      const stop = new AbortController()
+      const { joined } = await waitingFor('has no secret', (name, more) =>
+        second.visit(name, { ...more, secret, signal: stop.signal }),
+      )
+      stop.abort()
+      await expect(joined).rejects.toThrow()
+      await second.server.close()
+      await forget('minutes', { directory, secret, acceptDataLoss: true })
+      const third = await serve()
+      expect([third.server.metrics().keptRooms, await third.read('minutes', { secret })]).toEqual([0, undefined])
+    })
   })
 
   it('founds and stores nothing for a page with create: false', async () => {

@@ -1,4 +1,5 @@
 /** The keeper of a signaling server: it opens a room for its first page, and closes it after the last. */
+import { StorageError } from '../client/errors.js'
 import { keysOf } from '../client/secret.js'
 import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/keeping.js'
 import { KeeperDirectory } from './keep-directory.js'
@@ -8,8 +9,11 @@ import { LocalSocket, type ServerEnd } from './keep-socket.js'
 const defaultLimits: KeepLimits = { rooms: 10_000, openRooms: 500, bytes: 10 * 2 ** 30, lingerMs: 30_000 }
 /** The longest delay of a timer, ms. */
 const timerMax = 2 ** 31 - 1
-/** How long a page waits for its room to open, ms: half of the time that it has for entering. */
-const openWithin = 5_000
+/**
+ * How long pages wait for their room to open, ms. A stored room cannot be founded again, so its pages
+ * enter within one dial and hear why they wait. The founder of a new room would miss its keeper.
+ */
+const openWithin = { stored: 2_500, new: 5_000 } as const
 /** A line is logged again after this long, ms, and at most so many lines within that time. Pages choose the names. */
 const repeatAfter = 60_000
 const linesMax = 100
@@ -62,6 +66,15 @@ function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
   return limits
 }
 
+/** For pages, which must not learn the paths of the server. */
+function troubleOf(room: KeptRoom | undefined): string {
+  if (!room) return 'has no secret for it'
+  const { failure } = room
+  if (!failure) return 'has not opened it yet'
+  const isFull = failure instanceof StorageError && failure.reason === 'quota'
+  return `cannot open it: ${isFull ? 'its disk is full' : "the server's log has the cause"}`
+}
+
 class ServerKeeper implements RoomKeeper {
   readonly #directory: KeeperDirectory
   readonly #options: KeepOptions
@@ -108,6 +121,12 @@ class ServerKeeper implements RoomKeeper {
     this.#roomOf.set(page, open)
     await open.seated
     return null
+  }
+
+  objectionToFounding(address: string): string | null {
+    const room = this.#open.get(address)?.room
+    if (!this.#directory.has(address) || room?.isEmpty) return null
+    return `the server's keeper has this room, and ${troubleOf(room)}`
   }
 
   leave(page: object): void {
@@ -158,7 +177,7 @@ class ServerKeeper implements RoomKeeper {
     return null
   }
 
-  /** A page must not enter a stored room without its keeper, or it would found that room again. */
+  /** The page of a stored room dials again until its keeper has a place. */
   #decline(address: string, obstacle: string | null, isOfLimit: boolean): string | null {
     this.#declined += 1
     const refuses = isOfLimit && this.#directory.has(address)
@@ -188,11 +207,12 @@ class ServerKeeper implements RoomKeeper {
       log: (text) => this.#log(address, text),
       onStored: () => void this.#directory.add(address),
     })
+    const within = this.#directory.has(address) ? openWithin.stored : openWithin.new
     const seated = new Promise<void>((resolve) => {
       const timer = setTimeout(() => {
-        this.#log(address, `did not open within ${openWithin} ms, so its pages go ahead`)
+        this.#log(address, `did not open within ${within} ms, so its pages are let in without it`)
         resolve()
-      }, openWithin).unref()
+      }, within).unref()
       const end = (): void => {
         look = () => {}
         clearTimeout(timer)

@@ -5,6 +5,7 @@ import type { Merges } from '../host/carry/records.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { inUse } from '../storage/lmdb/faults.js'
 import { LmdbIdentities } from '../storage/lmdb/identities.js'
+import { type Key, keyPartOf } from '../storage/lmdb/records.js'
 import { LmdbVariables } from '../storage/lmdb/variables.js'
 import { MemoryIdentities } from '../storage/memory-identities.js'
 import { MemoryVariables } from '../storage/memory-variables.js'
@@ -23,8 +24,13 @@ export interface Place extends Omit<TabStorage, 'claim' | 'browserId'> {
 }
 
 export interface StoredPlace extends Place {
-  /** Deletes all that the directory has of the room. */
-  forget(): Promise<void>
+  /** Deletes all that the directory has of the room. `address` is the name by which a keeper may have listed it. */
+  forget(address: string | null): Promise<void>
+}
+
+/** The key that lists a room as kept. `address` is the name by which servers know the room. */
+export function keptKeyOf(address: string): Key {
+  return ['kept', keyPartOf(address)]
 }
 
 /** The rooms that this process has open, each as the JSON of its directory and its local name. */
@@ -69,7 +75,11 @@ function placeOf(directory: Directory, room: string, leftovers: Place['leftovers
     variables: new LmdbVariables(directory, room),
     leftovers,
     notes,
-    forget: () => identities.forgetRoom(),
+    forget: async (address) => {
+      await identities.forgetRoom()
+      const key = address !== null && keptKeyOf(address)
+      if (key) await directory.transact(key, (records) => records.delete(key))
+    },
     close: async () => {
       taken.delete(id)
       // The page stores its leftovers and its note right after it has closed its worker.

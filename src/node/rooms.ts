@@ -57,7 +57,7 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
         require: () => {},
         keysOf,
         createPeer: (joining, onClosed) => new NodePeer({ ...joining, ...more }, new NodePlatform(settings), onClosed),
-        forgetRoom: (joining) => forgetIn(settings, localNameOf(joining)),
+        forgetRoom: (joining) => forgetIn(settings, joining),
       })
     pages.set(key, page)
     return page
@@ -91,11 +91,11 @@ function pathOf(directory: unknown): string {
   )
 }
 
-async function forgetIn({ directory }: NodeSettings, room: string): Promise<void> {
+async function forgetIn({ directory }: NodeSettings, joining: Joining): Promise<void> {
   if (directory === null) return
   try {
-    const place = await placeInDirectory(directory, room)
-    await place.forget().finally(place.close)
+    const place = await placeInDirectory(directory, localNameOf(joining))
+    await place.forget(joining.keys?.address ?? joining.room).finally(place.close)
   } catch (error) {
     throw errorOf(storageFailure(error, 'the room could not be deleted'))
   }

@@ -102,6 +102,8 @@ export class Channel {
   #tellsForgotten = false
   /** The `register` that is under way, also while the server makes it wait. */
   #asked: { existing: boolean } | null = null
+  /** Why the server last made a founding wait, if it said so. */
+  #objection: string | undefined
 
   constructor(
     url: string,
@@ -163,6 +165,11 @@ export class Channel {
 
   get registering(): boolean {
     return this.#asked !== null
+  }
+
+  /** Why this server lets no page found the room, while it is reached. */
+  get objection(): string | undefined {
+    return this.registering ? this.#objection : undefined
   }
 
   /** The STUN and TURN servers that this server named last. They outlive the socket. */
@@ -360,6 +367,7 @@ export class Channel {
     switch (message.type) {
       case 'registered':
         this.#endWait()
+        this.#objection = undefined
         this.#heldId = message.roomId
         this.#listener.registration()
         break
@@ -368,6 +376,7 @@ export class Channel {
         this.#listener.registration()
         break
       case 'wait':
+        this.#objection = message.message
         this.#cancelWait = this.#platform.setTimer(() => {
           this.#endWait()
           this.#listener.registration()

@@ -180,6 +180,11 @@ export class SignalingClient {
     return this.#channels.flatMap((channel) => channel.iceServers)
   }
 
+  /** Why a server does not let this peer found the room, if one has said so. */
+  get objection(): string | undefined {
+    return this.#channels.find(({ objection }) => objection)?.objection
+  }
+
   /** The routes to each peer that a server relays to. */
   get routes(): ReadonlyMap<string, readonly string[]> {
     const routes = new Map<string, string[]>()

@@ -36,6 +36,8 @@ export interface KeepMetrics {
 export interface RoomKeeper {
   /** Resolves with null when the page may be answered, or with the reason why it has to be refused. */
   enter(page: object, room: string): Promise<string | null>
+  /** Why no page may found this room, as a sentence for the page. Null unless the keeper has the room. */
+  objectionToFounding(room: string): string | null
   /** The page's connection has ended. */
   leave(page: object): void
   metrics(): KeepMetrics

@@ -156,7 +156,12 @@ const serverMessageSchema = v.variant('type', [
    * The answer to a `register` of a new id while the server settles. The client may ask again after
    * `ms`.
    */
-  v.object({ type: v.literal('wait'), ms: v.pipe(v.number(), v.minValue(0), v.maxValue(waitMsMax)) }),
+  v.object({
+    type: v.literal('wait'),
+    ms: v.pipe(v.number(), v.minValue(0), v.maxValue(waitMsMax)),
+    /** Set if the server's keeper has the room and cannot open it: a sentence that says why. */
+    message: v.optional(v.pipe(v.string(), v.maxLength(messageLengthMax))),
+  }),
   /** Sent again for a known peer that has come back on a new connection. */
   v.object({ type: v.literal('peer-entered'), ...peerSchema.entries }),
   v.object({ type: v.literal('peer-left'), peerId: idSchema }),

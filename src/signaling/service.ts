@@ -29,6 +29,8 @@ const congestionPauseMs = 10
 /** Connections that are pinged together, and the pause after them, ms. A batch takes about 1 ms. */
 const pingBatchMin = 32
 const pingPauseMs = 10
+/** A page that may not found a stored room asks again after this long, ms, so that it hears the present reason. */
+const foundAgainAfter = 2_000
 
 /** Why a connection is closed at once, before it has sent anything. */
 export interface TurningAway {
@@ -202,11 +204,18 @@ export class SignalingService implements ConnectionListener {
 
   message(connection: Connection, member: Member, message: SeatedMessage): void {
     this.#waitIfCongested(connection)
-    if (message.type === 'register') this.#backend.register(member, message)
+    if (message.type === 'register') this.#register(member, message)
     else if (this.#backend.signal(member, message.to, message.data)) this.#signals += 1
     // A peer may leave while a signal to it is on its way. That is not the sender's fault, and the
     // sender hears `peer-left` anyway.
     else this.#undeliverable += 1
+  }
+
+  /** A stored room is not founded again, also while its keeper cannot open it. Its members may still meet (M7). */
+  #register(member: Member, request: Extract<SeatedMessage, { type: 'register' }>): void {
+    const message = request.existing ? null : this.keeper?.objectionToFounding(member.room)
+    if (message) member.connection.send({ type: 'wait', ms: foundAgainAfter, message })
+    else this.#backend.register(member, request)
   }
 
   /** A packet is dropped only together with one of the two connections, so both ends learn of it. */

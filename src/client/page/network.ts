@@ -132,14 +132,15 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers'> {
+  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers' | 'objection'> {
     const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     // A peer behind a silent connection counts as absent, until new attempts show that it is there.
     const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
     const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
     const shown = this.#shown()
-    return { shown, dialing, obstacle, keepers: shown.filter((peerId) => isKeeperId(this.#visible.get(peerId))) }
+    const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
+    return { shown, dialing, obstacle, keepers, objection: this.#signaling?.objection }
   }
 
   /**

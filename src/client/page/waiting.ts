@@ -23,6 +23,7 @@ export interface Waiting {
   readonly missing: readonly string[]
   /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
   readonly cause?: ConnectionReason
+  /** Also set with `no-member`, if the server's keeper has the room and cannot open it. */
   readonly message?: string
 }
 
@@ -37,6 +38,8 @@ export interface Surroundings {
   readonly obstacle?: Obstacle | undefined
   /** Those of `shown` that are keepers. */
   readonly keepers?: readonly string[]
+  /** Why a signaling server does not let this page found the room. */
+  readonly objection?: string | undefined
 }
 
 export interface WaitWatchOptions {
@@ -170,7 +173,8 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [] }: Surroundings): Waiting {
+  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [], objection }: Surroundings): Waiting {
+    if (objection) return { reason: 'no-member', missing: [], message: objection }
     const { status, clock } = this.#options.connection
     if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
