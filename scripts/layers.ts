@@ -95,6 +95,7 @@ export const layers: readonly Layer[] = [
     may: [
       'raft/configuration.ts',
       'machine/instruction.ts',
+      'machine/token-base.ts',
       'host/failure.ts',
       'host/variables/variables.ts',
       'shared/**',

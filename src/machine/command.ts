@@ -130,8 +130,8 @@ export type Instruction =
       /** The state that the peer declares at first, encoded, or null. */
       readonly state: Uint8Array | null
       /**
-       * The highest token that this browser knows from histories that have ended. Later grants get
-       * higher tokens (T1).
+       * Later grants get tokens above this plus `tokensMargin`, also if the `open` is repeated or
+       * refused. 0 raises nothing (T1).
        */
       readonly tokenFloor: number
     }

@@ -10,12 +10,6 @@ import { settingsSchema } from './settings-schema.js'
 import { tokenBaseMax } from './token-base.js'
 import { versionNeeded } from './version.js'
 
-/**
- * The base of the tokens grows by this much for each second between two foundings (T1). So a room
- * that is founded a second later starts above about a million grants of the earlier one.
- */
-export const tokensPerSecond = 2 ** 20
-
 /** Far above any version that will exist, and low enough to calculate with. */
 const raised = v.pipe(positive, v.minValue(2), v.maxValue(2 ** 20))
 

@@ -3,20 +3,14 @@ import { assert, unreachable } from '../shared/assert.js'
 import type { Instruction } from './command.js'
 import { counter } from './counter/counter.js'
 import { fireDue } from './deadlines.js'
-import { decodeInstruction, tokensPerSecond } from './instruction.js'
+import { decodeInstruction } from './instruction.js'
 import type { Applied } from './outcome.js'
 import { followStore, holdsFence, waitsOutside } from './registry.js'
 import { close, expire, numbered, open } from './session/apply.js'
 import type { Context, MachineState } from './state.js'
 import { beginOrigins, originsSince } from './store/origins.js'
-import { raiseTokenBase } from './token-base.js'
+import { raiseTokenBase, tokensMargin, tokensPerSecond } from './token-base.js'
 import { machineVersion, NewerMachineError } from './version.js'
-
-/**
- * An upper bound for the tokens that another history has given before it hears of this one. An
- * entry uses one or two tokens, and a room writes some thousand entries a second.
- */
-const tokensMargin = 2 ** 32
 
 export { createMachine } from './create.js'
 export { decodeMachine, encodeMachine } from './snapshot.js'
@@ -145,8 +139,8 @@ function fork({ state, index }: Context, { seconds }: Extract<Instruction, { typ
 }
 
 /**
- * A peer has come over from a history that ended, and that may have given higher tokens than the
- * peer knows of. If they could reach those of this history, its tokens rise above them (T1, N2).
+ * A peer has come over from a history that ended, or the leader's clock has moved on. The base rises
+ * to the floor plus the margin, unless the tokens are above that (T1, N2).
  */
 function raiseTokens({ state, index }: Context, floor: number): void {
   if (floor > 0 && floor + tokensMargin >= state.tokenBase + index) raiseTokenBase(state, floor + tokensMargin)

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import type { Waiting } from '../client/page/waiting.js'
+import { createFence } from '../client/store/fence.js'
 import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, forget, type NodeJoinOptions, type Room } from './index.js'
@@ -54,6 +55,22 @@ it('keeps its identity, its keys, and a variable that was set in its last moment
   await second.variable('note').loaded
   expect(second.peerId).toBe(first.peerId)
   expect([(await second.store.get('key'))?.value, second.variable('note').current]).toEqual([1, 'last words'])
+})
+
+it('[T1] gives peers that are never online together tokens that a fence admits', async () => {
+  const [ann, bob] = [temporaryPath(), temporaryPath()]
+  const fence = createFence()
+  const saved: string[] = []
+  for (const directory of [ann, bob, ann, bob]) {
+    // A new server knows no room, as after a night.
+    const room = await enter({ directory, signaling: (await serve()).url, webrtc: false })
+    const lock = await room.locks.acquire('report')
+    fence.admit(lock.name, lock.token)
+    saved.push(directory)
+    await lock.release()
+    await room.leave()
+  }
+  expect(saved).toEqual([ann, bob, ann, bob])
 })
 
 it('[K11] keeps a private room apart from the open one, and forgets only the one that is named', async () => {

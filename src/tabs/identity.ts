@@ -2,7 +2,8 @@
 
 import type { Successor } from '../host/page/protocol.js'
 import type { Instruction, RoomSettings } from '../machine/command.js'
-import { encodeInstruction, tokensPerSecond } from '../machine/instruction.js'
+import { encodeInstruction } from '../machine/instruction.js'
+import { baseAt } from '../machine/token-base.js'
 import type { Entry, PeerId } from '../raft/entry.js'
 import type { Clock } from '../shared/instant.js'
 import {
@@ -330,7 +331,7 @@ function foundingGroup(
     incarnations: { [peerId]: storage.incarnation },
   }
   const settings: RoomSettings = inMemory ? { ...chosen, storage: 'memory' } : chosen
-  const tokenBase = Math.floor(clock.now().wall / 1000) * tokensPerSecond
+  const tokenBase = baseAt(clock.now().wall)
   const instructions: Instruction[] = [{ type: 'found', roomId, tokenBase, settings }]
   if (machineVersion > 1) instructions.push({ type: 'raise', version: machineVersion })
   const commands = instructions.map(

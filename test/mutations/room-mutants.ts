@@ -36,6 +36,7 @@ const idleHolding = (file: string, title: string): Where => ({
   tests: { files: ['test/scenario/idle-holding.test.ts'], title },
 })
 const foundedAnew = (file: string): Where => ({ file, tests: { files: ['test/scenario/founded-anew.test.ts'] } })
+const ofTokens = (file: string): Where => ({ file, tests: { files: ['test/scenario/tokens.test.ts'] } })
 const recovery: Where = { file: 'host/history/recover.ts', tests: { files: ['test/scenario/recovery.test.ts'] } }
 const relays: Where = { file: 'network/peer-relay.ts', tests: { files: ['src/network/peer-relay.test.ts'] } }
 const carried: Where = { ...relays, file: 'network/peer-relay-link.ts' }
@@ -846,8 +847,28 @@ const tokens: readonly RoomMutant[] = [
     cites: ['T1', 'N2'],
   },
   {
-    file: 'host/history-actions.ts',
-    tests: meeting,
+    ...ofTokens('host/leader/leadership.ts'),
+    name: 'tokens keep the base of their founding',
+    find: 'this.#tokens.before(read)',
+    replace: '',
+    cites: ['T1'],
+  },
+  {
+    ...ofTokens('host/leader/token-clock.ts'),
+    name: 'the entry that raises the tokens ends what is due',
+    find: 'raft.propose(raft.lastTime, [open])',
+    replace: 'raft.propose((this.#context as HostContext).clusterTime, [open])',
+    cites: ['T1', 'C1'],
+  },
+  {
+    ...ofTokens('host/page/session.ts'),
+    name: 'a merge puts the tokens an hour ahead of the clock',
+    find: 'floorFor(tokenFloor + tokensUnseen)',
+    replace: 'tokenFloor',
+    cites: ['T1', 'N2'],
+  },
+  {
+    ...ofTokens('host/history-actions.ts'),
     name: 'a peer that resets does not bring the highest token that it knows',
     find: 'const tokenFloor = Math.max(options.tokenFloor, tokenBase + appliedIndex)',
     replace: 'const tokenFloor = 0 * (tokenBase + appliedIndex)',

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { baseAt, tokensPerSecond } from '../../src/machine/token-base.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, accepted, allInOne, get, lease, lineageOf, lineagesOf, resetsOf, set } from './apart.js'
 import { Story, withLease } from './story.js'
@@ -42,6 +43,7 @@ async function orphans(name: string, count: number) {
 describe('[N1] [N2] the room that goes on ends for good', () => {
   it('[T1] a peer that came over to it reports that it finds no member and may found the room again; the founder that returns is the older room', async () => {
     const { story, elder, younger, lock, resets } = await orphans('gone for good', 1)
+    const endedAt = elder.browser.clock.now.wall
     const [tab] = younger
     const { room } = tab.page
     expect(resets[0]).toMatchObject([{ lost: { store: [{ key: 'of', value: 'younger' }] } }])
@@ -54,9 +56,8 @@ describe('[N1] [N2] the room that goes on ends for good', () => {
     expect(await get(story, tab, 'of')).toBe('younger')
     await set(story, tab, 'anew', 'written')
     const next = await story.acquire(tab, 'doc')
-    // The older room raises its tokens by 2^32 for peers that come over to it, and may have granted
-    // such tokens since. This browser knows none of them.
-    expect(next.token).toBeGreaterThan(lock.token + 2 ** 33)
+    // The older room may have granted tokens until its end. This browser knows none of them.
+    expect(next.token).toBeGreaterThan(Math.max(lock.token, baseAt(endedAt) + 2 ** 16))
     elder.reload()
     await allInOne(story, [elder, tab])
     expect([await get(story, tab, 'of'), await get(story, tab, 'anew')]).toEqual(['elder', 'written'])
@@ -66,6 +67,16 @@ describe('[N1] [N2] the room that goes on ends for good', () => {
       lost: { store: [{ key: 'of' }, { key: 'anew', value: 'written' }] },
     })
     expect((await story.acquire(elder, 'doc')).token).toBeGreaterThan(next.token)
+  })
+
+  it('[T1] a peer whose clock was set back founds it again above the tokens that it knows', async () => {
+    const { story, younger, lock } = await orphans('set back', 1)
+    const [tab] = younger
+    tab.browser.clock.stepWall(-3_600_000)
+    await story.until(() => tab.page.room.status === 'no-quorum', 2 * unheard, 'no-quorum')
+    await story.settle(tab.page.room.recover(accepted))
+    expect((await story.acquire(tab, 'doc')).token).toBeGreaterThan(lock.token)
+    expect(story.hostOf(tab).host.machine.foundedAt).toBeGreaterThan(lock.token / tokensPerSecond)
   })
 
   it('a reload stays in the room that was founded again, and a new tab of the browser finds it', async () => {

@@ -38,7 +38,8 @@ describe('deadlines in the machine', () => {
     expect(story.now - grantedAt).toBeGreaterThan(7_900)
     expect(story.now - grantedAt).toBeLessThan(8_300)
     await story.pass(1_000)
-    expect(lastIndex(story, first)).toBe(index + 1)
+    // The other entry raises the tokens (T1).
+    expect(lastIndex(story, first)).toBe(index + 2)
   })
 
   it('[C1] are kept by the next leader when the one that granted the lock is gone', async () => {
@@ -225,7 +226,8 @@ it.each([
   const before = host.status.lastIndex
   void lock.release()
   await story.until(() => next.at !== null, 1_000, 'the next grant')
-  expect(host.status.lastIndex - before).toBe(1)
+  // The other entry raises the tokens (T1), in the same message.
+  expect(host.status.lastIndex - before).toBe(2)
   expect(next.value?.token).toBeGreaterThan(lock.token)
 })
 

@@ -4,9 +4,9 @@
  * class carries out what follows.
  */
 import type { RoomSettings } from '../../machine/command.js'
-import { encodeInstruction, tokensPerSecond } from '../../machine/instruction.js'
+import { encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
-import { tokenBaseMax } from '../../machine/token-base.js'
+import { baseAt, tokenBaseMax, tokensPerSecond } from '../../machine/token-base.js'
 import { noEntry } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -30,10 +30,11 @@ const expectedWithin = 3_000
 const successorWithin = 10_000
 
 /**
- * Added to the highest known token when a room is founded anew (T1). It is twice what a merge adds,
- * since one may have happened unseen before the old room was gone.
+ * Added to the highest known token when a room is founded anew (T1). It is more than a merge adds,
+ * since one may have happened unseen before the old room was gone. As a second of the founding's
+ * time it also makes the old room the elder (N2).
  */
-const tokensBeyond = 2 ** 33
+const tokensBeyond = tokensPerSecond
 
 /** The history that this peer belonged to has ended for it. */
 export interface Ending {
@@ -207,7 +208,7 @@ export class OwnHistory {
     const lineage = { roomId, epoch: epoch + 1, forkId, foundation }
     this.#forking = { lineage, index: foundation.index }
     this.#options.actions.keep(lineage, true)
-    const seconds = Math.floor(now.wall / 1_000)
+    const seconds = Math.floor(baseAt(now.wall) / tokensPerSecond)
     raft.propose(clusterTime, [encodeInstruction({ type: 'fork', epoch: epoch + 1, forkId, seconds, members })])
   }
 
@@ -223,8 +224,7 @@ export class OwnHistory {
     const { index } = raft.found(term, self.incarnation)
     this.#forking = { lineage, index }
     actions.keep(lineage, true)
-    const bySeconds = Math.floor(now.wall / 1_000) * tokensPerSecond
-    const tokenBase = Math.min(tokenBaseMax, Math.max(bySeconds, tokenFloor > 0 ? tokenFloor + tokensBeyond : 0))
+    const tokenBase = Math.min(tokenBaseMax, Math.max(baseAt(now.wall), tokenFloor > 0 ? tokenFloor + tokensBeyond : 0))
     // C1: the new room has its own time.
     actions.timeBegins()
     raft.propose(0, [encodeInstruction({ type: 'found', roomId: lineage.roomId, tokenBase, settings })])

@@ -25,6 +25,7 @@ import { MachineUpgrade } from './machine-upgrade.js'
 import { QuorumCheck } from './quorum-check.js'
 import { SessionLeases, startRound } from './session-leases.js'
 import { readSubmission } from './submissions.js'
+import { TokenClock } from './token-clock.js'
 import { type Candidate, nextConfiguration } from './voters.js'
 
 /** What a leader needs from its host. */
@@ -54,6 +55,7 @@ export class Leadership {
   /** When this leader last removed a silent voter (M3). Its election counts as such a time. */
   #silenceActedAt: Instant
   readonly #upgrade: MachineUpgrade
+  readonly #tokens: TokenClock
   /**
    * The index of the last `tick` entry. Until it is applied the machine's deadlines are outdated.
    */
@@ -75,6 +77,7 @@ export class Leadership {
     this.leases = new SessionLeases(context)
     this.#check = new QuorumCheck(context.self.peerId)
     this.#upgrade = new MachineUpgrade(context)
+    this.#tokens = new TokenClock(context)
   }
 
   get leading(): boolean {
@@ -165,6 +168,7 @@ export class Leadership {
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
     }
+    this.#tokens.before(read)
     const bytes = read.map((one) => one.bytes)
     const result = raft.propose(clusterTime, bytes, proposer)
     if (!result.accepted) return false

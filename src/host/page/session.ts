@@ -8,6 +8,7 @@ import { encodeInstruction } from '../../machine/instruction.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
 import { traitsOf } from '../../machine/registry.js'
 import { type SessionView, storedAnswer } from '../../machine/session/view.js'
+import { floorFor } from '../../machine/token-base.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
@@ -45,6 +46,11 @@ const retryAfter = 500
 const retryLargeAfter = 35_000
 /** A voter that was not heard for this long counts as missing, ms. The same as in `status.ts`. */
 const missingAfter = 1_500
+/**
+ * Added to the highest token of an ended history, for grants that this peer has not seen (T1). It
+ * amounts to 62 ms of wall time: a room that ran further ahead would be above later foundings.
+ */
+const tokensUnseen = 2 ** 16
 const nothing = new Uint8Array()
 
 interface Pending {
@@ -417,6 +423,7 @@ export class OwnSession {
 
   #openInstruction(): Uint8Array {
     const { self } = this.#context
+    const { tokenFloor } = this.#options
     const open: Instruction = {
       type: 'open',
       peerId: self.peerId,
@@ -424,7 +431,7 @@ export class OwnSession {
       attempt: this.#attempt,
       browserId: self.browserId,
       state: this.#options.state,
-      tokenFloor: this.#options.tokenFloor,
+      tokenFloor: tokenFloor > 0 ? floorFor(tokenFloor + tokensUnseen) : 0,
     }
     return encodeInstruction(open)
   }
