@@ -73,6 +73,6 @@ export interface RedisOptions {
   readonly url: string
   /** The start of all keys and channels. Processes with the same prefix are one server. Default: `comity`. */
   readonly prefix?: string
-  /** Called with the reason when the server loses Redis or the reason changes, and with null when Redis is back. */
+  /** Called with the reason when Redis is lost or out of memory, or the reason changes, and with null when Redis is back. */
   readonly onStatus?: (problem: string | null) => void
 }

@@ -53,13 +53,15 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
   async open(): Promise<void> {
     const session: RedisSession = new RedisSession(this.#options, {
       message: (bytes) => rooms.receive(bytes),
+      renewed: () => this.#rooms === rooms && this.#report(session.problem),
       ended: (error) => this.#onLost(error),
     })
-    const rooms = new RedisRooms(session, this.#listener, this.#options.limits)
+    const rooms: RedisRooms<M> = new RedisRooms(session, this.#listener, this.#options.limits)
     this.#session = session
     await session.open(this.#previous)
     this.#previous = session.id
     this.#rooms = rooms
+    this.#report(session.problem)
   }
 
   enter(member: M, lastServerId: string | undefined): void {
@@ -113,11 +115,7 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
 
   #redial({ message }: RedisError): void {
     if (this.#isClosed) return
-    const dial = (): void =>
-      void this.open().then(
-        () => this.#report(null),
-        (error: RedisError) => this.#redial(error),
-      )
+    const dial = (): void => void this.open().catch((error: RedisError) => this.#redial(error))
     this.#redialTimer = setTimeout(dial, redialMs)
     this.#report(message)
   }

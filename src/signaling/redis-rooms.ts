@@ -147,7 +147,9 @@ export class RedisRooms<M extends BackendMember> {
         this.#onEntered(event)
         break
       case 'refused':
-        if (asker) this.#refuse(asker, event.reason, refusalMessage(event.reason, this.#limits))
+        if (!asker) break
+        if (event.reason === 'out-of-memory') this.#refuse(asker, 'server-full', "the server's Redis is out of memory")
+        else this.#refuse(asker, event.reason, refusalMessage(event.reason, this.#limits))
         break
       case 'wait':
         if (asker) this.#listener.tell(asker.member, { type: 'wait', ms: event.ms })

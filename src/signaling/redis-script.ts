@@ -26,7 +26,7 @@ export interface Seat {
 export type ScriptCall =
   /** Returns the `serverId`. The given one is taken if a new life begins. `previous`: this process's id before. */
   | { call: 'open'; runId: string; serverId: string; previous: string | undefined }
-  /** Returns 1 if more has expired than one call removes. */
+  /** Returns a `Renewal`. */
   | { call: 'renew' }
   | { call: 'close' }
   | { call: 'enter'; room: Encoded; seat: Seat; fromOtherLife: boolean }
@@ -35,10 +35,13 @@ export type ScriptCall =
   /** Forgets the room's id if its time is over. */
   | { call: 'look'; room: Encoded }
 
+/** Each is 1 or 0: whether more has expired than one call removes, and whether Redis is above its `maxmemory`. */
+export type Renewal = readonly [hasMore: number, isFull: number]
+
 /** `forgetInMs`: when the room's id is to be forgotten. Absent while the room has a holder, or no id. */
 export type RoomEvent = { room: Encoded; forgetInMs?: number } & (
   | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded }
-  | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' }
+  | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' }
   | { type: 'registered'; id: string; roomId: Encoded; isNew: boolean }
   | { type: 'wait'; id: string; ms: number }
   | { type: 'left'; seat: Seat }
@@ -55,8 +58,13 @@ export const expiredReply = 'EXPIRED'
 /** The most members, and rooms, that one call removes: a few ms of Redis's time. */
 const batchMax = 200
 
-/** `ARGV`: the call, the settings (both JSON), the id of the calling process, and in tests the time. */
-export const script = `#!lua
+/**
+ * `ARGV`: the call, the settings (both JSON), the id of the calling process, and in tests the time.
+ *
+ * It has no `#!lua` line. With that line a Redis above its `maxmemory` refuses the whole script, and with the flag
+ * `allow-oom` the script would not learn of the limit.
+ */
+export const script = `
 local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart
 local rooms = KEYS[2]     -- hash: name -> JSON of { seats, roomId, forgetAt, settledAt }
 local vacant = KEYS[3]    -- sorted set: rooms with an id and without members, by forgetAt
@@ -66,6 +74,11 @@ local seats = KEYS[6]     -- sorted set, by text: "SEAT_ID ROOM"
 local request, settings, caller = cjson.decode(ARGV[1]), cjson.decode(ARGV[2]), ARGV[3]
 local clock = redis.call('TIME')
 local now = tonumber(ARGV[4]) or clock[1] * 1000 + math.floor(clock[2] / 1000)
+
+-- Neither write changes anything. Above its maxmemory Redis refuses the first, since a ZADD may take memory. It always
+-- takes the second, and after one write it lets a script run to its end.
+local isFull = type(redis.pcall('ZADD', processes, 'XX', 0, '')) == 'table'
+redis.call('ZREM', processes, '')
 
 local function publish(process, room, event)
   event.room = room.name
@@ -184,11 +197,11 @@ function calls.renew()
       redis.call('ZREM', seats, entry)
     end
     if #entries < ${batchMax} then redis.call('ZREM', ended, process) end
-    return 1
+    return { 1, isFull and 1 or 0 }
   end
   local names = redis.call('ZRANGE', vacant, '-inf', now, 'BYSCORE', 'LIMIT', 0, ${batchMax})
   for _, name in ipairs(names) do drop(name) end
-  return #names == ${batchMax} and 1 or 0
+  return { #names == ${batchMax} and 1 or 0, isFull and 1 or 0 }
 end
 
 function calls.close()
@@ -201,7 +214,9 @@ function calls.enter()
   local reason
   if replaced then reason = keepsOut(room, replaced, seat) and 'replaced'
   elseif #room.seats >= settings.peersPerRoom then reason = 'room-full'
-  elseif #room.seats == 0 and not room.roomId then reason = not makeSpace() and 'server-full' end
+  elseif #room.seats == 0 and not room.roomId then
+    reason = isFull and 'out-of-memory' or not makeSpace() and 'server-full'
+  end
   if reason then return publish(caller, room, { type = 'refused', id = seat.id, reason = reason }) end
   if request.fromOtherLife then
     redis.call('HSET', life, 'isRestart', 1)

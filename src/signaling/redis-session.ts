@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { type RedisAddress, RedisError } from './redis-address.js'
-import { keyNames, renewedNote, type ScriptCall, script } from './redis-script.js'
+import { keyNames, type Renewal, renewedNote, type ScriptCall, script } from './redis-script.js'
 import type { RoomLimits } from './rooms.js'
 
 export interface RedisTiming {
@@ -34,6 +34,8 @@ export interface SessionOptions {
 export interface SessionListener {
   /** A message on this process's channel. If it throws, the session ends. */
   message(bytes: Buffer): void
+  /** A renewal is complete, so `problem` may have changed. */
+  renewed(): void
   /** Called at most once, and only after `open` has resolved. */
   ended(error: RedisError): void
 }
@@ -52,6 +54,8 @@ export class RedisSession {
   readonly id = randomUUID()
   /** The same in all processes, until Redis restarts, fails over or is flushed, or no process is left (N1). */
   serverId = ''
+  /** What the operator has to know although the session works, as of the last renewal. */
+  problem: string | null = null
   readonly #options: SessionOptions
   readonly #listener: SessionListener
   readonly #keys: string[]
@@ -155,8 +159,14 @@ export class RedisSession {
 
   /** Also removes the members of processes that have ended, and the rooms that have expired. */
   async #renew(): Promise<void> {
-    this.#expectAnswer()
-    while ((await this.#run({ call: 'renew' })) === 1) this.#expectAnswer()
+    let renewal: Renewal
+    do {
+      this.#expectAnswer()
+      renewal = (await this.#run({ call: 'renew' })) as Renewal
+    } while (renewal[0] === 1)
+    const advice = 'is out of memory, so new rooms are refused until others have ended: raise its maxmemory'
+    this.problem = renewal[1] === 1 ? this.#options.address.fault(advice).message : null
+    if (!this.#hasEnded) this.#listener.renewed()
   }
 
   /** The answer comes over the channel, so it shows that both connections work. */

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { freePort } from '../../scripts/port.js'
 import { findRedis, LocalRedis, noRedis } from '../../scripts/redis.js'
 import { writePacket } from './packet.js'
 import { defaultRedisTiming, type RedisTiming } from './redis-session.js'
@@ -137,6 +138,48 @@ describe('servers on Redis', () => {
     await expect.poll(keys, { timeout: 20_000 }).toEqual(['comity:life', 'comity:processes'])
   })
 
+  it('serve the rooms that exist while Redis is above its maxmemory, and refuse new ones', async () => {
+    setTiming({ renewMs: 20 })
+    const one = await serve()
+    const alice = await found(one.url)
+    await redis.command('CONFIG', 'SET', 'maxmemory', '1')
+    const two = await serve()
+    const bob = await bench.entered(two.url, 'room', 'bob')
+    expect(bob.answer).toMatchObject({ roomId: 'id', peers: [{ peerId: 'alice' }] })
+    bob.send({ type: 'signal', to: 'alice', data: 'offer' })
+    expect(await alice.take('signal')).toMatchObject({ from: 'bob', data: 'offer' })
+    const founder = await bench.raw(one.url)
+    founder.send(enterMessage('new', 'carol'))
+    const message = "the server's Redis is out of memory"
+    expect(await founder.take('error')).toMatchObject({ code: 'server-full', message })
+    expect(await redis.command('HKEYS', 'comity:rooms')).toEqual(['"room"'])
+
+    const problem = expect.stringMatching(/is out of memory, so new rooms are refused.*maxmemory/)
+    await expect.poll(() => [one.statuses.all, two.statuses.all]).toEqual([[{ problem }], [{ problem }]])
+    expect(await health(one)).toBe(200)
+    await redis.command('CONFIG', 'SET', 'maxmemory', '0')
+    await one.back()
+    await found(one.url, 'carol', 'new')
+  })
+
+  it('clean up a Redis that their own rooms have filled, and then take new rooms again', async () => {
+    setTiming({ renewMs: 20 })
+    const limits = { connectionsPerAddress: 1_000, roomIdleMs: 1 }
+    const first = await serve({ limits })
+    const used = async (): Promise<number> =>
+      Number(/used_memory:(\d+)/.exec(String(await redis.command('INFO', 'memory')))?.[1])
+    const fill = (from: number): Promise<unknown> =>
+      Promise.all(Array.from({ length: 10 }, (_, i) => found(first.url, 'alice', `${from + i}`.padEnd(256, '€'))))
+    for (let rooms = 0; rooms < 400; rooms += 10) await fill(rooms)
+    // The rooms take over 1 MB. The margin is for the buffers of connections, which come and go.
+    await redis.command('CONFIG', 'SET', 'maxmemory', String((await used()) - 400_000))
+    await expect.poll(() => first.statuses.all).toEqual([{ problem: expect.stringContaining('out of memory') }])
+    await first.close()
+    const next = await serve({ limits })
+    await found(next.url)
+    expect(await redis.command('HKEYS', 'comity:rooms')).toEqual(['"room"'])
+  })
+
   it('tell the others at once when a process closes, and keep other prefixes apart', async () => {
     const [one, two, other] = [await serve(), await serve(), await serve({}, 'other')]
     await found(one.url)
@@ -185,8 +228,8 @@ describe('servers on Redis', () => {
     await redis.command('ACL', 'SETUSER', 'narrow', 'reset', 'on', '>sesame', '+@all', '~comity:*', '&comity:*')
     await found((await bench.server({ redis: { url: `redis://narrow:sesame@${at}` } })).url)
     await bench.dispose()
-    await redis.command('CONFIG', 'SET', 'maxmemory', '1')
-    await expectFailure(redis.url, 'is out of memory')
+    await redis.command('REPLICAOF', '127.0.0.1', String(await freePort()))
+    await expectFailure(redis.url, 'is a replica')
     await redis.kill()
     await expectFailure(redis.url, 'cannot be used (ECONNREFUSED): check that it runs')
   })
