@@ -26,6 +26,14 @@ it.each([
   expect(await readLink(fragment)).toEqual({ name: 'minutes', secret })
 })
 
+it.each(['.', ')', '?utm_source=mail'])('a link that is followed by %s opens its room', async (rest) => {
+  for (const whole of [fragment, `#${encodeURIComponent(fragment.slice(1))}`]) {
+    const link = await readLink(whole + rest)
+    if ('fault' in link) throw new Error(`${whole + rest} is ${link.fault}`)
+    expect(await roomBehind(link, 'board/')).toEqual(await roomBehind({ name: 'minutes', secret }, 'board/'))
+  }
+})
+
 it('[K12] a link that is cut or mistyped anywhere after "room=" opens no room', async () => {
   for (let at = '#room='.length; at < fragment.length; at++) {
     const fault = at > fragment.lastIndexOf('=') + 1 ? 'wrong' : 'missing'

@@ -35,7 +35,7 @@ export function isPrivate(fragment: string): boolean {
 export async function readLink(fragment: string): Promise<RoomLink | BrokenLink> {
   if (!isPrivate(fragment)) return { name: decoded(fragment.slice(1)) || roomDefault, secret: null }
   // Some mail programs escape the whole fragment.
-  const fields = new URLSearchParams(fragment.includes('=') ? fragment.slice(1) : decoded(fragment.slice(1)))
+  const fields = new URLSearchParams(/(room|secret)=/.test(fragment) ? fragment.slice(1) : decoded(fragment.slice(1)))
   const [name, secret] = [fields.get('room') ?? '', fields.get('secret')]
   if (!secret) return { fault: 'missing' }
   try {

@@ -46,6 +46,14 @@ it('[K1] reads either case, with outer white space', async () => {
   expect(await roomAddress('minutes', `\ufeff ${secret.toUpperCase()}\r\n`)).toBe(await roomAddress('minutes', secret))
 })
 
+it.each(['.', ')', ').', '?utm_source=mail', '&from=chat', '%29', '>', '_', '。', ' and more\ntext'])(
+  '[K1] reads a secret that a link has left %j behind',
+  async (rest) => {
+    expect(await keysOf('minutes', secret + rest)).toEqual(await keysOf('minutes', secret))
+    await expect(keysOf('minutes', secret.slice(0, -1) + rest)).rejects.toMatchObject(refusal)
+  },
+)
+
 it('[K2][K3] refuses each changed digit, each cut, another name and a password, and repeats none of them', async () => {
   const changed = [...secret].map(
     (digit, at) => secret.slice(0, at) + (digit === 'f' ? 'e' : 'f') + secret.slice(at + 1),

@@ -30,9 +30,12 @@ export async function newSecret(name: string, parent: RoomKeys | null = null): P
   return hexOf(seed) + (await derive(name, seed)).check
 }
 
-/** Null if the text is no secret of this name. Case and outer white space do not count. */
+/**
+ * Null if the text is no secret of this name. Case and outer white space do not count. Nor does what mail and chat
+ * programs append to a link, such as `.` or `?utm_source=mail`: any text that begins with neither a letter nor a digit.
+ */
 export async function roomKeysOf(name: string, secret: string): Promise<RoomKeys | null> {
-  const [, seedText, given] = /^([0-9a-f]{32})([0-9a-f]{8})$/.exec(secret.trim().toLowerCase()) ?? []
+  const [, seedText, given] = /^([0-9a-f]{32})([0-9a-f]{8})(?![0-9a-z])/.exec(secret.trim().toLowerCase()) ?? []
   if (seedText === undefined) return null
   const seed = Uint8Array.from(seedText.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
   const { check, ...keys } = await derive(name, seed)
