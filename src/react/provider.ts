@@ -5,6 +5,7 @@ import type { JoinOptions } from '../client/options.js'
 import { contentOf } from './content.js'
 import { type RegisteredRoom, type RegisteredState, RoomContext } from './context.js'
 import { useLatest } from './latest.js'
+import { shareWorker } from './shared-worker.js'
 
 interface Content {
   children?: ReactNode
@@ -42,8 +43,8 @@ let lastKey = 0
 
 /**
  * Gives its children a room. With `name` it joins in an effect, and leaves when it is unmounted. It
- * joins again when `name` or the content of `options` changes; functions among the options are read
- * at their latest. A failed join is thrown to the error boundary.
+ * joins again when `name` or the content of `options` changes; functions among the options, except
+ * `worker`, are read at their latest. A failed join is thrown to the error boundary.
  *
  * The children are mounted anew for each room, so they never show the data of an earlier one.
  */
@@ -105,7 +106,8 @@ async function joinLate(
   const options: Record<string, unknown> = { ...latest.current }
   for (const [key, value] of Object.entries(options)) {
     if (typeof value !== 'function') continue
-    options[key] = (...parts: unknown[]) => (latest.current[key] as (...parts: unknown[]) => unknown)(...parts)
+    if (key === 'worker') options[key] = shareWorker(value as () => Worker, ending.signal)
+    else options[key] = (...parts: unknown[]) => (latest.current[key] as (...parts: unknown[]) => unknown)(...parts)
   }
   const { signal, until = 'local' } = options as JoinOptions
   if (signal?.aborted) ending.abort(signal.reason)

@@ -145,6 +145,28 @@ describe('RoomProvider', () => {
     await eventually(() => expect(join).toHaveBeenCalledTimes(2))
   })
 
+  it('gives `join` one function `worker` for all rooms, so that they share the worker', async () => {
+    const join = spyOnJoin()
+    const workers = () => new Set(join.mock.calls.splice(0).map(([, options]) => options?.worker))
+    const both = (optionsOf: () => JoinOptions) =>
+      h('div', null, named('a', status, optionsOf()), named('b', status, optionsOf()))
+    const worker = () => new Worker('/worker.js')
+    const view = render(both(() => ({ worker })))
+    await view.until('readyready')
+    expect(workers()).toEqual(new Set([worker]))
+
+    const inline = (url: string) => both(() => ({ worker: () => new Worker(url) }))
+    const seen: unknown[] = []
+    for (const url of ['/first.js', '/second.js']) {
+      view.show(null)
+      view.show(inline(url))
+      await view.until('readyready')
+      seen.push(...workers())
+    }
+    // One for each pair of rooms: a function is not kept after its last provider.
+    expect([seen.length, new Set(seen).size]).toEqual([2, 2])
+  })
+
   it('throws a failed join to the error boundary', async () => {
     await render(named('r', status, { secret: 'wrong' })).until(/^RoomAuthError/)
     await render(named('r', status, { signal: AbortSignal.abort(new Error('its own')) })).until('Error: its own')

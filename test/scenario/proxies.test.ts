@@ -1,8 +1,11 @@
 /** Values and handles inside the proxies of the real Immer and Vue. */
 import { enableMapSet, produce } from 'immer'
-import { expect, it } from 'vitest'
+// @ts-expect-error: what compiled components call has no types
+import { proxy } from 'svelte/internal/client'
+import { expect, it, onTestFinished } from 'vitest'
 import { isProxy, reactive, readonly, ref } from 'vue'
-import { createFence } from '../../src/index.js'
+import { type Change, createFence } from '../../src/index.js'
+import { join } from '../../src/node/index.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
@@ -43,6 +46,63 @@ it('stores the content of a draft, which ends right after the call', async () =>
   const { held } = await story.settle(room.locks.query())
   const others = [room.variable('v').current, room.presence.current.get(room.peerId), held[0]?.attributes]
   expect([...stored, ...others]).toEqual(Array(7).fill(next))
+})
+
+type Wrap = <T extends object>(value: T) => T
+const wraps: [string, Wrap][] = [
+  ['ref', (value) => ref(value).value as never],
+  ['readonly', (value) => readonly(reactive(value)) as never],
+  ["Svelte's $state", proxy],
+]
+
+it.each(wraps)('`replaces` takes versions from %s', async (_name, wrap) => {
+  const story = new Story('versions')
+  const [{ page }] = (await story.open(1)) as [SimTab]
+  const [title, other] = [page.room.variable('title'), page.room.variable('other')]
+  await story.settle(title.set({ text: 'first' }))
+  const replaces = wrap(title.versions)
+  await story.settle(title.set({ text: 'second' }, { replaces }))
+  expect(title.versions.map(({ value }) => value)).toEqual([{ text: 'second' }])
+  await expect(other.set(1, { replaces })).rejects.toThrow("options.replaces[0]: expected one of the variable's")
+  await expect(title.set(1, { replaces: [{}] as never })).rejects.toThrow('options.replaces[0]: expected one of')
+})
+
+// A Node peer passes its calls through `structuredClone`, which refuses a proxy, as `postMessage` does.
+it.each(wraps)('each argument that is an object or a list may come from %s', async (_name, wrap) => {
+  const options = { state: { name: 'Ann' }, timing: { heartbeat: 50 }, iceServers: [{ urls: ['stun:127.0.0.1'] }] }
+  const room = await join('proxies', wrap({ ...options, signaling: [], limits: { voters: 3 } }))
+  onTestFinished(() => room.leave())
+  const { locks, store } = room
+  const lock = await locks.acquire('doc', wrap({ attributes: { by: ['Ann'] }, signal: new AbortController().signal }))
+  const fence = { name: lock.name, token: lock.token }
+  await store.set('a', 1, wrap({ fence }))
+  await store.set('b', [1], wrap({ fence: lock }))
+  expect(await store.compareAndSet('b', wrap({ value: [1] }), 2)).toBe(true)
+  const ops = { compare: [{ key: 'a', value: 1 }], then: [{ delete: 'a', fence }] }
+  const { succeeded, revision } = await store.transact(wrap(ops))
+  expect(succeeded).toBe(true)
+  const changes = store.watch('', wrap({ from: revision }))
+  await store.set('c', 3)
+  const { value: change } = await changes.next()
+  const resumed = store.watch('', wrap({ from: (change as Change).position }))
+  await store.set('d', 4)
+  expect((await resumed.next()).done).toBe(false)
+  expect(await locks.requestAll(wrap(['x', 'y']), (held) => held.length)).toBe(2)
+  expect(await room.pipeline('p', wrap(['one']), wrap({ parties: 1 })).wait()).toMatchObject({ stage: 'one' })
+  const calendar = room.calendar('c/', wrap({ capacity: 1 }))
+  const { key } = await calendar.book(wrap({ start: 0, end: 1, attributes: { by: 'Ann' } }))
+  await calendar.move(key, wrap({ start: 1, end: 2 }))
+  expect(await calendar.free(wrap({ from: 0, until: 2, duration: 1 }))).toEqual([{ start: 0, end: 1 }])
+  await room.election('e').stand(wrap({ attributes: { by: 'Ann' } }))
+  await room.intents.announce(wrap({ resource: 'r', action: 'a' }))
+  await room.ballots.respond('k', () => wrap({ vote: 'accept' as const }))
+  expect(await room.ballots.propose('k', wrap({ n: 1 }), wrap({ fence }))).toMatchObject({ outcome: 'accepted' })
+  const sent = await wrap(room.channel('c')).send(wrap({ n: 1 }), wrap({ to: ['absent'] }))
+  expect(sent.unknown).toEqual(['absent'])
+  const list = room.variable('v', wrap({ initial: [0], conflict: { merge: (a: number[]) => a } }))
+  await list.set(wrap([1]), wrap({ replaces: list.versions }))
+  await room.dismiss(wrap(['none']))
+  expect(await room.import(wrap(await room.export()), wrap({ overwrite: true }))).toBeDefined()
 })
 
 it('Vue puts no proxy around a handle', async () => {

@@ -26,8 +26,13 @@ export interface VariableVersion<T> {
  */
 const answerMark = Uint8Array.of(0xd9, 0xa0, 0x2b)
 
-/** All updates that a version stands for. Pages that set the same value made several. */
-const grouped = new WeakMap<object, readonly ShownVersion[]>()
+/**
+ * The key of a version's function that returns all updates that it stands for. Pages that set the same value made
+ * several. A proxy of Vue or Svelte around the version passes a function on as it is, and a `WeakMap` would not know it.
+ */
+const grouped = Symbol()
+
+type Grouped = { readonly [grouped]?: () => readonly ShownVersion[] }
 
 /**
  * Marks a value as the answer to a conflict. Pages are not asked about a conflict between answers,
@@ -56,8 +61,7 @@ export function versionsOf<T>(
     const [first] = group
     const value = decodeValue(payloadOf(first)) as T
     const version = { value, at: first.at, mine: group.some(isMine), version: first.dot }
-    grouped.set(version, group)
-    return version
+    return Object.defineProperty(version, grouped, { value: () => group })
   })
 }
 
@@ -73,7 +77,7 @@ export function payloadsOf(shown: readonly ShownVersion[]): Uint8Array[] {
 export function shownOf(versions: unknown, name: string, argument: string): readonly ShownVersion[] {
   if (!Array.isArray(versions)) throw new TypeError(`${argument}: expected an array, got ${typeOf(versions)}`)
   return versions.flatMap((version: unknown, i) => {
-    const group = grouped.get(checkObject(version, `${argument}[${i}]`))
+    const group = (checkObject(version, `${argument}[${i}]`) as Grouped)[grouped]?.()
     if (group?.[0]?.name === name) return group
     throw new TypeError(`${argument}[${i}]: expected one of the variable's \`versions\``)
   })
