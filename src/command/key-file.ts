@@ -1,23 +1,33 @@
 /** Keys and secrets in files that an operator has typed. No message repeats their content. */
 import { closeSync, openSync, readSync } from 'node:fs'
+import process from 'node:process'
 import { requireToken } from '../signaling/token.js'
 import { UsageError } from './mistake.js'
+import { linesOf } from './text-file.js'
 
 /** The largest file, bytes: far more than any key, and a wrong path such as a device is not read to its end. */
 const fileBytesMax = 16 * 1024
 
+/** What a shell or a file of settings would not count as part of a value. The `=` at the end of Base64 is not among it. */
+const strayParts: readonly (readonly [pattern: RegExp, predicate: string])[] = [
+  [/^(\w+\s+)?[A-Za-z_$][\w.:-]*\s*(=\s*[^=]|:\s)/, 'begins like NAME='],
+  [/^["'`“”„‘’]|["'`“”‘’][,;]?$/, 'has quotes'],
+  [/\s#/, 'has a comment'],
+]
+
 /**
  * The one line of the file, without outer white space. Line ends, blank lines and a BOM of UTF-8 or
- * UTF-16 do not count. Throws `UsageError`, whose message begins with `option`.
+ * UTF-16 do not count. Throws `UsageError`, whose message begins with `option`. Warns on stderr
+ * of a line that seems to have more than the key, and returns all of it.
  */
 export function readKeyFile(option: string, path: string): string {
   try {
-    const lines = decode(readBounded(path))
-      .split(/[\r\n]/)
-      .map((line) => line.trim())
-      .filter((line) => line !== '')
-    if (lines.length === 1 && lines[0]) return lines[0]
-    throw new Error(`expected one line with the key, got ${lines.length}`)
+    const remedy = 'save the file as UTF-8. A new key is text as from "openssl rand -hex 32"'
+    const lines = linesOf(readBounded(path), remedy).map((line) => line.trim())
+    const [key, ...more] = lines.filter((line) => line !== '')
+    if (!key || more.length > 0) throw new Error(`expected one line with the key, got ${key ? more.length + 1 : 0}`)
+    warnOfStrayParts(`${option}: line ${lines.indexOf(key) + 1} of ${JSON.stringify(path)}`, key)
+    return key
   } catch (error) {
     throw new UsageError(`${option}: ${(error as Error).message}`)
   }
@@ -30,12 +40,22 @@ export function readKeyFile(option: string, path: string): string {
 export function readTokenKey(file: string | undefined, environment: NodeJS.ProcessEnv): string | undefined {
   const option = file === undefined ? 'COMITY_TOKEN_KEY' : '--token-key-file'
   const key = file === undefined ? environment[option] : readKeyFile(option, file)
+  if (file === undefined && key) warnOfStrayParts(option, key)
   try {
     if (key !== undefined) requireToken(key)
     return key
   } catch (error) {
     throw new UsageError((error as Error).message.replace(/^key/, option))
   }
+}
+
+/** The key is not changed, since tokens and other servers may rely on the whole text. */
+function warnOfStrayParts(place: string, key: string): void {
+  const [, predicate] = strayParts.find(([pattern]) => pattern.test(key)) ?? []
+  if (predicate === undefined) return
+  process.stderr.write(
+    `comity: ${place} ${predicate}. The whole text counts as the key: if other programs use only a part, remove the rest\n`,
+  )
 }
 
 /** Also reads pipes, which have no size. */
@@ -52,14 +72,4 @@ function readBounded(path: string): Buffer {
   } finally {
     closeSync(file)
   }
-}
-
-/** Windows PowerShell writes UTF-16 with a BOM. */
-export function decode(bytes: Buffer): string {
-  const bom = bytes.toString('hex', 0, 2)
-  const encoding = bom === 'fffe' ? 'utf-16le' : bom === 'feff' ? 'utf-16be' : 'utf-8'
-  const text = new TextDecoder(encoding).decode(bytes)
-  if (text.includes('\uFFFD') || text.includes('\0'))
-    throw new Error('expected text, as from "openssl rand -hex 32", got other bytes')
-  return text
 }

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeJwt } from 'jose'
+import { decodeJwt, jwtVerify } from 'jose'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { roomAddress } from '../client/secret.js'
 import { Bench, enterMessage } from '../signaling/test-kit.js'
@@ -96,12 +96,50 @@ describe('a file with a key', () => {
   it.each([
     ['\n', 'one line with the key, got 0'],
     [`# the key\n${key}`, 'one line with the key, got 2'],
-    [Buffer.alloc(32, 0x80), 'text, as from "openssl rand -hex 32", got other bytes'],
-    [Buffer.from(key, 'utf16le'), 'text, as from "openssl rand -hex 32", got other bytes'],
     [key.repeat(257), 'a file of at most 16384 bytes'],
   ])('is refused without being repeated, case %#', (content, expected) => {
     expect(() => readKeyFile('--key', fileWith(content))).toThrow(
       expect.objectContaining({ name: 'UsageError', message: `--key: expected ${expected}` }),
     )
   })
+
+  it('of random bytes is refused with the command that makes a key', () => {
+    expect(() => readKeyFile('--key', fileWith(Buffer.alloc(32, 0x80)))).toThrow(
+      /^--key: line 1 is not UTF-8.*"openssl rand -hex 32"/,
+    )
+  })
+
+  it.each([
+    [`"${key}"`, 'has quotes'],
+    [`'${key}'`, 'has quotes'],
+    [`“${key}”`, 'has quotes'],
+    [`COMITY_TOKEN_KEY=${key}`, 'begins like NAME='],
+    [`export KEY = "${key}"`, 'begins like NAME='],
+    [`static-auth-secret=${key}`, 'begins like NAME='],
+    [`key: ${key}`, 'begins like NAME='],
+    [`${key} # of March`, 'has a comment'],
+  ])('keeps %s whole as the key, and warns', async (line, fault) => {
+    const path = fileWith(`\r\n\r\n${line}\r\n`)
+    const { exited, output } = program.run(['token', '--any-room', '--token-key-file', path])
+    expect(await exited()).toBe(0)
+    await jwtVerify(output.stdout.trim(), Buffer.from(line))
+    expect(output.stderr).toMatch(new RegExp(`^comity: --token-key-file: line 3 of "${path}" ${fault}.*\n$`))
+    expect(output.stderr).not.toContain('0123456789')
+  })
+
+  it.each([`${'Ab1'.repeat(14)}c=`, `${'Ab1'.repeat(14)}==`, `it's a long phrase, with "words" in it`])(
+    'has no warning for %s',
+    async (line) => {
+      const token = await outputOf(['token', '--any-room', '--token-key-file', fileWith(line)])
+      await jwtVerify(token.trim(), Buffer.from(line))
+    },
+  )
+})
+
+it('warns of quotes in the variable of the key, and in the secret of TURN', async () => {
+  const args = ['signal', '--state', '', '--ice-server', 'turn:127.0.0.1', '--turn-secret-file', fileWith(`'${key}'`)]
+  const { output } = program.run(args, { ...loopback, COMITY_TOKEN_KEY: `"${key}"` })
+  await expect
+    .poll(() => output.stderr, { timeout: 20_000 })
+    .toMatch(/^comity: COMITY_TOKEN_KEY has quotes.*\ncomity: --turn-secret-file: line 1 of .* has quotes.*\n$/)
 })
