@@ -70,6 +70,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/hostile.test.ts',
   'test/scenario/idle-holding.test.ts',
   'test/scenario/idle.test.ts',
+  'test/scenario/kept-unmerged.test.ts',
   'test/scenario/many-calls.test.ts',
   'test/scenario/offline-typing.test.ts',
   'test/scenario/orderly-ends.test.ts',

@@ -184,7 +184,8 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
   readonly members: Observable<readonly Member<P>[]>
   /**
    * The writes that a merge could not carry into the room. They stay on this browser's disk, for
-   * all its tabs, until `dismiss`. If a page does not look at them, its console warns.
+   * all its tabs, until `dismiss`. Those of a keeper are listed too. If a page does not look at
+   * them, its console warns.
    */
   readonly unmerged: Loadable<readonly Unmerged[]>
   readonly locks: LockManager
@@ -287,7 +288,8 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    */
   recover(options: { acceptDataLoss: true }): Promise<void>
   /**
-   * Removes these writes from `unmerged`, for all tabs of this browser. Needs no quorum, and
+   * Removes these writes from `unmerged`, for all tabs of this browser. A write that a keeper lists
+   * also goes from that keeper and the other pages, once they are linked. Needs no quorum, and
    * ignores unknown ids. Rejects with `TypeError`, `RoomLeftError` or `StorageError`.
    */
   dismiss(ids: readonly string[]): Promise<void>

@@ -135,6 +135,11 @@ export class Host {
     turns.run(() => inbox.departed(peer, 'death', 0))
   }
 
+  /** The browser's unmerged writes have changed. A turn tells the keepers, or a keeper's pages (N5). */
+  mergesChanged(): void {
+    this.#parts.turns.run(() => {})
+  }
+
   /** Says goodbye on each link and stops. */
   leave(): void {
     this.#parts.shutdown.leave()

@@ -8,6 +8,7 @@ import type { Raft } from '../raft/raft.js'
 import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import type { Admission } from './admission.js'
+import type { KeptUnmerged } from './carry/kept-unmerged.js'
 import type { Channels } from './channels/channels.js'
 import { roomGroup } from './context.js'
 import type { HistoryClaim } from './history/compare.js'
@@ -37,6 +38,7 @@ export interface InboxParts {
   readonly housekeeping: Pick<Housekeeping, 'ping'>
   readonly admission: Pick<Admission, 'ask' | 'refused' | 'roomIsFull'>
   readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
+  readonly keptUnmerged: Pick<KeptUnmerged, 'met' | 'receive' | 'unreachable'> | undefined
   readonly raft: Pick<
     Raft,
     | 'configuration'
@@ -134,6 +136,9 @@ export class Inbox implements PeersListener {
         break
       case 'lastState':
         this.#parts.lastState.received(peer, item)
+        break
+      case 'unmerged':
+        if (this.#parts.keptUnmerged?.receive(peer, item.body) === false) refusals.count('malformed')
         break
       case 'goodbye': {
         const { isBetweenHistories } = this.#parts.history
@@ -261,6 +266,7 @@ export class Inbox implements PeersListener {
     options.listener?.met?.(peer)
     relay.met(peer.peerId)
     this.#parts.lastState.forget(peer.peerId)
+    this.#parts.keptUnmerged?.met(peer)
     options.variables?.met(peer.peerId)
     presence.met(pageLifeOf(peer))
     this.#parts.channels.met(peer.peerId)
@@ -273,6 +279,7 @@ export class Inbox implements PeersListener {
     const { relay, page, timing, raft } = this.#parts
     relay.unreachable(peerId)
     this.#parts.lastState.forget(peerId)
+    this.#parts.keptUnmerged?.unreachable(peerId)
     page.membersChanged()
     timing.idle.noteActivity()
     timing.trips.forget(peerId)

@@ -11,6 +11,7 @@ import { Raft } from '../raft/raft.js'
 import { shortId } from '../shared/log-text.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Admission } from './admission.js'
+import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { Channels } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
@@ -65,6 +66,7 @@ export class HostParts {
   readonly housekeeping: Housekeeping
   readonly admission: Admission
   readonly lastState: LastState
+  readonly keptUnmerged: KeptUnmerged | undefined
   readonly leaving: Leaving
   readonly shutdown: Shutdown
   readonly historyActions: HistoryActions
@@ -201,6 +203,7 @@ export class HostParts {
     const isActingLeader = () => this.isActingLeader
     this.admission = new Admission({ options, turns, shutdown, raft, stateMachine, peers, refusals, history, page })
     this.lastState = new LastState({ options, raft, stateMachine, peers, history })
+    this.keptUnmerged = options.merges && new KeptUnmerged(context, options.merges)
     const { admission, lastState } = this
     this.housekeeping = new Housekeeping({
       options,
@@ -246,6 +249,7 @@ export class HostParts {
       housekeeping: this.housekeeping,
       admission,
       lastState,
+      keptUnmerged: this.keptUnmerged,
       raft,
       peers,
       refusals,
@@ -305,6 +309,7 @@ export class HostParts {
 
   #finishTurn(): boolean {
     this.housekeeping.run()
+    this.keptUnmerged?.serve()
     this.outputs.handle()
     this.leaving.review()
     const { ending } = this.history

@@ -120,9 +120,20 @@ export class KeptRoom {
     room.addEventListener('error', ({ detail }) => detail === room.error || log(`reports: ${detail.message}`))
     await read
     if (room.error) throw room.error
+    this.#reportUnmerged(room)
     this.#hasRead = true
     this.#failure = null
     room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
+  }
+
+  /** Logs when the list stops being empty. The subscription also spares the console the warning for pages. */
+  #reportUnmerged({ unmerged }: Room): void {
+    let hadAny = false
+    unmerged.subscribe((writes) => {
+      const hasAny = writes.some(({ reason }) => reason !== 'pending')
+      if (hasAny && !hadAny) this.#options.log('has unmerged writes, which its pages see in room.unmerged')
+      hadAny = hasAny
+    })
   }
 
   /** Resolves when the peer has told what its disk has, or has ended. */

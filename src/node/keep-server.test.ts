@@ -11,6 +11,7 @@ import {
 } from '../signaling/index.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
+import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
 
 let directory: string
@@ -77,6 +78,45 @@ describe('[M7] a server that keeps rooms', () => {
     expect(text).toContain('comity_signaling_kept_open_rooms gauge\ncomity_signaling_kept_open_rooms 1\n')
     expect(lines).toEqual([])
   })
+
+  it.each(['an open', 'a private'])(
+    '[N5] shows pages of %s room a write that it could not merge, until one dismisses it',
+    async (kind) => {
+      const secret = kind === 'a private' ? await createSecret('minutes') : undefined
+      const keep = secret ? { secretOf: async () => ({ name: 'minutes', secret }) } : {}
+      const page = secret ? { secret } : {}
+      const founder = { ...page, directory: temporaryPath() }
+      const before = await join('minutes', founder)
+      await before.store.set('title', 'of the founder')
+      await before.leave()
+      // Of two foundings in one second either may go on.
+      const second = Math.floor(Date.now() / 1_000)
+      await vi.waitUntil(() => Date.now() / 1_000 >= second + 1, patiently)
+
+      const turnedOn = await serve(keep)
+      await turnedOn.write('minutes', page)
+      const ann = await turnedOn.visit('minutes', founder)
+      const write = { key: 'title', value: 'of minutes', reason: 'changed' }
+      await vi.waitFor(() => expect(ann.unmerged.current).toMatchObject([write]), patiently)
+      await ann.leave()
+      await turnedOn.server.close()
+
+      const restarted = await serve(keep)
+      const bob = await restarted.visit('minutes', page)
+      await vi.waitFor(() => expect(bob.unmerged.current).toMatchObject([write]), patiently)
+      await bob.dismiss(bob.unmerged.current.map(({ id }) => id))
+      await bob.leave()
+      await restarted.server.close()
+
+      // Only the keeper's disk can tell the founder of the dismissal.
+      const again = await (await serve(keep)).visit('minutes', founder)
+      await again.unmerged.loaded
+      await vi.waitFor(() => expect(again.unmerged.current).toEqual([]), patiently)
+      expect((await again.store.get('title'))?.value).toBe('of the founder')
+      expect(lines).toEqual(Array(2).fill(expect.stringContaining('has unmerged writes')))
+    },
+    120_000,
+  )
 
   it('has the rooms of founders that leave as soon as they have joined', async () => {
     const { visit, write } = await serve()

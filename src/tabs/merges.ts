@@ -49,6 +49,17 @@ export class BrowserMerges implements MergeRecords {
     }).catch(this.#listener.failed)
   }
 
+  copy(records: readonly UnmergedRecord[]): void {
+    this.#update(({ ended, unmerged }) => ({ ended, unmerged: newest(unmerged, records) })).catch(this.#listener.failed)
+  }
+
+  dropDismissed(ids: readonly string[]): void {
+    const chosen = new Set(ids)
+    // Without this check two peers would tell each other of a dismissal for ever.
+    if (this.current.unmerged.some(({ id, reason }) => chosen.has(id) && reason !== 'dismissed'))
+      this.dismiss(ids).catch(this.#listener.failed)
+  }
+
   dismiss(ids: readonly string[]): Promise<void> {
     const chosen = new Set(ids)
     return this.#update(({ ended, unmerged }) => {

@@ -151,6 +151,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
         // Without a disk the page keeps the stores for its next worker.
         const merges = { ended: tab.storage === 'memory' ? ended : [], unmerged }
         this.#platform.post({ comity: 'event', event: { type: 'merges', merges } })
+        this.#host?.mergesChanged()
       },
       failed: (error) => this.#host?.fail(storageFailure(error, 'the unmerged writes cannot be reached')),
     })

@@ -1547,6 +1547,22 @@ const founding: readonly RoomMutant[] = [
     cites: ['N4'],
   },
   {
+    file: 'host/carry/kept-unmerged.ts',
+    tests: { files: ['test/scenario/kept-unmerged.test.ts'] },
+    name: "a keeper's unmerged writes stay on its disk",
+    find: 'this.#records.copy(records)',
+    replace: '',
+    cites: ['N5', 'M7'],
+  },
+  {
+    file: 'host/carry/kept-unmerged.ts',
+    tests: { files: ['test/scenario/kept-unmerged.test.ts'] },
+    name: 'a dismissal reaches only the peers that are linked at that moment',
+    find: 'const dismissed = this.#dismissedOf(listed)',
+    replace: 'const dismissed: string[] = []',
+    cites: ['N5', 'M7'],
+  },
+  {
     file: 'tabs/merges.ts',
     tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge drops the keys that it cannot carry',

@@ -48,4 +48,8 @@ export interface MergeRecords {
    * a record is `pending`. Never rejects: a failure of the disk stops the host.
    */
   settle(id: string, left: readonly UnmergedRecord[]): Promise<void>
+  /** Adds the records of a keeper. A failure of the disk stops the host. */
+  copy(records: readonly UnmergedRecord[]): void
+  /** Dismisses the records that another peer has dismissed. A failure of the disk stops the host. */
+  dropDismissed(ids: readonly string[]): void
 }

@@ -18,6 +18,7 @@ export function flowOf(item: Item, lane: Lane): Flow | null {
   if (item.type === 'replica') return lane === 'bulk' ? 'variables' : null
   if (item.type === 'submit') return 'log'
   if (item.type === 'lastState') return 'snapshot'
+  if (item.type === 'unmerged') return lane === 'bulk' ? 'snapshot' : 'log'
   if (item.type !== 'raft') return null
   const { type } = item.message
   if (type === 'snapshot') return 'snapshot'
@@ -26,7 +27,7 @@ export function flowOf(item: Item, lane: Lane): Flow | null {
 
 /** The size of an item's content in bytes, roughly, without encoding it. */
 export function contentBytes(item: Item): number {
-  if (item.type === 'replica') return item.body.length
+  if (item.type === 'replica' || item.type === 'unmerged') return item.body.length
   if (item.type === 'lastState') return item.data.length
   if (item.type === 'submit') return item.instructions.reduce((sum, { length }) => sum + length, 0)
   if (item.type !== 'raft') return 0

@@ -146,6 +146,8 @@ export type Item =
   | Backlog
   /** From a keeper without a quorum: all that it has applied (M7). */
   | ({ readonly type: 'lastState' } & Snapshot)
+  /** Between a keeper and another peer: unmerged writes and dismissals (`carry/kept-unmerged.ts`). */
+  | { readonly type: 'unmerged'; readonly body: Uint8Array }
   | ChannelItem
 
 export interface RaftItem {

@@ -173,6 +173,7 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
     data: fc.uint8Array({ maxLength: 100 }),
   }),
   partReply: fc.record({ flow: fc.constantFrom(...flows), frame: fc.nat(), end: fc.nat() }),
+  unmerged: fc.record({ body: fc.uint8Array({ maxLength: 100 }) }),
   backlog: fc.record({ bytes: fc.nat(), index: fc.nat() }),
   lastState: fc.record({
     meta: fc.record({ term: index, index, configuration, time }),

@@ -57,6 +57,7 @@ const codeOf = {
   backlog: 26,
   channel: 27,
   lastState: 28,
+  unmerged: 29,
   full: 40,
   linksChanged: 41,
   lastVote: 43,
@@ -179,6 +180,7 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       writeBytes(writer, item.body)
       break
     case 'replica':
+    case 'unmerged':
       writeBytes(writer, item.body)
       break
     case 'part':
@@ -307,6 +309,8 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
     }
     case codeOf.replica:
       return { type: 'replica', body: readBytes(reader) }
+    case codeOf.unmerged:
+      return { type: 'unmerged', body: readBytes(reader) }
     case codeOf.part:
       return readPart(reader)
     case codeOf.partReply:
