@@ -5,6 +5,7 @@
 
 import type { MachineState } from '../machine/machine.js'
 import { storedSince } from '../machine/store/view.js'
+import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
 import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
@@ -25,7 +26,7 @@ import type { Turns } from './turns.js'
 import type { Peers } from './wire/peers.js'
 
 export interface HistoryActionsParts {
-  readonly options: Pick<HostOptions, 'emit' | 'listener' | 'self' | 'tokenFloor'>
+  readonly options: Pick<HostOptions, 'emit' | 'listener' | 'merges' | 'self' | 'tokenFloor'>
   readonly log: Pick<EventLog, 'history'>
   readonly turns: Pick<Turns, 'now'>
   readonly shutdown: Pick<Shutdown, 'end' | 'sayGoodbye'>
@@ -58,6 +59,10 @@ export class HistoryActions implements OwnHistoryActions {
 
   logged(): MachineState {
     return this.#afterLog().machine
+  }
+
+  archived(): readonly PeerId[] {
+    return this.#parts.options.merges?.current.archived ?? []
   }
 
   entered(lineage: Lineage): void {

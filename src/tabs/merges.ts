@@ -9,6 +9,9 @@ import type { SharedRecord } from '../storage/storage.js'
 /** Most dismissed records that are remembered: one for each key of a full store. */
 const dismissedMax = 4_096
 
+/** Most archived identities that are remembered. One item of a frame takes twice as many. */
+const archivedMax = 64
+
 const none: Merges = { ended: [], unmerged: [] }
 
 export interface MergeListener {
@@ -34,9 +37,12 @@ export class BrowserMerges implements MergeRecords {
     else this.#show((await this.#record.read()) ?? none)
   }
 
-  /** Resolves when the store is durable. Only then may its log be archived. */
-  save(store: EndedStore): Promise<void> {
-    return this.#update((merges) => joined(merges, { ended: [store], unmerged: [] }))
+  /** Saves what that identity leaves behind. Resolves when it is durable. Only then may the log be archived. */
+  save(store: EndedStore | null | undefined, peerId: string): Promise<void> {
+    return this.#update((merges) => ({
+      ...joined(merges, { ended: store ? [store] : [], unmerged: [] }),
+      archived: [...(merges.archived ?? []), peerId].slice(-archivedMax),
+    }))
   }
 
   settle(id: string, left: readonly UnmergedRecord[]): Promise<void> {
@@ -71,8 +77,9 @@ export class BrowserMerges implements MergeRecords {
     })
   }
 
-  async #update(change: (merges: Merges) => Merges): Promise<void> {
-    this.#show(await this.#record.update((merges = none) => change(merges)))
+  /** The fields that `change` does not return stay as they are. */
+  async #update(change: (merges: Merges) => Partial<Merges>): Promise<void> {
+    this.#show(await this.#record.update((merges = none) => ({ ...merges, ...change(merges) })))
   }
 
   #show(merges: Merges): void {

@@ -340,7 +340,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   /** Rejects if the store cannot be saved. Then the identity stays, and a later life tries again (N4). */
   async #archive(peerId: PeerId, successor: Successor, tab: TabStorage): Promise<void> {
-    if (successor.ended) await this.#merges?.save(successor.ended)
+    await this.#merges?.save(successor.ended, peerId)
     await leaveHistory(this.#contextOf(tab), peerId, successor).catch(this.#platform.report)
   }
 

@@ -1531,6 +1531,14 @@ const founding: readonly RoomMutant[] = [
     cites: ['N1'],
   },
   {
+    file: 'host/history/compare.ts',
+    tests: { files: ['test/scenario/lost-founder.test.ts'], title: 'after 2 ms' },
+    name: 'a peer waits for a voter that has left for another room',
+    find: '  if (mine.isDeserted) return true\n',
+    replace: '',
+    cites: ['N2'],
+  },
+  {
     file: 'host/carry/judge.ts',
     tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge replaces a key that both histories have changed',

@@ -91,7 +91,7 @@ class History {
   /** Carries an ended history into this one. `meanwhile` runs before the first command is applied. */
   async take(other: History, merges = newBrowser(), meanwhile?: () => void) {
     const ended = endedStoreOf(other.copy().machine, { roomId: 'ended', epoch: 0, forkId: '' })
-    if (ended) await merges.save(ended)
+    await merges.save(ended, 'p')
     let sent = 0
     const carrier = new Carrier(
       this,

@@ -38,6 +38,8 @@ export interface Merges {
   /** The stores that are not carried completely yet. */
   readonly ended: readonly EndedStore[]
   readonly unmerged: readonly UnmergedRecord[]
+  /** The browser's identities that have left their histories, the latest last (N2). */
+  readonly archived?: readonly string[]
 }
 
 /** The browser's merges, as a host uses them. */

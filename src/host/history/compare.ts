@@ -29,6 +29,8 @@ export interface HistoryClaim {
 export interface History {
   readonly lineage: Lineage
   readonly claim: HistoryClaim
+  /** So many of its voters have left for other histories that it cannot have a quorum again. */
+  readonly isDeserted?: boolean
 }
 
 const lastOfAll: EntryId = { term: Number.MAX_SAFE_INTEGER, index: Number.MAX_SAFE_INTEGER }
@@ -43,6 +45,7 @@ export function yieldsTo(mine: History, other: History): boolean {
   // The peers without a quorum may have agreed on more than this peer knows, but their room goes on
   // in the other history.
   if (other.lineage.roomId === mine.lineage.roomId) return true
+  if (mine.isDeserted) return true
   // Having agreed on nothing, this history loses nothing. If it has ended already, no peer of it
   // may be left to say so.
   return !hasActed(mine) || compareAge(other, mine) > 0

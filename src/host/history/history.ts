@@ -7,7 +7,7 @@ import type { RoomSettings } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
 import { baseAt, tokenBaseMax, tokensPerSecond } from '../../machine/token-base.js'
-import { noEntry } from '../../raft/entry.js'
+import { noEntry, type PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
@@ -64,6 +64,8 @@ export interface OwnHistoryActions {
   keep(lineage: Lineage, together: boolean): void
   /** The machine as it would be after the whole log, committed or not. */
   logged(): MachineState
+  /** The identities of this browser that have left their histories. */
+  archived(): readonly PeerId[]
   /** This peer belongs to a room for the first time. */
   entered(lineage: Lineage): void
   /**
@@ -111,6 +113,7 @@ export class OwnHistory {
     this.merge = new HistoryMerge(context, () => this.#lineage, {
       leaveFor: (lineage, partsAt) => this.#leaveFor(lineage, partsAt),
       logged: () => actions.logged(),
+      archived: () => actions.archived(),
     })
   }
 

@@ -26,6 +26,7 @@ beforeEach(() => {
   merge = new HistoryMerge(context, () => lineage, {
     leaveFor: (lineage, partsAt) => left.push({ lineage, partsAt }),
     logged: () => context.machine,
+    archived: () => [],
   })
   context.strangers.push(stranger(fork))
 })

@@ -8,7 +8,8 @@
 import type { Instruction } from '../../machine/command.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
-import type { EntryId } from '../../raft/entry.js'
+import { votersOf } from '../../raft/configuration.js'
+import type { EntryId, PeerId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -33,6 +34,8 @@ export interface HistoryMergeActions {
   leaveFor(lineage: Lineage, partsAt: number): void
   /** The machine as it would be after the whole log, committed or not. */
   logged(): MachineState
+  /** The identities of this browser that have left their histories. */
+  archived(): readonly PeerId[]
 }
 
 export class HistoryMerge {
@@ -49,6 +52,8 @@ export class HistoryMerge {
   #known: Lineage | null = null
   /** The entry by which this leader ends its history. */
   #ending: EntryId | null = null
+  /** The voters that have left this history for another one. */
+  readonly #archived = new Set<PeerId>()
 
   constructor(context: HostContext, lineage: () => Lineage | null, actions: HistoryMergeActions) {
     this.#context = context
@@ -93,6 +98,12 @@ export class HistoryMerge {
     if (!this.#isEnding) this.#tell(true)
   }
 
+  /** These identities have left their histories, and never vote again. */
+  noteArchived(peerIds: readonly PeerId[]): void {
+    for (const peerId of votersOf(this.#context.raft.configuration))
+      if (peerIds.includes(peerId)) this.#archived.add(peerId)
+  }
+
   heard({ lineage }: Stranger, claim: HistoryClaim): void {
     const { raft, machine } = this.#context
     const mine = this.#lineage()
@@ -100,7 +111,7 @@ export class HistoryMerge {
     const { hasQuorum } = raft
     const isReady = hasQuorum ? !this.#isEnding && (raft.committedInTerm || this.#known === mine) : this.#isAlone
     if (!isReady) return
-    const own: History = { lineage: mine, claim: this.#claim(hasQuorum) }
+    const own: History = { lineage: mine, claim: this.#claim(hasQuorum), isDeserted: this.#isDeserted() }
     const other: History = { lineage, claim }
     if (!yieldsTo(own, other)) return
     if (hasQuorum) this.#end(own, other)
@@ -121,6 +132,17 @@ export class HistoryMerge {
     return elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
   }
 
+  /** True if the voters that are not archived are no quorum. */
+  #isDeserted(): boolean {
+    const { raft, self } = this.#context
+    // A crash can leave this identity listed and in use.
+    this.noteArchived(this.#actions.archived().filter((peerId) => peerId !== self.peerId))
+    const { voters, outgoing } = raft.configuration
+    return [voters, outgoing].some(
+      (group) => group.length > 0 && group.filter((peerId) => this.#archived.has(peerId)).length * 2 >= group.length,
+    )
+  }
+
   #end(own: History, other: History): void {
     const { roomId, epoch, forkId, foundation } = other.lineage
     const { raft, machine } = this.#context
@@ -138,7 +160,11 @@ export class HistoryMerge {
   #tell(hasQuorum: boolean): void {
     const { peers } = this.#context
     const claim = this.#claim(hasQuorum)
-    for (const { peerId } of peers.strangers()) peers.sendToStranger(peerId, { type: 'claim', claim })
+    const peerIds = this.#actions.archived()
+    for (const { peerId } of peers.strangers()) {
+      if (peerIds.length > 0) peers.sendToStranger(peerId, { type: 'archived', peerIds })
+      peers.sendToStranger(peerId, { type: 'claim', claim })
+    }
   }
 
   #claim(hasQuorum: boolean): HistoryClaim {

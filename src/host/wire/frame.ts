@@ -94,6 +94,8 @@ export type Item =
   | { readonly type: 'lead'; readonly forkId: string; readonly term: number; readonly members: number }
   /** To a peer of another history: the state of the sender's own one (N2, N3). */
   | { readonly type: 'claim'; readonly claim: HistoryClaim }
+  /** To a peer of another history: the identities of the sender's browser that have left their histories (N2). */
+  | { readonly type: 'archived'; readonly peerIds: readonly PeerId[] }
   | { readonly type: 'ping'; readonly time: number }
   /**
    * The sender, one of two voters, gives up leadership. The receiver may use its vote in this term

@@ -159,6 +159,7 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
       branches: fc.array(fc.record({ forkId: text, members: index, lastCommand: entryId }), { maxLength: 4 }),
     }),
   }),
+  archived: fc.record({ peerIds: fc.array(peerId, { maxLength: 4 }) }),
   lastVote: fc.record({ peerId, incarnation, to: peerId, term: index }),
   yield: fc.record({ vote: index }),
   condition: fc.record({

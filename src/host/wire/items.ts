@@ -61,6 +61,7 @@ const codeOf = {
   full: 40,
   linksChanged: 41,
   lastVote: 43,
+  archived: 47,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 /** A `raft` item with the field `shortened`. */
@@ -160,6 +161,7 @@ export function writeItem(writer: ByteWriter, item: Item): void {
     case 'wake':
       break
     case 'links':
+    case 'archived':
       writePeerIds(writer, item.peerIds)
       break
     case 'linksChanged':
@@ -293,6 +295,8 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return { type: 'wake' }
     case codeOf.links:
       return { type: 'links', peerIds: readPeerIds(reader) }
+    case codeOf.archived:
+      return { type: 'archived', peerIds: readPeerIds(reader) }
     case codeOf.linksChanged:
       return { type: 'linksChanged', added: readPeerIds(reader), removed: readPeerIds(reader) }
     case codeOf.full:

@@ -50,6 +50,8 @@ export interface PeersListener {
   channelItem(peer: Peer, item: ChannelItem): void
   /** A stranger has described the state of its history. */
   claimed(stranger: Stranger, claim: HistoryClaim): void
+  /** A stranger has named the identities of its browser that have left their histories. */
+  archived?(peerIds: readonly PeerId[]): void
   /** The peer uses an unknown version, or its life is not plausible (F2). */
   refused(refusal: Refusal): void
   /** A frame was ignored. */
@@ -322,7 +324,7 @@ export class Peers {
   }
 
   /** Sends at once, since strangers get few messages. */
-  sendToStranger(to: PeerId, item: Extract<Item, { type: 'claim' }>): void {
+  sendToStranger(to: PeerId, item: Extract<Item, { type: 'claim' | 'archived' }>): void {
     for (const connection of this.#connections)
       if (connection.stranger?.peerId === to) this.#outbox.sendNow(connection, connection.stranger, 'control', [item])
   }
@@ -397,13 +399,16 @@ export class Peers {
     return null
   }
 
-  /** Strangers may only describe their history. All other items are ignored. */
+  /** Strangers may only describe their history and their browser's archives. All other items are ignored. */
   #acceptFromStranger(stranger: Stranger, version: number, frame: Frame): null {
     const { lineage, fromIncarnation, toIncarnation, items } = frame
     const isOfItsHistory = lineage !== null && sameLineage(lineage, stranger.lineage) && frame.version === version
     if (!isOfItsHistory || !toIncarnation || !sameIncarnation(fromIncarnation, stranger.incarnation))
       return this.#drop('stale')
-    for (const item of items) if (item.type === 'claim') this.#listener.claimed(stranger, item.claim)
+    for (const item of items) {
+      if (item.type === 'claim') this.#listener.claimed(stranger, item.claim)
+      if (item.type === 'archived') this.#listener.archived?.(item.peerIds)
+    }
     return null
   }
 

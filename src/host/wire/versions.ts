@@ -32,7 +32,7 @@ export const protocolVersion = 6
 export const closeVersion = 6
 
 /** The types of items that wire 5 does not know. A peer of wire 5 would drop the whole frame, so it is not sent them. */
-const unknownToVersion5: ReadonlySet<Item['type']> = new Set(['unmerged', 'lastVote'])
+const unknownToVersion5: ReadonlySet<Item['type']> = new Set(['unmerged', 'lastVote', 'archived'])
 
 /** The version of the previous release, and today's. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [
