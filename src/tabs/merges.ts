@@ -2,7 +2,7 @@
  * Keeps the stores of ended histories and the unmerged writes on the browser's disk, for all its
  * tabs (N4, N5).
  */
-import type { EndedStore, MergeRecords, Merges, UnmergedRecord } from '../host/carry/records.js'
+import type { EndedStore, ForkBase, MergeRecords, Merges, UnmergedRecord } from '../host/carry/records.js'
 import { dotsCover } from '../shared/dots.js'
 import type { SharedRecord } from '../storage/storage.js'
 
@@ -11,6 +11,9 @@ const dismissedMax = 4_096
 
 /** Most archived identities that are remembered. One item of a frame takes twice as many. */
 const archivedMax = 64
+
+/** Most bases of forks that are kept. Each has the names of all keys, and a fork is seldom forked again. */
+const basesMax = 4
 
 const none: Merges = { ended: [], unmerged: [] }
 
@@ -64,6 +67,12 @@ export class BrowserMerges implements MergeRecords {
     // Without this check two peers would tell each other of a dismissal for ever.
     if (this.current.unmerged.some(({ id, reason }) => chosen.has(id) && reason !== 'dismissed'))
       this.dismiss(ids).catch(this.#listener.failed)
+  }
+
+  forked(base: ForkBase): Promise<void> {
+    return this.#update(({ bases = [] }) => ({
+      bases: [...bases.filter(({ dot }) => dot.join() !== base.dot.join()), base].slice(-basesMax),
+    })).catch(() => {})
   }
 
   dismiss(ids: readonly string[]): Promise<void> {

@@ -1542,7 +1542,7 @@ const founding: readonly RoomMutant[] = [
     file: 'host/carry/judge.ts',
     tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge replaces a key that both histories have changed',
-    find: 'if (origin) return !this.#had(key, origin.dots[0])',
+    find: 'if (origin) return !this.#had(key, origin)',
     replace: 'if (origin) return false',
     cites: ['N4'],
   },

@@ -122,6 +122,33 @@ describe('[N4] a carry', () => {
   })
 })
 
+describe('[N4] a page that works offline', () => {
+  it('deletes 1,100 keys that it has carried before: none is back, unless it is listed', async () => {
+    const story = new Story('many deletions', abroad)
+    const [a, b] = [await ready(story, visit(story)), await ready(story, visit(story, { partition: 'continue' }))]
+    const keys = Array.from({ length: 1_100 }, (_, i) => `k${i}`)
+    const offline = async (work: (key: string) => Promise<unknown>, meanwhile: readonly string[]) => {
+      b.close()
+      await story.pass(2_000)
+      story.sim.ether.estrange('a', 'b')
+      b.reload()
+      await ready(story, b)
+      await story.settle(Promise.all(keys.map(work)))
+      for (const key of meanwhile) await set(story, a, key, 'of a')
+      story.sim.ether.reconcile('a', 'b')
+      await allInOne(story, [a, b])
+    }
+    await set(story, a, 'title', 'of a')
+    await offline((key) => b.page.room.store.set(key, 'of b'), ['note'])
+    expect(Object.keys(await storeOf(story, a))).toHaveLength(1_102)
+    await offline((key) => b.page.room.store.delete(key), ['k0', 'new'])
+    const back = Object.keys(await storeOf(story, a)).filter((key) => keys.includes(key))
+    const listed = b.page.room.unmerged.current
+    expect(listed.map(({ kind, key }) => `${kind} ${key}`).sort()).toEqual(back.map((key) => `deletion ${key}`).sort())
+    expect(listed.filter(({ reason }) => reason === 'changed')).toMatchObject([{ key: 'k0' }])
+  })
+})
+
 describe('[N5] room.unmerged', () => {
   it('has a conflict once for all tabs, over a night, until one tab dismisses it', async () => {
     const { story, a, b, meet } = await twoRooms('conflict')

@@ -10,7 +10,8 @@ import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
 import { Carrier } from './carrier.js'
-import { endedStoreOf } from './ended-store.js'
+import { endedStoreOf, forkBaseOf } from './ended-store.js'
+import type { ForkBase } from './records.js'
 
 const session = 3
 let ids = 0
@@ -20,6 +21,8 @@ const newBrowser = () => new BrowserMerges(new MemoryRecord(), { changed() {}, f
 class History {
   machine = createMachine()
   term = 1
+  /** What the browser that began this fork has noted. */
+  base: ForkBase | null = null
 
   static found(version = 4) {
     const history = new History()
@@ -37,6 +40,7 @@ class History {
 
   fork(history: History = this.copy()) {
     history.term += 2
+    history.base = forkBaseOf(history.machine)
     history.apply({ type: 'fork', epoch: 1, forkId: `fork${++ids}`, seconds: 1 })
     return history
   }
@@ -74,6 +78,21 @@ class History {
     return this
   }
 
+  /** One transaction that deletes a key and sets another one. */
+  move(from: string, to: string) {
+    const success = [
+      { type: 'delete', key: from, fence: null },
+      { type: 'set', key: to, value: encodeValue('moved'), fence: null, ephemeral: false },
+    ] as const
+    this.run({ type: 'store.transact', compare: [], success, failure: [], fence: null })
+    return this
+  }
+
+  setAll(keys: readonly string[], value: string | null) {
+    for (const key of keys) this.set(key, value)
+    return this
+  }
+
   count() {
     this.run({ type: 'counter.add', name: 'n', by: 1 })
     return this
@@ -89,23 +108,29 @@ class History {
   }
 
   /** Carries an ended history into this one. `meanwhile` runs before the first command is applied. */
-  async take(other: History, merges = newBrowser(), meanwhile?: () => void) {
+  async take(other: History, merges = newBrowser(), meanwhile?: () => unknown) {
     const ended = endedStoreOf(other.copy().machine, { roomId: 'ended', epoch: 0, forkId: '' })
+    if (other.base) await merges.forked(other.base)
     await merges.save(ended, 'p')
     let sent = 0
+    let overtaking: unknown
     const carrier = new Carrier(
       this,
       {
         id: session,
         submit: (command, { settle }) => {
-          if (sent++ === 0) meanwhile?.()
-          settle(this.run(command))
+          const waited = sent++ === 0 && meanwhile?.()
+          if (waited instanceof Promise) overtaking = waited.then(() => settle(this.run(command)))
+          else settle(this.run(command))
         },
       },
       merges,
       () => null,
     )
-    for (let turn = 0; turn < 100 && !carrier.isDone; turn++) await Promise.resolve(carrier.serve())
+    for (let turn = 0; turn < 100 && !carrier.isDone; turn++) {
+      carrier.serve()
+      await overtaking
+    }
     expect(merges.current.ended).toEqual([])
     return merges.current.unmerged.map(({ kind, key, reason }) => `${kind} ${key} ${reason}`)
   }
@@ -233,5 +258,88 @@ describe('[N4] a carry', () => {
     expect(compareHistories(claimOf(main), claimOf(far))).toBeGreaterThan(0)
     expect(encodeMachine(far.machine).length).toBeLessThan(100_000)
     expect([await main.take(far), main.store]).toEqual([[], { k: 'day 999', other: 'x' }])
+  })
+})
+
+describe('[N4] a deletion stays, or is listed', () => {
+  const many = Array.from({ length: deletionsMax + 76 }, (_, i) => `k${i}`)
+
+  it('of keys that an earlier merge has carried, at any number', async () => {
+    const main = History.found()
+    await main.take(main.fork().setAll(many, 'x'))
+    expect([await main.take(main.fork().setAll(many, null)), main.store]).toEqual([[], {}])
+  })
+
+  it('if the room has changed another key meanwhile', async () => {
+    const main = History.found()
+    await main.take(main.fork().setAll(many, 'x'))
+    const fork = main.fork().setAll(many, null)
+    const listed = await main.set('new', 'x').take(fork)
+    const kept = Object.keys(main.store).filter((key) => key !== 'new')
+    expect([kept.length, listed]).toEqual([76, kept.map((key) => `deletion ${key} conditional`)])
+  })
+
+  it.each([
+    ['the browser that began the fork', true, ['deletion k changed']],
+    [
+      'a browser that joined the fork later, which cannot tell k from a new key',
+      false,
+      ['deletion k changed', 'deletion new changed'],
+    ],
+  ])('if the room has set the key again, in %s', async (_who, hasBase, listed) => {
+    const main = History.found().set('k', 'old')
+    const fork = main.fork().set('k', null).forgetDeletions()
+    if (!hasBase) fork.base = null
+    expect(await main.set('k', 'main').set('new', 'x').take(fork)).toEqual(listed)
+  })
+
+  it('is not made up for a history that has only set many keys', async () => {
+    const main = History.found().set('k', 'old')
+    const fork = Object.assign(main.fork().setAll(many, 'x'), { base: null })
+    expect(await main.set('new', 'x').take(fork)).toEqual([])
+  })
+
+  it('if the history that it left ends, and has set the key again', async () => {
+    const main = History.found().set('k', 'old')
+    const fork = main.fork().set('k', null).forgetDeletions()
+    expect([await fork.take(main.set('k', 'main')), fork.store]).toEqual([['key k changed'], {}])
+  })
+
+  it('if both histories got the key by a merge', async () => {
+    const [source, main, other] = [History.found().set('k', 'x'), History.found(), History.found()]
+    for (const history of [main, other]) await history.take(source)
+    expect(await main.take(other.set('k', null).forgetDeletions())).toEqual(['deletion k changed'])
+  })
+
+  describe.each([
+    ['one of many', (history: History) => history.set('k', null).forgetDeletions()],
+    ['one of many in a fork', (history: History) => history.fork().set('k', null).forgetDeletions()],
+    ['in a transaction', (history: History) => history.move('k', 'elsewhere')],
+  ])('%s, while another peer still has the key', (_title, remove) => {
+    it.each(['first', 'last', 'during the carry of the other one', 'last, by way of a third history'])(
+      'the peer that is behind returns %s',
+      async (when) => {
+        const behind = History.found().set('k', 'x')
+        const ahead = remove(behind.copy())
+        const [main, third] = [History.found().set('own', 'x'), History.found().set('third', 'x')]
+        const listed: string[] = []
+        const take = async (room: History, other: History, meanwhile?: () => unknown) => {
+          listed.push(...(await room.take(other, newBrowser(), meanwhile)))
+        }
+        if (when === 'first') await take(main, behind)
+        if (when.includes('during')) await take(main, behind, () => take(main, ahead))
+        else await take(when.includes('third') ? third : main, ahead)
+        if (when.includes('third')) await take(main, third)
+        if (when.includes('last')) await take(main, behind)
+        expect(!('k' in main.store) || listed.some((line) => line.startsWith('deletion k '))).toBe(true)
+      },
+    )
+  })
+
+  it('if the room has deleted the key too, and forgets that before a late peer returns', async () => {
+    const behind = History.found().set('k', 'x')
+    const main = History.found().set('k', 'own').set('k', null)
+    await main.take(behind.copy().set('k', null))
+    expect([await main.forgetDeletions().take(behind), main.store]).toEqual([['key k changed'], {}])
   })
 })

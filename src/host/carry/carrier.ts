@@ -10,6 +10,7 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { OwnSession } from '../page/session.js'
 import { sameLineage } from '../wire/frame.js'
+import { forkBaseOf } from './ended-store.js'
 import { type Batch, Judge } from './judge.js'
 import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
 
@@ -33,6 +34,8 @@ export class Carrier {
   readonly #lineage: () => Lineage | null
   readonly #passed = new Map<string, Obstacles>()
   #pass: Pass | null = null
+  /** The number of forks that this peer has applied. */
+  #forks: number
   /** A command or a write of the records is under way. */
   #isBusy = false
 
@@ -46,11 +49,21 @@ export class Carrier {
     this.#session = session
     this.#records = records
     this.#lineage = lineage
+    this.#forks = context.machine.branches.length
   }
 
   /** True if each write is carried or listed as unmerged. */
   get isDone(): boolean {
     return !this.#isBusy && !this.#pass && !this.#due()
+  }
+
+  /** Called after each applied entry. */
+  applied(): void {
+    const { machine } = this.#context
+    if (machine.branches.length === this.#forks) return
+    this.#forks = machine.branches.length
+    const base = forkBaseOf(machine)
+    if (base) void this.#records.forked(base)
   }
 
   /** Called in each turn. With an open session this peer has applied a recent state of the room. */
@@ -59,8 +72,7 @@ export class Carrier {
     const ended = this.#pass ? undefined : this.#due()
     if (!this.#pass && !ended) return
     const machine = withOrigins(this.#context.machine)
-    if (ended)
-      this.#pass = { id: ended.id, judge: new Judge(ended, machine, this.#records.current.unmerged), batches: [] }
+    if (ended) this.#pass = { id: ended.id, judge: new Judge(ended, machine, this.#records.current), batches: [] }
     if (this.#pass) this.#send(this.#pass, machine)
   }
 

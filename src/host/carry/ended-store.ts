@@ -2,7 +2,8 @@ import { counter, readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
 import { beginOrigins, lastChange, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
-import type { EndedStore } from './records.js'
+import { forgottenOf } from './marks.js'
+import type { EndedStore, ForkBase } from './records.js'
 
 /**
  * What a peer takes along from a history that has ended (N4), or null if nothing was ever written.
@@ -24,5 +25,11 @@ export function endedStoreOf(machine: MachineState, lineage: Lineage): EndedStor
   const counters = [...new Set([...origins.counters.keys(), ...inUse])].map((name) => {
     return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
   })
-  return { id: last.join('.'), lineage, clock: origins.clock, changes, counters }
+  return { id: last.join('.'), lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters }
+}
+
+/** The base of a fork that begins in this state, or null if no write has an origin. */
+export function forkBaseOf({ store: { origins } }: MachineState): ForkBase | null {
+  const dot = lastChange(origins)
+  return dot && { dot, keys: [...origins.keys.keys()] }
 }

@@ -6,9 +6,12 @@ import type { CarriedChange } from '../../machine/store/command.js'
 import { fillOf, overfull } from '../../machine/store/items.js'
 import { transactionBytesMax } from '../../machine/store/limits.js'
 import { isUndated, originOf, originsSince } from '../../machine/store/origins.js'
-import { clockCovers, type Dot, type Dots, dotsCover } from '../../shared/dots.js'
+import type { Origin } from '../../machine/store/state.js'
+import { clockCovers, type Dot, type DotClock, type Dots, dotsCover } from '../../shared/dots.js'
 import { encodeValue } from '../../shared/value.js'
-import type { EndedStore, UnmergedReason, UnmergedRecord } from './records.js'
+import { doubtedWriters, hasForgotten } from './doubts.js'
+import { forgottenMark, forgottenOf, isMark, turnMark } from './marks.js'
+import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from './records.js'
 
 /** Bytes that a dot adds to a command, rounded up, with a share of the field names. */
 const dotBytes = 48
@@ -29,26 +32,59 @@ export interface Batch {
 export class Judge {
   readonly #ended: EndedStore
   readonly #dots: ReadonlyMap<string, Dots>
-  readonly #revisions: readonly Revision[]
+  readonly #revisions: Revision[]
+  /** The ids of the writes that were refused or dismissed. They are not judged again. */
+  readonly #decided: ReadonlySet<string>
+  /** The room's entries up to this index were in the log of the ended history too. */
+  readonly #shared: number
+  /** The keys that both histories had when they parted, if this browser has noted them. */
+  readonly #base: ReadonlySet<string> | undefined
+  /** The writers of which the ended history may have deleted a write and forgotten it. */
+  readonly #doubtedThere: ReadonlySet<string>
+  /** The same for the room. It only grows, since the carry itself makes the room forget. */
+  readonly #doubtedHere = new Set<string>()
+  /** `forgottenOf` the room, as of the present batch. */
+  #forgotten: DotClock
+  /** The keys of the forgotten deletions that are among the revisions. */
+  readonly #found = new Set<string>()
 
-  /** `listed`: the browser's records. A write that was refused or dismissed is not judged again. */
-  constructor(ended: EndedStore, machine: MachineState, listed: readonly UnmergedRecord[]) {
+  constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges) {
+    const { origins } = machine.store
+    const { clock, forgotten = new Map<string, number>() } = ended
     this.#ended = ended
     this.#dots = new Map(ended.changes.map(({ key, dots }) => [key, dots]))
-    const decided = new Set(listed.filter(({ reason }) => reason !== 'pending').map(({ id }) => id))
-    const isOpen = ({ key, dots }: CarriedChange): boolean => !decided.has(idOf('key', key, dots))
+    this.#decided = new Set(unmerged.filter(({ reason }) => reason !== 'pending').map(({ id }) => id))
+    this.#forgotten = forgottenOf(origins)
+    const common = [...clock].filter((dot) => !isUndated(dot))
+    this.#shared = Math.max(0, ...common.map(([writer, index]) => Math.min(index, origins.clock.get(writer) ?? 0)))
+    const base = bases?.find(({ dot }) => dot[1] === this.#shared && clockCovers(clock, dot))
+    this.#base = base && new Set(base.keys)
+    const forgets = hasForgotten(
+      ended.changes.map(({ value, dots }) => ({ isDeletion: !value, isShared: clockCovers(origins.clock, dots[0]) })),
+    )
+    const own = [...clock.keys()].filter((writer) => !base || !origins.clock.has(writer))
+    const isShared = (dot: Dot): boolean => clockCovers(origins.clock, dot) || clockCovers(this.#forgotten, dot)
+    this.#doubtedThere = new Set(doubtedWriters(forgets, own, forgotten, isShared))
     const byDot = new Map<string, CarriedChange[]>()
-    for (const change of ended.changes.filter(isOpen)) {
+    for (const change of ended.changes.filter(
+      (change) => this.#isOpen(change) && (change.value || !isMark(change.key)),
+    )) {
       const dot = change.dots[0].join()
       byDot.set(dot, [...(byDot.get(dot) ?? []), change])
     }
-    const forgotten = this.#forgottenDeletions(machine).filter(isOpen)
-    this.#revisions = [...forgotten.map((change) => [change]), ...byDot.values()]
+    // The marks come last, or the room would take this history's own keys for deleted ones.
+    const marks = [...new Map([...forgotten, ...(forgets ? clock : [])])].filter((dot) => !isShared(dot))
+    this.#revisions = [
+      ...this.#forgottenDeletions(machine),
+      ...byDot.values(),
+      ...marks.map((dot) => [forgottenMark(dot)]),
+    ]
   }
 
   /** Decides on the revisions from that place on, until a command is full. */
   batch(machine: MachineState, from: number): Batch {
     const { store } = machine
+    this.#lookAt(machine)
     const isUntouched = this.#knowsAllOf(machine)
     const changes: CarriedChange[] = []
     const left: UnmergedRecord[] = []
@@ -57,9 +93,16 @@ export class Judge {
     let bytes = 0
     let at = from
     for (; at < this.#revisions.length; at++) {
-      const news = (this.#revisions[at] ?? []).filter((change) => this.#isNews(machine, change))
-      const size = news.reduce((sum, change) => sum + sizeOf(change), 0)
+      const unknown = (this.#revisions[at] ?? []).filter((change) => !isKnown(machine, change))
+      const size = unknown.reduce((sum, change) => sum + sizeOf(change), 0)
       if (bytes > 0 && bytes + size > transactionBytesMax) break
+      const news = unknown.filter((change) => !this.#twinOf(machine, change))
+      for (const change of unknown.filter(({ value }) => !value && machine.version >= originsSince)) {
+        // The room's deletion learns which values this one has replaced, since a late peer may bring them.
+        const twin = this.#twinOf(machine, change)
+        if (twin) changes.push({ ...change, dots: [twin.dots[0], ...change.dots] })
+      }
+      bytes += size
       const writes = news.filter((change) => !hasResult(store, change))
       const held = writes.flatMap(({ guard }) => (typeof guard === 'object' ? [guard.lock] : []))
       const after = fillAfter(store, fill, writes)
@@ -69,21 +112,44 @@ export class Judge {
         locks.push(...held)
       }
       if (reason) {
-        for (const change of writes)
+        // The deletion of a key that the room lacks is listed too, since a late peer may bring that key.
+        for (const change of news.filter((change) => writes.includes(change) || !(change.value || isMark(change.key))))
           left.push(this.#recordOf(change, this.#collides(machine, change) ? 'changed' : reason))
         continue
       }
       changes.push(...news)
       fill = after
-      bytes += size
     }
+    if (changes.length > 0 && !store.items.has(turnMark.key)) changes.push(turnMark)
     if (at < this.#revisions.length) return { changes, left, locks, next: at }
     return { changes, left: [...left, ...this.#counters(machine)], locks, next: null }
   }
 
-  /** If both histories came to the same result apart, the room keeps its own write. */
-  #isNews(machine: MachineState, change: CarriedChange): boolean {
-    return !isKnown(machine, change) && !(hasResult(machine.store, change) && this.#collides(machine, change))
+  #isOpen({ key, dots }: CarriedChange): boolean {
+    return !this.#decided.has(idOf('key', key, dots))
+  }
+
+  /** Takes in what has changed in the room since the last batch. A peer that was behind may have brought keys. */
+  #lookAt(machine: MachineState): void {
+    const { origins } = machine.store
+    const { clock, forgotten = new Map<string, number>() } = this.#ended
+    this.#forgotten = forgottenOf(origins)
+    const forgets = hasForgotten(
+      [...origins.deleted, ...origins.keys].map(([key, origin]) => ({
+        isDeletion: origins.deleted.has(key),
+        isShared: this.#had(key, origin),
+      })),
+    )
+    const isShared = (dot: Dot): boolean => clockCovers(clock, dot) || clockCovers(forgotten, dot)
+    for (const writer of doubtedWriters(forgets, origins.clock.keys(), this.#forgotten, isShared))
+      this.#doubtedHere.add(writer)
+    this.#revisions.push(...this.#forgottenDeletions(machine))
+  }
+
+  /** The room's own write of this key, if both histories came to the same result apart. The room keeps it. */
+  #twinOf({ store }: MachineState, change: CarriedChange): Origin | undefined {
+    const origin = originOf(store.origins, change.key)
+    return origin && hasResult(store, change) && !this.#had(change.key, origin) ? origin : undefined
   }
 
   #objection(machine: MachineState, writes: Revision, isUntouched: boolean): UnmergedReason | null {
@@ -99,13 +165,16 @@ export class Judge {
     const { origins, items } = store
     if (typeof items.get(key)?.session === 'number') return true
     const origin = originOf(origins, key)
-    if (origin) return !this.#had(key, origin.dots[0])
+    if (origin) return !this.#had(key, origin)
     // The room had an earlier value, or may have had one, and has forgotten its deletion.
-    return dots.some((dot) => clockCovers(origins.clock, dot) || clockCovers(origins.forgotten, dot))
+    return dots.some(
+      (dot) => clockCovers(origins.clock, dot) || clockCovers(this.#forgotten, dot) || this.#doubtedHere.has(dot[0]),
+    )
   }
 
-  #had(key: string, dot: Dot): boolean {
-    return clockCovers(this.#ended.clock, dot) || dotsCover(this.#dots.get(key), dot)
+  /** Whether the ended history had this write of the room. A carried write is known by the entry that carried it. */
+  #had(key: string, { dots: [dot], revision }: Origin): boolean {
+    return revision <= this.#shared || clockCovers(this.#ended.clock, dot) || dotsCover(this.#dots.get(key), dot)
   }
 
   /** Whether the ended history had every write of the room, so that its conditions hold here too. */
@@ -114,18 +183,33 @@ export class Judge {
     const others = [...counters.values(), ...[...clock].filter(isUndated)]
     return (
       others.every((dot) => clockCovers(this.#ended.clock, dot)) &&
-      [...keys, ...deleted].every(([key, { dots }]) => this.#had(key, dots[0]))
+      [...keys, ...[...deleted].filter(([key]) => !isMark(key))].every(([key, origin]) => this.#had(key, origin))
     )
   }
 
-  /** A key that the ended history had and lacks now was deleted there, even if it no longer says so. */
-  #forgottenDeletions({ store }: MachineState): CarriedChange[] {
-    const { clock } = this.#ended
+  /**
+   * A key that the ended history had and lacks now was deleted there, even if it no longer says so.
+   * If it had only an earlier value, or may have had one, the deletion collides and is listed.
+   * Each key is returned once.
+   */
+  #forgottenDeletions({ store }: MachineState): Revision[] {
+    const { clock, forgotten } = this.#ended
     const last = [...clock].at(-1)
-    if (!last) return []
-    return [...store.origins.keys]
-      .filter(([key, { dots }]) => !this.#dots.has(key) && clockCovers(clock, dots[0]))
-      .map(([key, { dots }]) => ({ key, value: null, guard: 'condition', dots: [last, dots[0]] }))
+    const isDoubted = (dot: Dot): boolean =>
+      this.#doubtedThere.has(dot[0]) || Boolean(forgotten && clockCovers(forgotten, dot))
+    return [...store.origins.keys].flatMap(([key, origin]) => {
+      if (!last || this.#dots.has(key) || this.#found.has(key)) return []
+      const had = this.#had(key, origin)
+      if (!had && !this.#base?.has(key) && !origin.dots.some(isDoubted)) return []
+      this.#found.add(key)
+      const change: CarriedChange = {
+        key,
+        value: null,
+        guard: 'condition',
+        dots: had ? [last, origin.dots[0]] : [last],
+      }
+      return this.#isOpen(change) ? [[change]] : []
+    })
   }
 
   /**

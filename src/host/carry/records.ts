@@ -1,6 +1,6 @@
 /** What a browser keeps of histories that have ended (N4, N5). These shapes are stored as they are. */
 import type { CarriedChange } from '../../machine/store/command.js'
-import type { DotClock, Dots } from '../../shared/dots.js'
+import type { Dot, DotClock, Dots } from '../../shared/dots.js'
 import type { Lineage } from '../../storage/storage.js'
 
 /**
@@ -15,7 +15,16 @@ export interface EndedStore {
   readonly clock: DotClock
   /** Its lasting keys and remembered deletions, the oldest first. */
   readonly changes: readonly CarriedChange[]
+  /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
+  readonly forgotten?: DotClock
   readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]
+}
+
+/** The lasting keys at the point where a fork left its history. */
+export interface ForkBase {
+  /** The last change before the fork. */
+  readonly dot: Dot
+  readonly keys: readonly string[]
 }
 
 export type UnmergedReason = 'changed' | 'conditional' | 'limit' | 'pending'
@@ -40,6 +49,8 @@ export interface Merges {
   readonly unmerged: readonly UnmergedRecord[]
   /** The browser's identities that have left their histories, the latest last (N2). */
   readonly archived?: readonly string[]
+  /** Of the last forks that the browser's peers have applied. */
+  readonly bases?: readonly ForkBase[]
 }
 
 /** The browser's merges, as a host uses them. */
@@ -54,4 +65,6 @@ export interface MergeRecords {
   copy(records: readonly UnmergedRecord[]): void
   /** Dismisses the records that another peer has dismissed. A failure of the disk stops the host. */
   dropDismissed(ids: readonly string[]): void
+  /** Stores the base of a fork. Never rejects: without it a merge lists more, and loses nothing. */
+  forked(base: ForkBase): Promise<void>
 }

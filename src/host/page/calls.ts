@@ -237,6 +237,7 @@ export class PageSide {
   applied(entry: Entry, applied: Applied): void {
     this.#requests.happened(applied.events)
     this.#session.applied(applied)
+    this.#carrier?.applied()
     this.#watches.happened(applied)
     this.#storeWatches.happened(entry.index, applied.events)
     this.#status.happened(entry, applied.events)

@@ -1,0 +1,34 @@
+/**
+ * Marks are deletions of keys that do not exist. The machine remembers them like any other deletion,
+ * and no page sees them. With them a carry tells later carries what a machine of version 4 has no
+ * field for (N4).
+ */
+import type { CarriedChange } from '../../machine/store/command.js'
+import type { Origins } from '../../machine/store/state.js'
+import { clockCovers, type Dot, type DotClock } from '../../shared/dots.js'
+
+const prefix = '\0comity:'
+
+/**
+ * Part of each `store.carry`. Since a command needs its keys unchanged, it is refused if another
+ * carry came after its comparison, which may have brought a mark.
+ */
+export const turnMark: CarriedChange = { key: prefix, value: null, guard: 'none', dots: [['-', 1]] }
+
+/** Says that an ended history had the writes up to this dot, and has forgotten which of them it deleted. */
+export function forgottenMark(dot: Dot): CarriedChange {
+  return { ...turnMark, key: prefix + dot.join(), dots: [dot] }
+}
+
+/** Whether a deletion of this key is a mark. */
+export function isMark(key: string): boolean {
+  return key.startsWith(prefix)
+}
+
+/** The writes of other histories that a forgotten deletion may have replaced. */
+export function forgottenOf({ forgotten, deleted }: Origins): DotClock {
+  const all = new Map(forgotten)
+  for (const [key, { dots }] of deleted)
+    if (isMark(key) && key !== prefix && !clockCovers(all, dots[0])) all.set(...dots[0])
+  return all
+}
