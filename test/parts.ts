@@ -19,8 +19,9 @@ export const moreFiles: readonly string[] = [
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted.test.ts',
-  // The install from git.
+  // The installs from git, and beside old versions of the optional packages.
   'test/package/git.test.ts',
+  'test/package/peers.test.ts',
   // Demos and examples.
   'examples/hierarchy/hierarchy.test.ts',
   'src/command/demo/demo.test.ts',

@@ -8,7 +8,7 @@ import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
 import { keptKeyOf, placeInDirectory } from './place.js'
-import { loadWebRtc } from './webrtc.js'
+import { loadWebRtc, webRtcFault } from './webrtc.js'
 
 export class KeeperDirectory {
   readonly #directory: Directory
@@ -27,7 +27,10 @@ export class KeeperDirectory {
   static async open(path: string): Promise<KeeperDirectory> {
     // Without direct links a lone page would need the server for each write.
     if (isMainThread && !(await loadWebRtc()))
-      throw new UnsupportedError('webrtc', 'a keeper needs two more packages: run `npm install lmdb node-datachannel`')
+      throw new UnsupportedError(
+        'webrtc',
+        webRtcFault() ?? 'a keeper needs two more packages: run `npm install lmdb node-datachannel`',
+      )
     let directory: Directory | undefined
     try {
       directory = await Directory.open(resolve(path))

@@ -3,7 +3,7 @@ import { isMainThread } from 'node:worker_threads'
 import WebSocket from 'ws'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
-import { type Joining, localNameOf } from '../client/options.js'
+import { type Joining, localNameOf, warnOnce } from '../client/options.js'
 import type { NoteStore } from '../client/page/goodbye-note.js'
 import { PageNetwork } from '../client/page/network.js'
 import type { NetworkPlatform } from '../client/page/network-platform.js'
@@ -19,7 +19,7 @@ import { systemClock } from '../shared/system-clock.js'
 import { SocketPool } from '../signaling/socket-pool.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
-import { installWebRtc, leaveThread, loadWebRtc } from './webrtc.js'
+import { installWebRtc, leaveThread, loadWebRtc, webRtcFault } from './webrtc.js'
 import { NodeWorker } from './worker.js'
 
 /** How long a server may take to confirm a close, ms. Until then the socket keeps the process alive. */
@@ -132,9 +132,13 @@ export class NodePlatform implements PagePlatform {
   async #loadWebRtc({ serverRelay }: Joining): Promise<RtcClasses | null> {
     const { webrtc } = this.#settings
     const rtc = webrtc === false ? null : await loadWebRtc()
-    if (rtc || (!webrtc && serverRelay)) return rtc
+    const fault = webrtc === false ? undefined : webRtcFault()
+    if (rtc || (!webrtc && serverRelay)) {
+      if (fault) warnOnce(`this peer uses only the relay of its signaling server, since ${fault}`)
+      return rtc
+    }
     if (!isMainThread) throw new UnsupportedError('webrtc', `this peer needs WebRTC: ${leaveThread}`)
-    throw new UnsupportedError('webrtc', `WebRTC in Node needs the package node-datachannel: ${installWebRtc}`)
+    throw new UnsupportedError('webrtc', fault ?? `WebRTC in Node needs the package node-datachannel: ${installWebRtc}`)
   }
 
   async #openPlace(room: string): Promise<Place> {

@@ -1,7 +1,9 @@
 /** WebRTC by the optional package `node-datachannel`, made to behave as a browser's where the mesh needs that. */
+import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 import type { DataChannel, PeerConnection } from 'node-datachannel'
 import type { RtcClasses } from '../network/webrtc.js'
+import { loadFaultOf, requireVersion } from '../shared/optional-package.js'
 
 type Native = typeof import('node-datachannel')
 type Polyfill = typeof import('node-datachannel/polyfill')
@@ -16,8 +18,14 @@ export const leaveThread =
 const closeAfter = 50
 
 let loading: Promise<RtcClasses | null> | undefined
+let fault: string | undefined
 
-/** Null in a worker thread, and if the package is not installed or has no binary for this machine. Sets no globals. */
+/** After `loadWebRtc`: why the package is of no use although it is installed, with the remedy. */
+export function webRtcFault(): string | undefined {
+  return fault
+}
+
+/** Null in a worker thread, and if the package is not installed, is too old or has no binary for this machine. Sets no globals. */
 export function loadWebRtc(): Promise<RtcClasses | null> {
   loading ??= isMainThread ? load() : Promise.resolve(null)
   return loading
@@ -26,8 +34,11 @@ export function loadWebRtc(): Promise<RtcClasses | null> {
 async function load(): Promise<RtcClasses | null> {
   // Within `try` a bundler accepts that the package is missing. `comity/signaling` leads here too.
   try {
+    // The polyfill of an older version ignores the connection that it is given.
+    requireVersion('node-datachannel', [0, 26], () => createRequire(import.meta.url))
     return adapt(await import('node-datachannel'), await import('node-datachannel/polyfill'))
-  } catch {
+  } catch (error) {
+    fault = loadFaultOf('node-datachannel', error)?.message
     return null
   }
 }

@@ -1,4 +1,4 @@
-import { type DependencyList, useCallback, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
+import { type DependencyList, useCallback, useEffect, useMemo, useState } from 'react'
 import type { Party } from '../client/barrier.js'
 import type { Leadership } from '../client/election.js'
 import type { HoldState } from '../client/holds/hold.js'
@@ -11,6 +11,7 @@ import { contentOf } from './content.js'
 import { useRoomFor } from './context.js'
 import { useLatest } from './latest.js'
 import { listen, useObservable } from './observable.js'
+import { useSyncExternalStore } from './react-package.js'
 
 type AnyHold = Lock | Permit | Party<unknown> | Leadership
 

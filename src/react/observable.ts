@@ -1,7 +1,8 @@
-import { useCallback, useMemo, useRef, useSyncExternalStore } from 'react'
+import { useCallback, useMemo, useRef } from 'react'
 import type { Loadable, Observable } from '../client/observable.js'
 import type { Room } from '../client/room.js'
 import { useRoomFor } from './context.js'
+import { useSyncExternalStore } from './react-package.js'
 
 type Status = Pick<Room, 'status' | 'missing' | 'error' | 'peerId'>
 

@@ -3,6 +3,7 @@
  * renewal of its members. Any failure ends the session. Nothing is sent again, since an event may have been missed.
  */
 import { randomUUID } from 'node:crypto'
+import { loadFaultOf, requireFeatures } from '../shared/optional-package.js'
 import { type RedisAddress, RedisError } from './redis-address.js'
 import { keyNames, type Renewal, renewedNote, type ScriptCall, script } from './redis-script.js'
 import type { RoomLimits } from './rooms.js'
@@ -216,11 +217,12 @@ export class RedisSession {
 async function loadClient({ url, serverName }: RedisAddress): Promise<() => Client> {
   try {
     const { createClient } = await import('@redis/client')
+    requireFeatures('@redis/client', '5', { destroy: createClient().destroy })
     // The client must neither dial again nor give up a single command: both would lose events unnoticed.
     const socket = { reconnectStrategy: false, ...(serverName && { servername: serverName }) } as const
     return () => createClient({ url, RESP: 2, socket: { ...socket }, commandOptions: { timeout: 0 } })
   } catch (error) {
-    if (!/MODULE_NOT_FOUND/.test((error as NodeJS.ErrnoException).code ?? '')) throw error
-    throw new RedisError('signaling on Redis needs the package @redis/client: run npm install @redis/client')
+    const missing = 'signaling on Redis needs the package @redis/client: run npm install @redis/client'
+    throw new RedisError(loadFaultOf('@redis/client', error)?.message ?? missing)
   }
 }

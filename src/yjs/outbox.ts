@@ -1,9 +1,10 @@
 /** What a document has for one other page. While that page lags, its updates are merged and its messages wait. */
-import { type Doc, encodeStateAsUpdate, mergeUpdates } from 'yjs'
+import { type Doc, encodeStateAsUpdate } from 'yjs'
 import type { Channel } from '../client/channels/channel.js'
 import { LimitExceededError } from '../client/errors.js'
 import type { Context } from './context.js'
 import type { Message } from './message.js'
+import { mergeUpdates } from './packages.js'
 
 /** The most unsettled messages to one page: the keys of a fast typist during a round trip of a second. */
 const unsettledMax = 16

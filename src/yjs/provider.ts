@@ -1,6 +1,6 @@
 import { ObservableV2 } from 'lib0/observable'
 import { Awareness } from 'y-protocols/awareness'
-import { applyUpdate, Doc, decodeUpdate, encodeStateAsUpdate, encodeStateVector, mergeUpdates } from 'yjs'
+import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
 import { checkMembers, checkText } from '../client/arguments.js'
 import type { OpenDocument, Updates } from '../client/documents/documents.js'
 import { type ComityError, RoomLeftError, StorageError } from '../client/errors.js'
@@ -12,6 +12,7 @@ import { yjsPrefix } from '../shared/life.js'
 import { AwarenessSync } from './awareness-sync.js'
 import type { Context } from './context.js'
 import { DocumentSync } from './document-sync.js'
+import { decodeUpdate, mergeUpdates } from './packages.js'
 import { deleteCopy, StoredCopy } from './stored-copy.js'
 
 export interface ProviderOptions {

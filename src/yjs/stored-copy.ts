@@ -3,10 +3,10 @@
  * database that does not open it never loads, and with a closed one it throws into the user's edit.
  * This class watches the database, and on a fault reports it and stores nothing more.
  */
-import { IndexeddbPersistence } from 'y-indexeddb'
 import type { Doc } from 'yjs'
 import { StorageError } from '../client/errors.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
+import { IndexeddbPersistence } from './packages.js'
 
 /** The object store in which `y-indexeddb` keeps updates. */
 const updatesStore = 'updates'

@@ -1,8 +1,10 @@
 /** Opens the files of a directory, for one process at a time. */
 import { accessSync, constants, existsSync, mkdirSync, statfsSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RootDatabase } from 'lmdb'
+import { loadFaultOf, requireVersion } from '../../shared/optional-package.js'
 import { StorageFault } from '../../shared/storage-fault.js'
 import { checkHeader, checkPages, pageBytes } from './damage.js'
 import { full, inUse } from './faults.js'
@@ -42,9 +44,12 @@ export async function openFiles(path: string): Promise<Files> {
 
 async function loadLmdb(): Promise<Lmdb> {
   try {
+    // Version 2 takes a sound directory of version 3 for damaged.
+    requireVersion('lmdb', [3, 0], () => createRequire(import.meta.url))
     return await import('lmdb')
   } catch (cause) {
-    throw new StorageFault('unavailable', 'a directory needs the package lmdb: run `npm install lmdb`', { cause })
+    const missing = 'a directory needs the package lmdb: run `npm install lmdb`'
+    throw new StorageFault('unavailable', loadFaultOf('lmdb', cause)?.message ?? missing, { cause })
   }
 }
 

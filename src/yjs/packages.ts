@@ -1,0 +1,15 @@
+/**
+ * What this entry takes from its packages, and their old versions lack. A named import of these would fail before any
+ * code runs, with an error that names no remedy.
+ */
+import * as storage from 'y-indexeddb'
+import * as Y from 'yjs'
+import { requireFeatures } from '../shared/optional-package.js'
+
+export const decodeUpdate: typeof Y.decodeUpdate = Y.decodeUpdate
+export const mergeUpdates: typeof Y.mergeUpdates = Y.mergeUpdates
+export const IndexeddbPersistence: typeof storage.IndexeddbPersistence = storage.IndexeddbPersistence
+export type IndexeddbPersistence = storage.IndexeddbPersistence
+
+requireFeatures('yjs', '13.5.28', { decodeUpdate, mergeUpdates })
+requireFeatures('y-indexeddb', '9.0.3', { IndexeddbPersistence })
