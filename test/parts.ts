@@ -64,6 +64,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/versions.spec.ts',
   'test/browser/week.spec.ts',
   'test/browser/yjs.spec.ts',
+  'test/node/containers.test.ts',
   'test/node/threads.test.ts',
   'test/scenario/channels.test.ts',
   'test/scenario/deciding.test.ts',

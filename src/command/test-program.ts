@@ -11,7 +11,12 @@ import { within } from '../signaling/test-kit.js'
 export interface Program {
   /** For files of the test. */
   readonly folder: string
-  run(args: readonly string[], environment?: Record<string, string>): ReturnType<typeof start>
+  /** `launcher`: a command that starts Node, with its arguments. */
+  run(
+    args: readonly string[],
+    environment?: Record<string, string>,
+    launcher?: readonly string[],
+  ): ReturnType<typeof start>
   killAll(): void
   remove(): Promise<void>
 }
@@ -35,7 +40,8 @@ export async function buildProgram(entry: URL = new URL('./bin.ts', import.meta.
   })
   return {
     folder,
-    run: (args, environment = {}) => start(script, args, environment, children),
+    run: (args, environment = {}, launcher = []) =>
+      start([...launcher, process.execPath, script, ...args], environment, children),
     killAll: () => {
       for (const child of children.splice(0)) child.kill('SIGKILL')
     },
@@ -43,8 +49,8 @@ export async function buildProgram(entry: URL = new URL('./bin.ts', import.meta.
   }
 }
 
-function start(script: string, args: readonly string[], env: Record<string, string>, children: ChildProcess[]) {
-  const child = spawn(process.execPath, [script, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+function start([command = '', ...args]: readonly string[], env: Record<string, string>, children: ChildProcess[]) {
+  const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
   children.push(child)
   const output = { stdout: '', stderr: '' }
   let onLine = () => {}

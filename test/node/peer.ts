@@ -33,6 +33,10 @@ const tasks: Record<string, (room: Room) => Promise<unknown>> = {
     await room.leave()
     say({ links })
   },
+  /** Says its process id and its count of visits, and stays. */
+  async stay(room) {
+    say({ pid: process.pid, visits: await room.counter('visits').add(1) })
+  },
   /** Says the number of its try, and exits at once after `leave()`. */
   async leaveTask(room) {
     say((await room.queue('jobs/').take()).tries)

@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, mkdirSync, statfsSync } from 'node:f
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { RootDatabase } from 'lmdb'
+import type { RootDatabase, Transaction } from 'lmdb'
 import { loadFaultOf, requireVersion } from '../../shared/optional-package.js'
 import { StorageFault } from '../../shared/storage-fault.js'
 import { checkHeader, checkPages, pageBytes } from './damage.js'
@@ -69,17 +69,34 @@ async function occupy(lmdb: Lmdb, path: string): Promise<() => Promise<void>> {
   const until = performance.now() + freeWithin
   do {
     const owners = openDatabase(lmdb, path, 'owner.mdb')
-    const reading = owners.useReadTransaction()
+    const reading = readIfUnused(owners)
     const free = (): Promise<void> => {
-      reading.done()
+      reading?.done()
       return owners.close()
     }
-    owners.readerCheck()
-    if (owners.readerList().match(/^\s*\d+ /gm)?.length === 1) return free
+    // A process of 0.3.0 becomes a reader without looking first.
+    if (reading && countReaders(owners) === 1) return free
     await free()
     await sleep(Math.random() * pauseMax)
   } while (performance.now() < until)
   throw inUse(path)
+}
+
+/**
+ * Becomes a reader unless there is one. A reader locks the byte of its process id, which processes in
+ * two containers can share: LMDB would block the second one for 10 s and then throw in a timer.
+ * The write transaction changes nothing, and keeps others from looking at the same time.
+ *
+ * LMDB takes a dead reader with this process's id for alive. It drops that one when the file is
+ * opened while no other process has it open, so each try has to open the file anew.
+ */
+function readIfUnused(owners: Database): Transaction | null {
+  return owners.transactionSync(() => (countReaders(owners) === 0 ? owners.useReadTransaction() : null))
+}
+
+function countReaders(owners: Database): number {
+  owners.readerCheck()
+  return owners.readerList().match(/^\s*\d+ /gm)?.length ?? 0
 }
 
 function openDatabase(lmdb: Lmdb, path: string, name: string): Database {
