@@ -162,9 +162,10 @@ export class MeshConnection {
     this.#peer?.close()
   }
 
-  #open(SimplePeer: ConstructorParameters<typeof WebRtcPeer>[0], iceServers: RTCIceServer[]): void {
+  #open(SimplePeer: ConstructorParameters<typeof WebRtcPeer>[0], given: RTCIceServer[]): void {
     if (this.#state === 'closed') return
     const { isInitiator, findings, events } = this.#options
+    const iceServers = this.#options.rtc?.usable?.(given) ?? given
     findings.noteServers(iceServers)
     try {
       this.#peer = new WebRtcPeer(SimplePeer, {

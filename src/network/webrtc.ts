@@ -37,6 +37,8 @@ export interface RtcClasses {
   readonly RTCPeerConnection: typeof RTCPeerConnection
   readonly RTCSessionDescription: typeof RTCSessionDescription
   readonly RTCIceCandidate: typeof RTCIceCandidate
+  /** The servers that it can use, if that is not all. Must not throw. */
+  readonly usable?: (servers: RTCIceServer[]) => RTCIceServer[]
 }
 
 let loading: Promise<SimplePeerClass> | undefined

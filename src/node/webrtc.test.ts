@@ -1,9 +1,9 @@
-import { expect, it, vi } from 'vitest'
+import { expect, vi } from 'vitest'
 import { describeLinkContract } from '../../test/contract/link-contract.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import type { Lane } from '../network/link.js'
 import { MeshManager } from '../network/mesh.js'
-import { iceUrlsOf, loadWebRtc } from './webrtc.js'
+import { loadWebRtc } from './webrtc.js'
 
 describeLinkContract('node-datachannel', async () => {
   const rtc = await loadWebRtc()
@@ -46,9 +46,4 @@ describeLinkContract('node-datachannel', async () => {
       for (const { mesh } of [a, b]) mesh.destroy()
     },
   }
-})
-
-it('escapes the credentials of a TURN server, and gives none to a STUN server', () => {
-  const server = { urls: ['stun:127.0.0.1', 'turn:127.0.0.1?transport=udp'], username: '17:ann', credential: 'a/b=' }
-  expect(iceUrlsOf(server)).toEqual(['stun:127.0.0.1', 'turn:17%3Aann:a%2Fb%3D@127.0.0.1?transport=udp'])
 })

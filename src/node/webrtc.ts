@@ -4,6 +4,7 @@ import { isMainThread } from 'node:worker_threads'
 import type { DataChannel, PeerConnection } from 'node-datachannel'
 import type { RtcClasses } from '../network/webrtc.js'
 import { loadFaultOf, requireVersion } from '../shared/optional-package.js'
+import { nativeIceServers, usableIceServers } from './ice-servers.js'
 
 type Native = typeof import('node-datachannel')
 type Polyfill = typeof import('node-datachannel/polyfill')
@@ -57,7 +58,7 @@ function adapt(native: Native, polyfill: Polyfill): RtcClasses {
 
     constructor({ iceServers = [] }: RTCConfiguration = {}) {
       // By itself the library makes an offer with the first channel, also on the side that has to answer.
-      const options = { iceServers: iceServers.flatMap(iceUrlsOf), disableAutoNegotiation: true }
+      const options = { iceServers: nativeIceServers(iceServers), disableAutoNegotiation: true }
       const peerConnection = new native.PeerConnection('comity', options)
       super({ peerConnection } as RTCConfiguration)
       this.#native = peerConnection
@@ -142,11 +143,5 @@ function adapt(native: Native, polyfill: Polyfill): RtcClasses {
       return channel
     }
   }
-  return { RTCPeerConnection: Connection, RTCSessionDescription, RTCIceCandidate }
-}
-
-/** The library takes credentials within the URL. The user names of TURN servers often have a colon. */
-export function iceUrlsOf({ urls, username, credential }: RTCIceServer): string[] {
-  const login = username && credential ? `${encodeURIComponent(username)}:${encodeURIComponent(credential)}@` : ''
-  return [urls].flat().map((url) => url.replace(/^turns?:/i, (scheme) => scheme + login))
+  return { RTCPeerConnection: Connection, RTCSessionDescription, RTCIceCandidate, usable: usableIceServers }
 }
