@@ -21,6 +21,7 @@ import {
 import type { Authorize, RefusalReason, SignalingMetrics } from './public.js'
 import { RelayQuotas } from './relay-quotas.js'
 import { SharedSocket } from './shared-socket.js'
+import { KeeperStun } from './stun-keeper.js'
 
 /** How long a client has to answer a close frame before its socket is cut, ms. */
 export const closeTimeoutMs = 1_000
@@ -66,6 +67,7 @@ export class SignalingService implements ConnectionListener {
   /** Null if the server relays nothing. */
   readonly #quotas: RelayQuotas | null
   readonly #ice: () => Ice | null
+  readonly #keeperStun = new KeeperStun()
   /** For connections that were given credentials: sends new ones. */
   readonly #iceTimers = new Map<Connection, NodeJS.Timeout>()
   #relayPackets = 0
@@ -241,6 +243,7 @@ export class SignalingService implements ConnectionListener {
 
   closed(connection: Connection): void {
     this.keeper?.leave(connection)
+    this.#keeperStun.leave(connection)
     clearInterval(this.#iceTimers.get(connection))
     this.#iceTimers.delete(connection)
     const { address } = connection.handshake
@@ -366,21 +369,26 @@ export class SignalingService implements ConnectionListener {
       relays: this.#quotas !== null && message.relays === true,
     }
     connection.seat(member)
+    // The keeper needs its STUN server before it hears of this page.
+    const keeper = this.keeper && this.#keeperStun.enter(connection, room)
+    if (keeper) this.#sendIce(keeper)
     this.#backend.enter(member, lastServerId)
   }
 
   #onEntered({ connection, knowsIce }: Member, answer: Entered): void {
-    const ice = knowsIce ? this.#ice() : null
+    const ice = knowsIce ? this.#keeperStun.offer(connection, this.#ice()) : null
     if (ice?.servers.some(({ credential }) => credential)) this.#renewIce(connection)
     connection.send({ type: 'entered', ...answer, tellsForgotten: true, ...(ice && { ice }) })
   }
 
   #renewIce(connection: Connection): void {
-    const renew = (): void => {
-      const ice = this.#ice()
-      if (ice) connection.send({ type: 'ice', ice })
-    }
+    const renew = (): void => this.#sendIce(connection)
     this.#iceTimers.set(connection, setInterval(renew, this.#limits.turnCredentialMs / 2).unref())
+  }
+
+  #sendIce(connection: Connection): void {
+    const ice = this.#keeperStun.offer(connection, this.#ice())
+    if (ice) connection.send({ type: 'ice', ice })
   }
 
   #terminate(): void {

@@ -36,7 +36,16 @@ export interface ServerOptions {
   readonly coturn?: string | false
   /** Serves the demo too: `/game`, `/board`, `/document`. */
   readonly demo?: boolean
+  /** The server has a private address, which the internet maps to `serverAddress`, as in a cloud. Needs `coturn: false`. */
+  readonly isBehindNat?: boolean
 }
+
+const privateAddress = '10.0.0.10'
+const cloudRules = `table ip cloud {
+  chain in { type nat hook prerouting priority -100; ip daddr ${serverAddress} dnat to ${privateAddress}; }
+  chain out { type nat hook postrouting priority 100; ip saddr ${privateAddress} snat to ${serverAddress}; }
+}
+`
 
 const coturnDefault = `listening-ip=${serverAddress}
 relay-ip=${serverAddress}
@@ -56,13 +65,14 @@ http {
   types { text/html html; text/javascript js; text/css css; image/svg+xml svg; } default_type text/html;
   ${temporary.map((kind) => `${kind}_temp_path ${folder}/nginx;`).join(' ')}
   server {
-    listen ${serverAddress}:443 ssl; ssl_protocols TLSv1.2 TLSv1.3; root ${folder}/site;
+    listen 443 ssl; ssl_protocols TLSv1.2 TLSv1.3; root ${folder}/site;
     ssl_certificate ${folder}/cert.pem; ssl_certificate_key ${folder}/key.pem;
     location = /signal {
       proxy_pass http://127.0.0.1:4444;
       proxy_http_version 1.1;
       proxy_set_header Upgrade $http_upgrade;
       proxy_set_header Connection upgrade;
+      proxy_set_header Host $host;
       proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
     }
   }
@@ -84,12 +94,14 @@ export class Server {
     this.#logFile = sandbox.write('server.log', '')
     sandbox.write(turnSecretFile, turnSecret)
     this.namespace = sandbox.namespace('server')
+    const [address, gateway] = options.isBehindNat ? [privateAddress, '10.0.0.1'] : [serverAddress, '198.51.100.1']
     internet.ip(
       `link add server type veth peer name wan netns ${this.namespace.name}`,
-      'addr add 198.51.100.1/24 dev server',
+      `addr add ${gateway}/24 dev server`,
       'link set server up',
     )
-    this.namespace.ip(`addr add ${serverAddress}/24 dev wan`, 'link set wan up', 'route add default via 198.51.100.1')
+    this.namespace.ip(`addr add ${address}/24 dev wan`, 'link set wan up', `route add default via ${gateway}`)
+    if (options.isBehindNat) internet.run('nft', '-f', sandbox.write('cloud.nft', cloudRules))
     const request = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=lab'
     const certificate = this.namespace.run(...request.split(' '), '-keyout', join(sandbox.folder, 'key.pem'))
     sandbox.write('cert.pem', certificate)
