@@ -378,6 +378,7 @@ class WebSocketSignalingServer implements SignalingServer {
       if (refusal) this.#service.turnAway(webSocket, refusal)
       else {
         this.#pending.remove(socket)
+        if (request.socket.localAddress) this.#stun?.noteDialed(request.socket.localAddress)
         this.#service.accept(webSocket, { url, headers, address })
       }
       if (foreignOrigin !== null) this.#onRefusedOrigin(foreignOrigin)

@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { networkInterfaces } from 'node:os'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import type { SignalingServerOptions } from './server.js'
 import { answerBinding } from './stun-message.js'
@@ -59,6 +60,48 @@ it.each(['stunPerSecond', 'stunAddressPerSecond'])('drops requests above %s unti
   now.mockReturnValue(1_000)
   socket.send(request())
   await expect.poll(() => server.metrics().stunAnswers).toBe(4)
+})
+
+/** The address from which the answer comes, for a request from the first loopback address to `address`. */
+async function sourceOfAnswer(port: number | null, address: string): Promise<string> {
+  const socket = address.includes(':') ? createSocket('udp6').bind(0, '::1') : createSocket('udp4').bind(0, '127.0.0.1')
+  const ask = (): void => socket.send(request(), port ?? 0, address)
+  const again = setInterval(ask, 100)
+  onTestFinished(() => {
+    clearInterval(again)
+    socket.close()
+  })
+  ask()
+  const [, from] = await once(socket, 'message')
+  return from.address
+}
+
+// Other systems have only 127.0.0.1 on their loopback.
+const isLinux = process.platform === 'linux'
+
+it.runIf(isLinux).each([{}, { host: '0.0.0.0' }])(
+  'answers from the address that was asked, on %j',
+  async (wildcard) => {
+    const { stunPort } = await bench.server({ stun: { port: 0, ...wildcard } })
+    const hasIPv6 = !wildcard.host && networkInterfaces()['lo']?.some(({ address }) => address === '::1')
+    for (const address of ['127.0.0.1', '127.0.0.2', ...(hasIPv6 ? ['::1'] : [])])
+      expect(await sourceOfAnswer(stunPort, address)).toBe(address)
+  },
+)
+
+it.runIf(isLinux)('answers from an address that no interface lists, once a page has dialed it', async () => {
+  const host = '127.0.1.1'
+  const server = await bench.server({ host, stun: { port: 0 } })
+  await bench.entered(server.url, 'room', 'ann')
+  expect(await sourceOfAnswer(server.stunPort, host)).toBe(host)
+})
+
+it('has its port on the wildcard address for itself, and frees it', async () => {
+  const first = await bench.server({ stun: { port: 0 } })
+  const options = { stun: { port: first.stunPort ?? 0 } }
+  await expect(bench.server(options)).rejects.toMatchObject({ code: 'EADDRINUSE' })
+  await first.close()
+  expect(await sourceOfAnswer((await bench.server(options)).stunPort, '127.0.0.1')).toBe('127.0.0.1')
 })
 
 it('names its ICE servers, and renews credentials only for clients that know the message', async () => {
