@@ -15,13 +15,13 @@ afterEach(() => program.killAll())
 afterAll(() => program.remove())
 
 function start(story: string, options: object) {
-  const { child, output, firstLine } = program.run([story, JSON.stringify(options)])
+  const { child, output } = program.run([story, JSON.stringify(options)])
   const ended = once(child, 'close').then(([code, signal]) => ({
     end: signal ?? code,
     said: output.stdout.split('\n').flatMap((line) => (line ? [JSON.parse(line)] : [])),
     stderr: output.stderr,
   }))
-  return { child, firstLine, ended }
+  return { child, ended }
 }
 
 async function withMember(): Promise<string> {
@@ -61,8 +61,8 @@ it('refuses a keeper in a worker thread that no page could reach', async () => {
 // Windows has no SIGTERM that a process can handle.
 it.skipIf(process.platform === 'win32')('gives a directory to one thread, until that thread has ended', async () => {
   const directory = temporaryPath()
-  const { child, firstLine, ended } = start('share', { directory })
-  await firstLine()
+  const { child, ended } = start('share', { directory })
+  await Promise.race([once(child.stdout, 'data'), ended])
   // The thread that was refused must not have freed the directory for other processes.
   const intruder = join('room', { directory }).then((room) => room.leave())
   await expect(intruder).rejects.toMatchObject({ reason: 'blocked' })
