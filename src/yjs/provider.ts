@@ -284,7 +284,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
 function checkOptions(options: unknown, doc: Doc): void {
   const { awareness, ...flags } = checkMembers(options, 'options')
-  if (awareness !== undefined && (awareness as Awareness | null)?.doc !== doc)
+  // By its id, since Vue may have put a proxy around the document.
+  if (awareness !== undefined && (awareness as Awareness | null)?.doc?.clientID !== doc.clientID)
     throw new TypeError('options.awareness: expected an Awareness of this document')
   for (const name of ['persist', 'connect'])
     if (flags[name] !== undefined && typeof flags[name] !== 'boolean')

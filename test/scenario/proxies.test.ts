@@ -4,10 +4,13 @@ import { enableMapSet, produce } from 'immer'
 import { proxy } from 'svelte/internal/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { isProxy, reactive, readonly, ref } from 'vue'
+import { Awareness } from 'y-protocols/awareness'
+import { Doc } from 'yjs'
 import { type Change, createFence } from '../../src/index.js'
 import { join } from '../../src/node/index.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { ComityProvider } from '../../src/yjs/index.js'
 import { Story } from './story.js'
 
 enableMapSet()
@@ -103,6 +106,22 @@ it.each(wraps)('each argument that is an object or a list may come from %s', asy
   await list.set(wrap([1]), wrap({ replaces: list.versions }))
   await room.dismiss(wrap(['none']))
   expect(await room.import(wrap(await room.export()), wrap({ overwrite: true }))).toBeDefined()
+})
+
+it("a provider takes an awareness from Vue's `reactive`, if it is of its document", async () => {
+  const story = new Story('awareness')
+  const [first, second] = (await story.open(2)) as [SimTab, SimTab]
+  const doc = new Doc()
+  const options = reactive({ awareness: new Awareness(doc) }) as { awareness: Awareness }
+  const own = new ComityProvider(first.page.room, 'text', doc, options)
+  const other = new ComityProvider(second.page.room, 'text', new Doc())
+  onTestFinished(() => {
+    for (const one of [own, other, options.awareness]) one.destroy()
+  })
+  options.awareness.setLocalState({ name: 'Ann' })
+  await story.pass(2_000)
+  expect(other.awareness.getStates().get(doc.clientID)).toEqual({ name: 'Ann' })
+  expect(() => new ComityProvider(first.page.room, 'other', new Doc(), options)).toThrow('of this document')
 })
 
 it('Vue puts no proxy around a handle', async () => {
