@@ -21,7 +21,7 @@ const dist = join(root, 'dist')
  * and the network come by `import()` during `join`. The primitives are all in the entry, because an
  * open page may be offline, or its server may have replaced the chunks.
  */
-const budgets = { 'page entry': 52 * 1024, worker: 148 * 1024 }
+const budgets = { 'page entry': 53 * 1024, worker: 151 * 1024 }
 
 interface Size {
   readonly name: string

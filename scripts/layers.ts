@@ -107,7 +107,7 @@ export const layers: readonly Layer[] = [
     name: 'storage, in a directory',
     files: ['storage/lmdb/**'],
     may: ['storage/journal.ts', 'storage/new-identity.ts', 'storage/variables.ts', 'shared/**'],
-    mayTypes: ['raft/**', ...contracts],
+    mayTypes: ['raft/**', 'storage/documents.ts', ...contracts],
     packages: ['lmdb', 'node:'],
   },
   { name: 'storage', files: ['storage/**'], may: ['shared/**'], mayTypes: ['raft/**'], packages: ['idb'] },
@@ -183,7 +183,7 @@ export const layers: readonly Layer[] = [
     name: 'yjs',
     files: ['yjs/**'],
     may: ['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],
-    mayTypes: ['client/**'],
+    mayTypes: ['client/**', 'storage/documents.ts'],
     packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
   },
   {
@@ -192,11 +192,11 @@ export const layers: readonly Layer[] = [
     // Page and worker in one thread, without what needs IndexedDB or a bundler.
     may: [
       ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
-      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/socket-pool.ts'],
+      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/socket-pool.ts', 'yjs/kept-*'],
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],
-    packages: ['node:', 'ws', 'node-datachannel'],
+    packages: ['node:', 'ws', 'node-datachannel', 'yjs'],
   },
   {
     name: 'command',

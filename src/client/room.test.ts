@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import type { HostStatus } from '../host/page/protocol.js'
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { PageDocuments } from './documents/documents.js'
+import { DocumentKeepers } from './documents/keepers.js'
 import { RoomConnection } from './page/connection.js'
 import type { Room } from './room.js'
 import { RoomHandle } from './room-handle.js'
@@ -34,7 +35,7 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },
     unmerged: new PageUnmerged(connection, () => {}),
-    documents: new PageDocuments(() => null),
+    documents: new PageDocuments(() => null, new DocumentKeepers(connection, () => [])),
     recover: async () => {},
     settings,
   } as const

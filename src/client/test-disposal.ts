@@ -5,6 +5,7 @@
 
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { PageDocuments } from './documents/documents.js'
+import { DocumentKeepers } from './documents/keepers.js'
 import { RoomConnection } from './page/connection.js'
 import { RoomHandle } from './room-handle.js'
 import { quiet, TestClock, TestPort } from './test-port.js'
@@ -35,7 +36,7 @@ export async function endBlocks(): Promise<unknown[]> {
     partition: 'pause' as const,
     waiting: { listen: () => () => {} },
     unmerged: new PageUnmerged(connection, () => {}),
-    documents: new PageDocuments(() => null),
+    documents: new PageDocuments(() => null, new DocumentKeepers(connection, () => [])),
     recover: async () => {},
     settings,
   } as const

@@ -2,11 +2,13 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { Doc } from 'yjs'
 import { decodeBackup, encodeBackup } from '../host/backup/format.js'
 import { createSecret, join, roomAddress } from '../node/index.js'
 import { encodeValue } from '../shared/value.js'
 import { createSignalingServer, createToken, requireToken } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
+import { ComityProvider } from '../yjs/index.js'
 import { buildProgram, type Program } from './test-program.js'
 
 let program: Program
@@ -53,6 +55,30 @@ it('copies a private room into an open one, at a server with tokens', async () =
   expect(again).toEqual({ code: 1, stdout: 'imported 3\n', stderr: expect.stringContaining('left out 1 Yjs') })
   expect((await next.store.get('b'))?.value).toBe(2)
 })
+
+it('copies the Yjs documents of a kept room', async () => {
+  const folder = temporaryPath()
+  const server = await createSignalingServer({
+    host: '127.0.0.1',
+    port: 0,
+    keep: { directory: joinPath(folder, 'rooms') },
+  })
+  onTestFinished(() => server.close())
+  const edit = async (name: string, text: string) => {
+    const room = await join(name, { signaling: server.url, webrtc: false })
+    const provider = new ComityProvider(room, 'notes', new Doc())
+    await new Promise((resolve) => provider.once('synced', resolve))
+    provider.doc.getText().insert(0, text)
+    await room.leave()
+    return provider.doc.getText().toString()
+  }
+  await edit('old', 'last night')
+  await edit('new', '')
+  const rest = [joinPath(folder, 'backup'), '--signaling', server.url]
+  expect(await run(['export', 'old', ...rest])).toMatchObject({ code: 0, stderr: '' })
+  expect(await run(['import', 'new', ...rest])).toEqual({ code: 0, stdout: 'imported 1\n', stderr: '' })
+  expect(await edit('new', 'of ')).toBe('of last night')
+}, 120_000)
 
 it('founds no room, and leaves the earlier file when no member is online', async () => {
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0 })

@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, readFileSync, realpathSync, renameSy
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import process from 'node:process'
+import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
 import { decodeBackup } from '../host/backup/format.js'
 import { readArguments, UsageError } from './mistake.js'
@@ -11,7 +12,7 @@ import { visit, visitFlags, visitHelp } from './visit.js'
 const exportHelp = `comity export ROOM FILE --signaling URL [options]
 
 Writes the lasting keys, the counters and the variables of a room to a file, which is not encrypted.
-It has no Yjs documents, which only pages store.
+It also has the Yjs documents that the room's keepers store.
 A member has to be online. An existing file is replaced only by a whole export.
 
 ${visitHelp}
@@ -21,6 +22,7 @@ ${visitHelp}
 const importHelp = `comity import ROOM FILE --signaling URL [options]
 
 Writes an export into a room, and deletes nothing. A member has to be online. It can be repeated.
+Yjs documents are merged into those of the room's keepers.
 
   --overwrite            replaces what exists                     default: skips it
 ${visitHelp}
@@ -38,25 +40,29 @@ export async function exportRoom(args: readonly string[]): Promise<void> {
   process.stdout.write(`exported ${data.length} bytes\n`)
 }
 
-/** Throws `UsageError` as `exportRoom` does, for a file that is no whole export, and at its end for Yjs documents. */
+/** Throws `UsageError` as `exportRoom` does, for a file that is no whole export, and at its end for Yjs documents that no keeper took. */
 export async function importRoom(args: readonly string[]): Promise<void> {
   const flags = { ...visitFlags, overwrite: { type: 'boolean', default: false } } as const
   const { values, positionals } = readArguments('import', args, flags, true)
   if (values.help) return void process.stdout.write(importHelp)
   const [name, file] = roomAndFile(positionals)
   const data = await withFile(file, () => new Uint8Array(readFileSync(requireFile(file))))
-  const { documents = [] } = await withFile(file, () => decodeBackup(data))
-  const { written, skipped } = await visit(name, values, async (room, timeout) => {
+  await withFile(file, () => decodeBackup(data))
+  const { written, skipped, leftOut } = await visit(name, values, async (room, timeout) => {
     const result = await room.import(data, { overwrite: values.overwrite })
     await passVariablesOn(room, timeout)
-    return result
+    return { ...result, leftOut: peerOf(room).documents.imported.size }
   })
   const hint = skipped.length > 0 ? `, skipped ${skipped.length} that exist (--overwrite replaces them)` : ''
-  process.stdout.write(`imported ${written - documents.length}${hint}\n`)
-  if (documents.length > 0)
+  process.stdout.write(`imported ${written - leftOut}${hint}\n`)
+  if (leftOut > 0)
     throw new UsageError(
-      `left out ${documents.length} Yjs documents, which only pages store: call room.import() in a page`,
+      `left out ${leftOut} Yjs documents, since the room has no keeper that stores them: start one with yjs installed, or call room.import() in a page`,
     )
+}
+
+function peerOf(room: Room): PagePeer {
+  return Reflect.get(room, Symbol.for('comity.peer'))
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */

@@ -15,7 +15,8 @@ export const keepHelp = `  --keep DIRECTORY     stays in every room as a member,
   --secrets FILE       has a line SECRET NAME for each private room to keep
   --public             keeps rooms for every client, without tokens
   --keep-limit NAME=NUMBER
-                       repeatable: rooms=10000, openRooms=500, bytes=10737418240, lingerMs=30000`
+                       repeatable: rooms=10000, openRooms=500, bytes=10737418240, lingerMs=30000,
+                       and for the Yjs documents of a room documents=1000, documentBytes=31457280`
 
 /** The server's option `keep`, if the flags ask for one. Throws `UsageError`. */
 export async function readKeep(

@@ -1,6 +1,7 @@
 /** The command `comity keep`: a keeper of named rooms, on any machine. It prints one line to stdout when it runs. */
 import process from 'node:process'
 import { KeeperDirectory } from '../node/keep-directory.js'
+import { defaultDocumentLimits } from '../node/keep-documents.js'
 import { KeptRoom } from '../node/keep-room.js'
 import { roomNameMax } from '../shared/secret.js'
 import { createToken } from '../signaling/token.js'
@@ -16,6 +17,7 @@ const flags = {
   signaling: { type: 'string', multiple: true },
   room: { type: 'string', multiple: true },
   secrets: { type: 'string' },
+  limit: { type: 'string', multiple: true },
   'token-key-file': { type: 'string' },
   help: { type: 'boolean', short: 'h' },
 } as const
@@ -23,12 +25,14 @@ const flags = {
 const help = `comity keep DIRECTORY --signaling URL --room NAME... [options]
 
 Stays in these rooms as a member, and stores them in DIRECTORY. So a page finds what
-was written while it was closed. Needs the packages lmdb and node-datachannel.
+was written while it was closed. Needs the packages lmdb and node-datachannel,
+and yjs for Yjs documents.
 
   --signaling URL      the server that the pages use; repeatable
   --room NAME...       the rooms to keep; repeatable              default all of --secrets
   --secrets FILE       has a line SECRET NAME for each private room.
                        A name that it lacks is an open room
+  --limit NAME=NUMBER  repeatable, for the Yjs documents of each room: documents=1000, documentBytes=31457280
   --token-key-file FILE
                        the key of a server that requires tokens   COMITY_TOKEN_KEY (the key itself)
   --help
@@ -54,13 +58,17 @@ export async function keep(args: readonly string[]): Promise<void> {
   const signaling = readUrls(given.signaling)
   const wanted = await readRooms([...(given.room ?? []), ...moreRooms], given.secrets)
   const key = readTokenKey(given['token-key-file'], process.env)
+  const limits = { ...readLimits(given.limit), bytes: Number.POSITIVE_INFINITY }
   // The keeper outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  const directory = await KeeperDirectory.open(path)
+  const directory = await KeeperDirectory.open(path, {
+    limits,
+    log: (line) => process.stderr.write(`comity keep: ${line}\n`),
+  })
   const rooms = wanted.map(({ name, address, secret }) => {
     const token = key === undefined ? {} : { token: () => createToken({ key, room: address, ttl: tokenTtl }) }
     return new KeptRoom({
-      directory: directory.path,
+      directory,
       name,
       join: { signaling, ...token, ...(secret !== undefined && { secret }) },
       log: (text) => process.stderr.write(`comity keep: the room ${JSON.stringify(name)} ${text}\n`),
@@ -88,6 +96,17 @@ function readUrls(given: readonly string[] | undefined): string[] {
   } catch (error) {
     throw new UsageError(`--${(error as Error).message}`)
   }
+}
+
+function readLimits(given: readonly string[] = []): typeof defaultDocumentLimits {
+  const limits = { ...defaultDocumentLimits }
+  for (const text of given) {
+    const [, name, number] = /^(documents|documentBytes)=([1-9]\d{0,14})$/.exec(text) ?? []
+    if (name === undefined)
+      throw new UsageError(`--limit: expected documents=NUMBER or documentBytes=NUMBER, got ${JSON.stringify(text)}`)
+    limits[name as keyof typeof limits] = Number(number)
+  }
+  return limits
 }
 
 async function readRooms(names: readonly string[], secretsFile: string | undefined): Promise<Wanted[]> {

@@ -7,16 +7,26 @@ import { UnsupportedError } from '../client/errors.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
+import { KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
 import { keptKeyOf, placeInDirectory } from './place.js'
 import { loadWebRtc, webRtcFault } from './webrtc.js'
 
+interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
+  /** `bytes`: with so many in the directory, no new document is stored. */
+  readonly limits: KeeperDocumentsOptions['limits'] & { readonly bytes: number }
+}
+
 export class KeeperDirectory {
+  readonly documents: KeeperDocuments
   readonly #directory: Directory
   /** The hashes of the names by which the server knows the rooms. */
   readonly #stored: Set<string>
 
-  private constructor(directory: Directory) {
+  private constructor(directory: Directory, options: DirectoryOptions) {
     this.#directory = directory
+    const { limits, log } = options
+    const reachedLimit = () => (this.bytes >= limits.bytes ? { limit: 'bytes', value: limits.bytes } : null)
+    this.documents = new KeeperDocuments(directory, { limits, log, reachedLimit })
     this.#stored = new Set(directory.read((records) => records.list(['kept'])).map(({ key }) => String(key[1])))
   }
 
@@ -24,7 +34,7 @@ export class KeeperDirectory {
    * Rejects with a `StorageError` if the directory is in use, read-only, full or damaged, or `lmdb`
    * is missing, and with an `UnsupportedError` without `node-datachannel`.
    */
-  static async open(path: string): Promise<KeeperDirectory> {
+  static async open(path: string, options: DirectoryOptions): Promise<KeeperDirectory> {
     // Without direct links a lone page would need the server for each write.
     if (isMainThread && !(await loadWebRtc()))
       throw new UnsupportedError(
@@ -34,7 +44,7 @@ export class KeeperDirectory {
     let directory: Directory | undefined
     try {
       directory = await Directory.open(resolve(path))
-      return new KeeperDirectory(directory)
+      return new KeeperDirectory(directory, options)
     } catch (error) {
       await directory?.close()
       throw errorOf(storageFailure(error, 'the keeper could not begin'))

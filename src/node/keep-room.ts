@@ -5,6 +5,7 @@ import type { PagePeer } from '../client/page/peer.js'
 import { createRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
+import type { KeeperDirectory } from './keep-directory.js'
 import { NodePeer } from './peer.js'
 import { NodePlatform, type NodeSettings } from './platform.js'
 
@@ -16,8 +17,7 @@ const partWithin = 250
 const removedWithin = 3_000
 
 export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
-  /** An absolute path. */
-  readonly directory: string
+  readonly directory: Pick<KeeperDirectory, 'path' | 'documents'>
   readonly name: string
   readonly join: Pick<JoinOptions, 'signaling' | 'secret' | 'token'>
   /** Gets a sentence about this room, without its name. */
@@ -30,6 +30,8 @@ export class KeptRoom {
   readonly #options: KeptRoomOptions
   #room: Room | null = null
   #starting: Promise<void> = Promise.resolve()
+  /** Ends the keeping of documents for the present peer. */
+  #closeDocuments: () => Promise<void> = async () => {}
   #restart: NodeJS.Timeout | undefined
   #isStored = false
   #isClosed = false
@@ -76,6 +78,7 @@ export class KeptRoom {
     await this.#starting
     if (this.#room && this.hasCompany) await this.#outwait(this.#room)
     await this.#room?.leave()
+    await this.#closeDocuments()
   }
 
   /**
@@ -93,7 +96,11 @@ export class KeptRoom {
 
   async #join(): Promise<void> {
     const { directory, createSocket, name, join, log } = this.#options
-    const settings: NodeSettings = { directory, webrtc: undefined, keeper: createSocket ? { createSocket } : {} }
+    const settings: NodeSettings = {
+      directory: directory.path,
+      webrtc: undefined,
+      keeper: createSocket ? { createSocket } : {},
+    }
     let read: Promise<void> | undefined
     const rooms = createRooms({
       require: () => {},
@@ -101,11 +108,13 @@ export class KeptRoom {
       createPeer: (joining, onClosed) => {
         const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
         read = this.#follow(peer)
+        this.#closeDocuments = directory.documents.serve(peer, log)
         return peer
       },
       forgetRoom: async () => {},
     })
     await this.#room?.leave()
+    await this.#closeDocuments()
     const room: Room = await rooms.join(name, {
       ...join,
       create: false,

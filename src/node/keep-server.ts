@@ -3,10 +3,17 @@ import { StorageError } from '../client/errors.js'
 import { keysOf } from '../client/secret.js'
 import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/keeping.js'
 import { KeeperDirectory } from './keep-directory.js'
+import { defaultDocumentLimits } from './keep-documents.js'
 import { KeptRoom } from './keep-room.js'
 import { LocalSocket, type ServerEnd } from './keep-socket.js'
 
-const defaultLimits: KeepLimits = { rooms: 10_000, openRooms: 500, bytes: 10 * 2 ** 30, lingerMs: 30_000 }
+const defaultLimits: KeepLimits = {
+  rooms: 10_000,
+  openRooms: 500,
+  bytes: 10 * 2 ** 30,
+  lingerMs: 30_000,
+  ...defaultDocumentLimits,
+}
 /** The longest delay of a timer, ms. */
 const timerMax = 2 ** 31 - 1
 /**
@@ -50,7 +57,9 @@ export async function startKeeper(
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw new TypeError(`keep.${name}: expected a function`)
   const limits = limitsOf(options.limits)
-  return new ServerKeeper(await KeeperDirectory.open(options.directory), options, limits, accept)
+  const { log = (line) => console.warn(`comity keeper: ${line}`) } = options
+  const directory = await KeeperDirectory.open(options.directory, { limits, log })
+  return new ServerKeeper(directory, { ...options, log }, limits, accept)
 }
 
 function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
@@ -136,8 +145,14 @@ class ServerKeeper implements RoomKeeper {
   }
 
   metrics(): KeepMetrics {
-    const { rooms, bytes } = this.#directory
-    return { keptRooms: rooms, keptOpenRooms: this.#open.size, keptBytes: bytes, keptDeclined: this.#declined }
+    const { rooms, bytes, documents } = this.#directory
+    return {
+      keptRooms: rooms,
+      keptOpenRooms: this.#open.size,
+      keptBytes: bytes,
+      keptDeclined: this.#declined,
+      ...documents.metrics(),
+    }
   }
 
   async close(): Promise<void> {
@@ -189,7 +204,7 @@ class ServerKeeper implements RoomKeeper {
     const server = { hasPeer: false, hasId: false }
     let look = (): void => {}
     const room = new KeptRoom({
-      directory: this.#directory.path,
+      directory: this.#directory,
       name,
       join: { signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
       createSocket: () => {
@@ -253,7 +268,6 @@ class ServerKeeper implements RoomKeeper {
     const line = `the room ${JSON.stringify(address)} ${text}`
     if (this.#logged.has(line) || this.#logged.size >= linesMax) return
     this.#logged.add(line)
-    const { log = (text) => console.warn(`comity keeper: ${text}`) } = this.#options
-    log(line)
+    this.#options.log?.(line)
   }
 }

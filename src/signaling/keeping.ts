@@ -5,14 +5,18 @@ export interface KeepLimits {
   rooms: number
   /** Rooms that are open at once. Default 500. */
   openRooms: number
-  /** No further room is kept once the directory has so many bytes. Kept rooms still grow. Default 10 GiB. */
+  /** No further room or Yjs document is kept once the directory has so many bytes. Kept rooms still grow. Default 10 GiB. */
   bytes: number
   /** How long a room stays open after its last page, ms. Default 30,000. */
   lingerMs: number
+  /** Yjs documents of one room. Default 1,000. At most 1,023 of them are open at once. */
+  documents: number
+  /** Bytes of all Yjs documents of one room. Default 30 MiB, which is also the most for one document. */
+  documentBytes: number
 }
 
 export interface KeepOptions {
-  /** A path on a local disk, created if it is missing. Needs the packages `lmdb` and `node-datachannel`. */
+  /** A path on a local disk, created if it is missing. Needs the packages `lmdb` and `node-datachannel`, and `yjs` for documents. */
   directory: string
   /**
    * The name and the secret of the private room with this address, or null if it is not to be kept.
@@ -31,6 +35,11 @@ export interface KeepMetrics {
   readonly keptBytes: number
   /** Pages whose room was not kept, for a limit or for lack of its secret. */
   readonly keptDeclined: number
+  /** Yjs documents in the directory, and those in memory. */
+  readonly keptDocuments: number
+  readonly keptOpenDocuments: number
+  /** How often the keeper began to refuse a document, for a limit or for its disk. */
+  readonly keptRefusedDocuments: number
 }
 
 export interface RoomKeeper {

@@ -126,6 +126,8 @@ const gauges: readonly string[] = [
   'peers',
   'keptRooms',
   'keptOpenRooms',
+  'keptDocuments',
+  'keptOpenDocuments',
   'keptBytes',
 ] satisfies (keyof SignalingMetrics)[]
 

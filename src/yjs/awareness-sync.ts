@@ -9,19 +9,27 @@ import {
   modifyAwarenessUpdate,
   removeAwarenessStates,
 } from 'y-protocols/awareness'
-import type { Channel } from '../client/channels/channel.js'
 import { ChannelError } from '../client/errors.js'
 import type { Timer } from '../shared/instant.js'
-import { type Context, followStreams } from './context.js'
+import type { Context } from './context.js'
+import type { PeerChannel } from './peer-channel.js'
 
 /** The shortest time between two states, ms: as for presence. */
 const sendEvery = 50
 
 type Changes = Readonly<Record<'added' | 'updated' | 'removed', readonly number[]>>
 
+interface AwarenessContext extends Context {
+  /** The provider, which is the origin of all changes that come from other pages. */
+  readonly origin: object
+}
+
+/** The clock of the last state that was sent for each document. Other pages ignore states up to it. */
+const lastClocks = new WeakMap<Awareness['doc'], number>()
+
 export class AwarenessSync {
-  readonly #context: Context
-  readonly #channel: Channel<Uint8Array>
+  readonly #context: AwarenessContext
+  readonly #channel: PeerChannel<Uint8Array>
   readonly #awareness: Awareness
   readonly #tellPage: (update: Uint8Array) => void
   /** For each client id of another provider, the peer id of its page. */
@@ -33,8 +41,8 @@ export class AwarenessSync {
 
   /** `tellPage` passes an update to the other providers of this page. */
   constructor(
-    context: Context,
-    channel: Channel<Uint8Array>,
+    context: AwarenessContext,
+    channel: PeerChannel<Uint8Array>,
     awareness: Awareness,
     tellPage: (update: Uint8Array) => void,
   ) {
@@ -43,6 +51,9 @@ export class AwarenessSync {
     this.#awareness = awareness
     this.#tellPage = tellPage
     const { signal } = context
+    const own = awareness.meta.get(awareness.clientID)
+    // A new `Awareness` of the same document counts from 0.
+    if (own) own.clock = Math.max(own.clock, lastClocks.get(awareness.doc) ?? 0)
     const updated = (changes: Changes) => this.#updated(changes)
     signal.addEventListener('abort', () => {
       awareness.off('update', updated)
@@ -50,11 +61,9 @@ export class AwarenessSync {
       this.#send(encodeAwarenessUpdate(awareness, [awareness.clientID], new Map()))
       this.#remove([...this.#pages.keys()])
     })
-    channel.listen((update, from) => this.receive(update, from), { signal })
+    channel.listen((update, from) => this.receive(update as Uint8Array, from))
     awareness.on('update', updated)
-    followStreams(
-      channel,
-      signal,
+    channel.follow(
       () => this.#repeat(),
       ({ peerId }) => this.#remove([...this.#pages].flatMap(([client, page]) => (page === peerId ? client : []))),
     )
@@ -111,8 +120,10 @@ export class AwarenessSync {
   }
 
   #send(update: Uint8Array): void {
-    // Fails if the room has ended, or the page has too much under way. Awareness repeats its state every 15 s.
-    this.#channel.send(update).catch(() => {})
+    const { doc, meta, clientID } = this.#awareness
+    lastClocks.set(doc, meta.get(clientID)?.clock ?? 0)
+    // Awareness repeats its state every 15 s.
+    this.#channel.offer(update)
     this.#tellPage(update)
   }
 

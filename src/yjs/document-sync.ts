@@ -2,65 +2,96 @@
  * Makes a document equal to those of the other pages. A page sends its own updates to all, and passes
  * none on. It asks each new stream for what it lacks, one at a time, so that a large document comes once.
  * After a change it sends a hash, and a page with another one asks again: else the last edit of a
- * dying page would stay with the pages that it happened to reach.
+ * dying page would stay with the pages that it happened to reach. A keeper takes part like a page.
  */
 import { equalFlat } from 'lib0/array'
-import { digest } from 'lib0/hash/sha256'
 import { uint53 } from 'lib0/random'
-import * as Y from 'yjs'
-import type { Channel } from '../client/channels/channel.js'
+import type { ChannelPeer } from '../client/channels/channel.js'
 import { ChannelError, LimitExceededError } from '../client/errors.js'
 import { messageBytesMax } from '../shared/channel.js'
 import type { Timer } from '../shared/instant.js'
-import { type Context, followStreams } from './context.js'
+import type { Content } from './content.js'
+import type { DocumentContext } from './context.js'
 import { checkMessage, type Message } from './message.js'
 import { Outbox } from './outbox.js'
+import type { PeerChannel } from './peer-channel.js'
+import { StreamFlush } from './stream-flush.js'
 
 /** The time from a change to its hash, ms. A hash reads the whole document, so it is not made for each key. */
 const hashAfter = 2_000
 
+export interface DocumentStream extends ChannelPeer {
+  readonly outbox: Outbox
+  readonly flush: StreamFlush
+}
+
+export interface SyncListener {
+  /** `streams` or `isAnswered` may have changed. */
+  changed(): void
+  /** The stream has ended, and `signal` says why. */
+  ended?(peer: ChannelPeer): void
+  /** A `refused` or `damaged` message. */
+  notice?(message: Message, from: string): void
+  /** For a keeper: calls `then` once all that it has applied is on its disk. */
+  whenStored?(then: () => void): void
+}
+
 export class DocumentSync {
-  readonly #context: Context
-  readonly #answered: () => void
-  /** By peer id, for each present stream. */
-  readonly #outboxes = new Map<string, Outbox>()
+  readonly #context: DocumentContext
+  readonly #listener: SyncListener
+  /** By peer id. */
+  readonly #streams = new Map<string, DocumentStream>()
   /** The pages that have not answered on their present stream. */
   readonly #unanswered = new Set<string>()
   /** The pages to ask, in this order. */
   readonly #toAsk = new Set<string>()
   #asked: { readonly peerId: string; readonly question: number } | null = null
+  #lastAnswered: number | null = null
+  /** The `flush` messages that wait for this page's first answers, so that a large document still comes once. */
+  readonly #flushes: { readonly outbox: Outbox; readonly question: number }[] = []
   /** Null after a change. */
   #hash: Uint8Array | null = null
   #hashTimer: Timer | null = null
+  #isFrozen = false
 
-  /** `answered` is called when `isAnswered` may have changed. */
-  constructor(context: Context, channel: Channel<Message>, answered: () => void) {
+  /** Throws `LimitExceededError` if the page listens to too many channels. */
+  constructor(context: DocumentContext, channel: PeerChannel<Message>, listener: SyncListener) {
     this.#context = context
-    this.#answered = answered
-    const { signal } = context
-    signal.addEventListener('abort', () => {
+    this.#listener = listener
+    context.signal.addEventListener('abort', () => {
       this.#hashTimer?.cancel()
-      for (const outbox of this.#outboxes.values()) outbox.close()
+      for (const { outbox, flush } of this.#streams.values()) {
+        outbox.close()
+        flush.end()
+      }
     })
-    channel.listen((value, from) => this.#receive(value, from), { signal })
-    followStreams(
-      channel,
-      signal,
-      ({ peerId }) => {
-        this.#outboxes.set(peerId, new Outbox(context, channel, peerId))
-        this.#unanswered.add(peerId)
-        this.#toAsk.add(peerId)
+    const isShared = channel.hasListener
+    channel.listen((value, from) => this.#receive(value, from))
+    channel.follow(
+      (peer) => {
+        const outbox = new Outbox(context, channel, peer.peerId)
+        this.#streams.set(peer.peerId, { ...peer, outbox, flush: new StreamFlush(context, outbox) })
+        this.#unanswered.add(peer.peerId)
+        this.#toAsk.add(peer.peerId)
         this.#askNext()
       },
-      ({ peerId }) => {
-        this.#outboxes.get(peerId)?.end()
-        for (const peers of [this.#outboxes, this.#unanswered, this.#toAsk]) peers.delete(peerId)
+      (peer) => {
+        const { peerId } = peer
+        listener.ended?.(peer)
+        this.#streams.get(peerId)?.outbox.end()
+        this.#streams.get(peerId)?.flush.end()
+        for (const peers of [this.#streams, this.#unanswered, this.#toAsk]) peers.delete(peerId)
         if (this.#asked?.peerId === peerId) this.#asked = null
         this.#askNext()
       },
     )
     // Other pages see no new stream if another provider of this page listens already.
+    if (isShared) this.#sendHash()
     this.changed(null)
+  }
+
+  get streams(): ReadonlyMap<string, DocumentStream> {
+    return this.#streams
   }
 
   /** True if each page with a stream has answered. */
@@ -71,16 +102,27 @@ export class DocumentSync {
   /** The document has changed. `own`: the update, if this page has to send it. */
   changed(own: Uint8Array | null): void {
     this.#hash = null
-    if (own) for (const outbox of this.#outboxes.values()) outbox.addUpdate(own)
+    if (own) for (const { outbox } of this.#streams.values()) outbox.addUpdate(own)
     this.#hashTimer ??= this.#context.clock.after(hashAfter, () => {
       this.#hashTimer = null
-      for (const outbox of this.#outboxes.values()) outbox.add({ type: 'hash', data: this.#ownHash(), question: 0 })
+      this.#sendHash()
     })
   }
 
-  /** Of the snapshot, since a state vector misses deletions. */
+  /** From now on the page only gives this content to others, and wants nothing of theirs. */
+  freeze(content: Content): void {
+    this.#context.content = content
+    this.#isFrozen = true
+    this.#hashTimer?.cancel()
+    this.#answerFlushes()
+  }
+
+  #sendHash(): void {
+    for (const { outbox } of this.#streams.values()) outbox.add({ type: 'hash', data: this.#ownHash(), question: 0 })
+  }
+
   #ownHash(): Uint8Array {
-    this.#hash ??= digest(Y.encodeSnapshot(Y.snapshot(this.#context.doc)))
+    this.#hash ??= this.#context.content.hash()
     return this.#hash
   }
 
@@ -90,26 +132,51 @@ export class DocumentSync {
       this.#toAsk.delete(peerId)
       const question = uint53()
       this.#asked = { peerId, question }
-      this.#outboxes.get(peerId)?.add({ type: 'ask', data: Y.encodeStateVector(this.#context.doc), question })
+      const data = this.#context.content.stateVector()
+      this.#streams.get(peerId)?.outbox.add({ type: 'ask', data, question, flushes: true })
     }
-    this.#answered()
+    this.#answerFlushes()
+    this.#listener.changed()
+  }
+
+  #answerFlushes(): void {
+    if (this.#asked && !this.isAnswered && !this.#isFrozen) return
+    const { whenStored = (then) => then() } = this.#listener
+    for (const { outbox, question } of this.#flushes.splice(0)) {
+      const data = this.#context.content.stateVector()
+      whenStored(() => outbox.add({ type: 'have', data, question }))
+    }
   }
 
   #receive(value: unknown, from: string): void {
     const message = this.#attempt(from, () => checkMessage(value))
     if (!message) return
     const { type, data, question } = message
+    const stream = this.#streams.get(from)
     if (type === 'update') this.#apply(data, from)
-    else if (type === 'ask') {
-      if (this.#attempt(from, () => Y.decodeStateVector(data))) this.#outboxes.get(from)?.answer(message)
+    else if (type === 'refused' || type === 'damaged') this.#listener.notice?.(message, from)
+    else if (!stream) return
+    else if (type === 'ask' || type === 'have') {
+      if (!this.#attempt(from, () => this.#context.yjs.decodeStateVector(data))) return
+      stream.flush.hear(message)
+      if (type === 'ask') stream.outbox.answer(message)
+    } else if (type === 'flush') {
+      this.#flushes.push({ outbox: stream.outbox, question })
+      this.#answerFlushes()
     } else if (type === 'hash') {
-      if (!this.#outboxes.has(from) || equalFlat(data, this.#ownHash())) return
+      if (this.#isFrozen || equalFlat(data, this.#ownHash())) return
       this.#toAsk.add(from)
       this.#askNext()
-    } else if (this.#asked?.peerId === from && this.#asked.question === question) this.#takeAnswer(message, from)
+    } else {
+      if (type === 'answer') stream.flush.hear(message)
+      if (this.#asked?.peerId === from && this.#asked.question === question) this.#takeAnswer(message, from)
+      // A destroyed provider of that page may have answered before the present one.
+      else if (type === 'answer' && question === this.#lastAnswered) this.#apply(data, from)
+    }
   }
 
-  #takeAnswer({ type, data }: Message, from: string): void {
+  #takeAnswer({ type, data, question }: Message, from: string): void {
+    this.#lastAnswered = question
     this.#asked = null
     // Also if an observer of the app throws.
     try {
@@ -126,20 +193,22 @@ export class DocumentSync {
   }
 
   #apply(update: Uint8Array, from: string): void {
-    const { doc, origin } = this.#context
     // Yjs would apply the first half of an update before it finds the second half unreadable.
-    if (!this.#attempt(from, () => Y.decodeUpdate(update))) return
-    // Observers run when the outer transaction ends, so their errors are not taken for damage.
-    Y.transact(doc, () => this.#attempt(from, () => Y.applyUpdate(doc, update)), origin, false)
+    if (this.#attempt(from, () => this.#context.yjs.decodeUpdate(update)))
+      this.#context.content.apply(update, (cause) => this.#damaged(from, cause))
   }
 
   #attempt<T>(from: string, read: () => T): T | null {
     try {
       return read()
     } catch (cause) {
-      const text = `${from} sent a damaged message for the Yjs document ${JSON.stringify(this.#context.name)}`
-      this.#context.fail(new ChannelError(text, 'damaged', from, { cause }))
+      this.#damaged(from, cause)
       return null
     }
+  }
+
+  #damaged(from: string, cause: unknown): void {
+    const text = `${from} sent a damaged message for the Yjs document ${JSON.stringify(this.#context.name)}`
+    this.#context.fail(new ChannelError(text, 'damaged', from, { cause }))
   }
 }

@@ -1,15 +1,27 @@
 /** The messages on a document's channel. A receiver ignores types that it does not know. */
+import type { Refusal } from '../shared/documents.js'
+
+/** A document's channel is named by this and the document's name. */
+export const documentPrefix = 'yjs/document/'
+/** The longest name of a document, code units: a round number that fits a channel's name with its prefix. */
+export const nameMax = 200
 
 export interface Message {
   /**
    * - `update`: a Yjs update.
    * - `ask`: a state vector. `answer` has the update that it lacks, or `too-large` says that no message holds it.
    * - `hash`: the SHA-256 of the sender's snapshot.
+   * - `flush`: asks for `have`, the state vector of what the receiver has applied and, if it is a keeper, stored.
+   * - `refused`: a keeper does not store the document. `damaged`: it has lost a part of its copy, and goes on.
    */
-  readonly type: 'update' | 'ask' | 'answer' | 'too-large' | 'hash'
+  readonly type: 'update' | 'ask' | 'answer' | 'too-large' | 'hash' | 'flush' | 'have' | 'refused' | 'damaged'
   readonly data: Uint8Array
   /** The same in a question and its answer, since all providers of a page hear each answer. Else 0. */
   readonly question: number
+  /** In `ask` and `answer`, unless the sender is of release 0.3.0, which does not answer `flush`. */
+  readonly flushes?: true
+  /** With `refused` and `damaged`. */
+  readonly refusal?: Refusal
 }
 
 /** Throws `TypeError` for a value that no provider sends. */

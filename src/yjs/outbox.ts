@@ -1,10 +1,9 @@
 /** What a document has for one other page. While that page lags, its updates are merged and its messages wait. */
-import { type Doc, encodeStateAsUpdate } from 'yjs'
-import type { Channel } from '../client/channels/channel.js'
 import { LimitExceededError } from '../client/errors.js'
-import type { Context } from './context.js'
+import { noUpdate } from './content.js'
+import type { DocumentContext } from './context.js'
 import type { Message } from './message.js'
-import { mergeUpdates } from './packages.js'
+import type { PeerChannel } from './peer-channel.js'
 
 /** The most unsettled messages to one page: the keys of a fast typist during a round trip of a second. */
 const unsettledMax = 16
@@ -12,39 +11,49 @@ const unsettledMax = 16
 const retryAfter = 250
 /** Waiting updates are merged when there are this many, since `mergeUpdates` slows with the square of their number. */
 const updatesMax = 100
-/** An update without content. */
-const noUpdate = Uint8Array.of(0, 0)
+
+/** Hears whether the other page has the message, or the error of a message that is too large. */
+type Settled = (outcome: boolean | LimitExceededError) => void
+
+interface Waiting {
+  /** A function makes the message when it can leave. */
+  readonly message: Message | (() => Message)
+  readonly settled?: Settled | undefined
+  /** Set for an answer. */
+  readonly question?: number
+}
 
 export class Outbox {
-  readonly #context: Context
-  readonly #channel: Channel<Message>
+  readonly #context: DocumentContext
+  readonly #channel: PeerChannel<Message>
   readonly #peerId: string
   #updates: Uint8Array[] = []
-  /** Messages, and questions of the other page. An answer is computed when it can leave. */
-  readonly #waiting: (Message | { readonly answerTo: Message })[] = []
+  readonly #waiting: Waiting[] = []
   #unsettled = 0
   #isPaused = false
   #isEnded = false
 
-  constructor(context: Context, channel: Channel<Message>, peerId: string) {
+  constructor(context: DocumentContext, channel: PeerChannel<Message>, peerId: string) {
     this.#context = context
     this.#channel = channel
     this.#peerId = peerId
   }
 
   addUpdate(update: Uint8Array): void {
-    if (this.#updates.push(update) >= updatesMax) this.#updates = [mergeUpdates(this.#updates)]
-    this.#flush()
+    if (this.#updates.push(update) >= updatesMax) this.#updates = [this.#context.yjs.mergeUpdates(this.#updates)]
+    this.#sendWaiting()
   }
 
-  add(message: Message): void {
-    this.#waiting.push(message)
-    this.#flush()
+  /** The message follows all earlier updates. `settled` is not called if the stream ends before it leaves. */
+  add(message: Waiting['message'], settled?: Settled): void {
+    this.#waiting.push({ message, settled })
+    this.#sendWaiting()
   }
 
-  answer(question: Message): void {
-    this.#waiting.push({ answerTo: question })
-    this.#flush()
+  answer({ data, question }: Message): void {
+    const message = (): Message => ({ type: 'answer', data: this.#context.content.diff(data), question, flushes: true })
+    this.#waiting.push({ message, question })
+    this.#sendWaiting()
   }
 
   /** The stream has ended. The next one begins with a sync, so nothing is kept. */
@@ -55,56 +64,54 @@ export class Outbox {
   /** The provider disconnects: sends its last edits. Another provider of this page may keep the stream, so no question stays open. */
   close(): void {
     if (this.#updates.length > 0) this.#sendUpdates()
-    for (const one of this.#waiting)
-      if ('answerTo' in one) this.#send({ ...one.answerTo, type: 'answer', data: noUpdate }, () => {})
+    for (const { question } of this.#waiting.splice(0))
+      if (question !== undefined) this.#send({ type: 'answer', data: noUpdate, question, flushes: true })
     this.end()
   }
 
-  #flush(): void {
+  #sendWaiting(): void {
     while (!this.#isEnded && !this.#isPaused && this.#unsettled < unsettledMax) {
       // Updates go first, so that a hash does not overtake what it covers.
       if (this.#updates.length > 0) this.#sendUpdates()
       else {
         const next = this.#waiting.shift()
         if (!next) return
-        this.#send('answerTo' in next ? answerTo(next.answerTo, this.#context.doc) : next, () =>
-          this.#waiting.push(next),
-        )
+        const { message, settled } = next
+        if (!this.#send(typeof message === 'function' ? message() : message, settled)) this.#waiting.unshift(next)
       }
     }
   }
 
   #sendUpdates(): void {
-    const data = mergeUpdates(this.#updates.splice(0))
-    this.#send({ type: 'update', data, question: 0 }, () => this.#updates.unshift(data))
+    const data = this.#context.yjs.mergeUpdates(this.#updates.splice(0))
+    if (!this.#send({ type: 'update', data, question: 0 })) this.#updates.unshift(data)
   }
 
-  /** `keep` puts the message back, if the page has too much under way. */
-  #send(message: Message, keep: () => void): void {
+  /** False: the page has too much under way, and the message has to wait. */
+  #send(message: Message, settled?: Settled): boolean {
     this.#unsettled += 1
-    void this.#channel
-      .send(message, { to: this.#peerId })
-      .catch((error: LimitExceededError) => {
-        // Any other error means that the room has ended, which it reports itself.
-        if (error.code !== 'limit-exceeded') this.end()
-        else if (error.limit === 'messageBytes') this.#refuse(message, error)
-        else {
-          keep()
-          this.#pause()
-        }
-      })
-      .then(() => {
+    try {
+      this.#channel.send(message, [this.#peerId], (isDelivered) => {
         this.#unsettled -= 1
-        this.#flush()
+        settled?.(isDelivered)
+        this.#sendWaiting()
       })
+      return true
+    } catch (error) {
+      if (!(error instanceof LimitExceededError)) throw error
+      this.#unsettled -= 1
+      if (error.limit === 'messageBytes') this.#refuse(message, error, settled)
+      else this.#pause()
+      return !this.#isPaused
+    }
   }
 
-  #refuse(message: Message, { limit, value }: LimitExceededError): void {
-    if (message.type === 'answer') this.#waiting.push({ ...message, type: 'too-large', data: noUpdate })
+  #refuse({ type, data, question }: Message, { limit, value }: LimitExceededError, settled?: Settled): void {
+    if (type === 'answer') this.#waiting.push({ message: { type: 'too-large', data: noUpdate, question } })
     const text = `the Yjs document ${JSON.stringify(this.#context.name)} cannot be sent to ${this.#peerId}`
-    this.#context.fail(
-      new LimitExceededError(`${text}: ${message.data.length} bytes are more than ${value}`, limit, value),
-    )
+    const error = new LimitExceededError(`${text}: ${data.length} bytes are more than ${value}`, limit, value)
+    if (settled) settled(error)
+    else this.#context.fail(error)
   }
 
   #pause(): void {
@@ -112,11 +119,7 @@ export class Outbox {
     this.#isPaused = true
     this.#context.clock.after(retryAfter, () => {
       this.#isPaused = false
-      this.#flush()
+      this.#sendWaiting()
     })
   }
-}
-
-function answerTo({ data, question }: Message, doc: Doc): Message {
-  return { type: 'answer', data: encodeStateAsUpdate(doc, data), question }
 }

@@ -1,17 +1,16 @@
 import { ObservableV2 } from 'lib0/observable'
 import { Awareness } from 'y-protocols/awareness'
 import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
-import { checkMembers, checkText } from '../client/arguments.js'
+import { checkMembers, checkSignal, checkText } from '../client/arguments.js'
 import type { OpenDocument, Updates } from '../client/documents/documents.js'
-import { type ComityError, RoomLeftError, StorageError } from '../client/errors.js'
+import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
-import { channelNameMax } from '../shared/channel.js'
 import { yjsPrefix } from '../shared/life.js'
-import { AwarenessSync } from './awareness-sync.js'
-import type { Context } from './context.js'
-import { DocumentSync } from './document-sync.js'
+import type { Flushed } from './audience.js'
+import { Connection, untilAborted } from './connection.js'
+import { nameMax } from './message.js'
 import { decodeUpdate, mergeUpdates } from './packages.js'
 import { deleteCopy, StoredCopy } from './stored-copy.js'
 
@@ -27,6 +26,8 @@ export interface ProviderOptions {
 export interface ProviderEvents {
   /** `synced` has changed. */
   sync(synced: boolean): void
+  /** The same, in the form of `y-webrtc`. */
+  synced(event: { synced: boolean }): void
   /** The provider has begun or ceased to exchange updates, whether or not other pages are there. */
   status(event: { status: 'connected' | 'disconnected' }): void
   /**
@@ -37,12 +38,10 @@ export interface ProviderEvents {
 }
 
 /** What a provider needs of a room, whatever the types of its states. */
-type AnyRoom = Pick<Room, 'channel' | 'status' | 'error' | 'peerId'> & EventTarget
+type AnyRoom = Pick<Room, 'status' | 'error' | 'peerId'> & EventTarget
 
-/** The channels of a document are named by these and its name. */
-const prefixes = { document: 'yjs/document/', awareness: 'yjs/awareness/' } as const
-/** The longest name of a document, code units: a round number that fits a channel's name with its prefix. */
-const nameMax = channelNameMax - 56
+const twoCopies =
+  "doc: expected a Y.Doc of the copy of yjs that comity/yjs imports, got one of another copy. require('yjs') loads a second one: use import, or await import('yjs'). Else let the bundler or `npm dedupe` leave one copy"
 
 /** The connected providers of each peer of this page. A channel does not reach its own page. */
 const connectedOf = new WeakMap<PagePeer, Set<ComityProvider>>()
@@ -62,8 +61,12 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #forBackup: OpenDocument
   /** The exports that wait for the answers of other pages. */
   readonly #exports: (() => void)[] = []
-  #connection: { readonly end: () => void; readonly document: DocumentSync; readonly awareness: AwarenessSync } | null =
-    null
+  #connection: Connection | null = null
+  /** Counts this page's edits, and those of them that a flush has covered. What `doc` has at first counts as one. */
+  readonly #edits = { made: 0, flushed: 0 }
+  /** Set by `destroy()` if there is something to flush. */
+  #lastFlush: Promise<Flushed> | null = null
+  #roomStatus: AnyRoom['status']
   #shouldConnect: boolean
   #isLoaded = false
   #isDestroyed = false
@@ -78,10 +81,12 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
     if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
     checkText(name, 'name', 'documentName', nameMax)
-    if (!(doc instanceof Doc)) throw new TypeError('doc: expected a Y.Doc of the one copy of yjs that the app has')
+    checkDoc(doc)
     checkOptions(options, doc)
     if (room.status === 'left') throw new RoomLeftError()
     this.#room = room
+    this.#roomStatus = room.status
+    this.#edits.made = doc.store.clients.size > 0 ? 1 : 0
     this.#peer = peer
     this.#name = name
     this.doc = doc
@@ -113,11 +118,32 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   }
 
   /**
-   * True while this browser's copy is loaded, the room is past `joining`, and each page that has the
-   * document open has answered. An absent page may still have more, so it never means that the document is new.
+   * True while this browser's copy is loaded, the room is past `joining`, and each keeper and each page
+   * that has the document open has answered. An absent page may still have more, so it never means that the document is new.
    */
   get synced(): boolean {
     return this.#isConnected && this.#room.status !== 'joining' && this.#connection?.document.isAnswered === true
+  }
+
+  /**
+   * Resolves when each present page that has the document open has applied all that `doc` has now,
+   * and each keeper of the room has stored it. It waits while the room is `joining`, and for a
+   * keeper that is a member but out of reach: `onWaiting` tells why.
+   *
+   * Rejects with the `LimitExceededError` or `StorageError` of a keeper that refuses the document,
+   * with the code `conflict` if the provider is disconnected or destroyed first, with the reason of
+   * `signal`, and with the error of a room that has ended.
+   */
+  async flush(options?: { signal?: AbortSignal }): Promise<Flushed> {
+    const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
+    signal?.throwIfAborted()
+    if (!this.#isLoaded) await this.loaded
+    if (this.#lastFlush) return untilAborted(this.#lastFlush, signal)
+    if (!this.#connection) throw this.#whyDisconnected()
+    const { made } = this.#edits
+    const reached = await this.#connection.flush(signal)
+    this.#edits.flushed = Math.max(this.#edits.flushed, made)
+    return reached
   }
 
   /** Exchanges updates again after `disconnect()`, or for the first time with `connect: false`. */
@@ -132,10 +158,15 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#follow()
   }
 
-  /** Disconnects and ends the storing. Also happens when the document is destroyed or the room is left. */
+  /**
+   * Disconnects and ends the storing. Also happens when the document is destroyed or the room is left.
+   * Edits that no `flush()` has covered are still sent for up to 15 s, and `room.leave()` waits for that.
+   */
   override destroy(): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
+    // Before `loaded` there is no connection yet.
+    if (this.#needsLastFlush && !this.#connection) this.#open()
     this.#peer.documents.open.delete(this.#forBackup)
     this.#follow()
     this.#copy?.close()
@@ -193,9 +224,10 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #destroy = (): void => this.destroy()
 
   readonly #updated = (update: Uint8Array, origin: unknown): void => {
-    if (!this.#connection) return
     const siblings = this.#siblings
     const isOwn = ![this, this.#copy?.origin ?? this, ...siblings].some((one) => one === origin)
+    if (isOwn) this.#edits.made += 1
+    if (!this.#connection) return
     this.#connection.document.changed(isOwn ? update : null)
     if (isOwn) for (const { doc } of siblings) applyUpdate(doc, update, this)
   }
@@ -203,17 +235,34 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   /** Connects, disconnects or ends, as the app and the room's status ask. */
   readonly #follow = (): void => {
     const { status } = this.#room
-    const isWanted =
-      this.#shouldConnect && this.#isLoaded && !this.#isDestroyed && status !== 'left' && status !== 'failed'
+    if (status === 'left') this.destroy()
+    const isWanted = this.#shouldConnect && this.#isLoaded && !this.#isDestroyed && status !== 'failed'
     const connection = this.#connection
     if (isWanted && !connection) this.#open()
-    else if (!isWanted && connection) {
-      this.#connection = null
-      connectedOf.get(this.#peer)?.delete(this)
-      connection.end()
-    }
+    else if (!isWanted && connection) this.#close(connection)
+    // Pages and keepers may have come in reach.
+    else if (status !== this.#roomStatus && status !== 'no-quorum') connection?.document.survey()
+    this.#roomStatus = status
     this.#show()
-    if (status === 'left') this.destroy()
+  }
+
+  get #needsLastFlush(): boolean {
+    const hasWork = this.#edits.made > this.#edits.flushed || this.#connection?.isFlushing === true
+    return hasWork && this.#shouldConnect && !this.#peer.connection.ended
+  }
+
+  #close(connection: Connection): void {
+    const needsLastFlush = this.#isDestroyed && this.#needsLastFlush
+    this.#connection = null
+    connectedOf.get(this.#peer)?.delete(this)
+    if (needsLastFlush) this.#lastFlush = connection.closeAfterFlush()
+    else connection.close(this.#whyDisconnected())
+  }
+
+  #whyDisconnected(): ComityError {
+    const state = this.#isDestroyed ? 'is destroyed' : 'is disconnected: call connect() first'
+    const text = `the provider of the Yjs document ${JSON.stringify(this.#name)} ${state}`
+    return this.#room.error ?? (this.#room.status === 'left' ? new RoomLeftError() : new ComityError('conflict', text))
   }
 
   #open(): void {
@@ -223,28 +272,21 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       applyUpdate(doc, encodeStateAsUpdate(other.doc, encodeStateVector(doc)), other)
       applyUpdate(other.doc, encodeStateAsUpdate(doc, encodeStateVector(other.doc)), other)
     }
-    const controller = new AbortController()
-    const { clock } = this.#peer.connection
-    const context: Context = {
-      name,
-      doc,
-      clock,
-      origin: this,
-      signal: controller.signal,
-      fail: (error) => this.#fail(error),
-    }
     const tellPage = (update: Uint8Array) => {
       for (const other of this.#siblings) other.#connection?.awareness.receive(update, room.peerId)
     }
     try {
-      this.#connection = {
-        end: () => controller.abort(),
-        document: new DocumentSync(context, room.channel(prefixes.document + name), () => this.#show()),
-        awareness: new AwarenessSync(context, room.channel(prefixes.awareness + name), this.awareness, tellPage),
-      }
+      this.#connection = new Connection({
+        peer: this.#peer,
+        name,
+        awareness: this.awareness,
+        origin: this,
+        show: () => this.#show(),
+        fail: (error) => this.#fail(error),
+        tellPage,
+      })
     } catch (error) {
       // The page listens to too many channels.
-      controller.abort()
       if ((error as ComityError).code !== 'limit-exceeded') throw error
       this.#shouldConnect = false
       this.#fail(error as ComityError)
@@ -265,6 +307,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     if (synced === this.#shown.synced) return
     this.#shown.synced = synced
     this.#tell(() => this.emit('sync', [synced]))
+    this.#tell(() => this.emit('synced', [{ synced }]))
   }
 
   #fail(error: ComityError): void {
@@ -280,6 +323,11 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       report(error)
     }
   }
+}
+
+function checkDoc(doc: unknown): void {
+  if (doc instanceof Doc) return
+  throw new TypeError(typeof (doc as Partial<Doc> | null)?.getText === 'function' ? twoCopies : 'doc: expected a Y.Doc')
 }
 
 function checkOptions(options: unknown, doc: Doc): void {

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Doc, type Text } from 'yjs'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
@@ -34,6 +34,15 @@ it('two pages begin one document, which a reloaded page gets back', async () => 
   await story.leave(a)
   await story.pass(500)
   expect(again.provider.awareness.getStates().size).toBe(1)
+})
+
+it("a lock's next holder writes behind the last holder's edit", async () => {
+  const { story, a, b } = await threeTabs('summary')
+  const editors = [await openEditor(story, a), await openEditor(story, b)]
+  const seen = editors.map(({ text }) => vi.spyOn(text, 'insert'))
+  const turns = [a, b].map((tab, i) => story.start(tab, block('minutes/summary'), { ...editors[i] }))
+  for (const turn of turns) await story.end(turn)
+  expect(seen.map(({ mock }) => mock.calls[0]?.[0]).sort()).toEqual([0, 8])
 })
 
 itRunsEveryBlock('docs/yjs.md')

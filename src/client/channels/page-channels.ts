@@ -96,6 +96,19 @@ export class PageChannels {
     return () => this.#notify({ type: 'abort', message })
   }
 
+  /** Resolves once `peers` has the streams of all peers in reach: with their ids and this one's, or with none if the host has gone. */
+  survey(): Promise<readonly string[]> {
+    this.use()
+    return new Promise((resolve) => {
+      const message = ++this.#number
+      this.#unsettled.set(message, (reached) => {
+        this.#unsettled.delete(message)
+        resolve(reached)
+      })
+      this.#notify({ type: 'survey', message })
+    })
+  }
+
   /** Tells a new host what this page listens to. */
   attached(): void {
     for (const [listening, { name }] of this.#listening) this.#notify({ type: 'listen', listening, name })

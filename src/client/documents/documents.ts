@@ -2,6 +2,7 @@
 import type { NamedValues } from '../../host/backup/format.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { InvalidExportError } from '../errors.js'
+import type { DocumentKeepers } from './keepers.js'
 
 export type Updates = readonly Uint8Array[]
 
@@ -25,24 +26,30 @@ export interface DocumentCopies {
 export class PageDocuments {
   /** Each provider adds and removes its own entry. */
   readonly open = new Set<OpenDocument>()
-  /** What was imported into a room without a disk while no provider had the document open. */
+  /** What was imported into a room without a disk while no provider had the document open, and no keeper took it. */
   readonly imported = new Map<string, Updates>()
+  /** The last flushes of destroyed providers. Each ends within a bound, and never rejects. */
+  readonly closing = new Set<Promise<void>>()
+  readonly keepers: DocumentKeepers
   readonly #copies: () => DocumentCopies | null
 
   /** `copies` returns null for a room without a disk. */
-  constructor(copies: () => DocumentCopies | null) {
+  constructor(copies: () => DocumentCopies | null, keepers: DocumentKeepers) {
+    this.keepers = keepers
     this.#copies = copies
   }
 
-  /** All documents that this page has open or this browser has stored, sorted by name. */
+  /** All documents that this page has open or this browser has stored, and unless `isLocal` those of keepers, sorted by name. */
   async export(isLocal: boolean): Promise<NamedValues> {
+    const kept = (!isLocal && (await this.keepers.request())) || []
     const copies = this.#copies()
-    const stored = copies ? await copies.names() : this.imported.keys()
-    const names = new Set([...stored, ...[...this.open].map(({ name }) => name)])
+    const stored = copies ? await copies.names() : [...this.imported.keys()]
+    const names = new Set([...stored, ...[...this.open, ...kept].map(({ name }) => name)])
     const read = async (name: string): Promise<Updates> => {
       const open = this.#named(name)
       if (open.length > 0) return Promise.all(open.map((one) => one.read(isLocal)))
-      return copies ? copies.read(name) : (this.imported.get(name) ?? [])
+      const own = copies && stored.includes(name) ? await copies.read(name) : (this.imported.get(name) ?? [])
+      return [...own, ...kept.flatMap((one) => (one.name === name ? one.updates : []))]
     }
     return Promise.all([...names].sort().map(async (name) => [name, encodeValue(await read(name))]))
   }
@@ -64,12 +71,13 @@ export class PageDocuments {
     return checked
   }
 
-  /** Merges into the open document, or else into the copy that the next provider loads. */
+  /** Merges into the keepers' copies, and into the open document or else the copy that the next provider loads. */
   async merge(name: string, updates: Updates): Promise<void> {
+    const isKept = await this.keepers.request({ name, updates })
     if (this.#named(name).length === 0) {
       const copies = this.#copies()
       if (copies) await copies.add(name, updates)
-      else this.imported.set(name, [...(this.imported.get(name) ?? []), ...updates])
+      else if (!isKept) this.imported.set(name, [...(this.imported.get(name) ?? []), ...updates])
     }
     // A provider may have opened it meanwhile.
     for (const one of this.#named(name)) one.merge(updates)

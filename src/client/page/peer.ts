@@ -12,6 +12,7 @@ import { type Failure, internalFailure } from '../../shared/failure.js'
 import { leaveWithinMax } from '../../shared/life.js'
 import type { Value } from '../../shared/value.js'
 import { PageDocuments } from '../documents/documents.js'
+import { DocumentKeepers } from '../documents/keepers.js'
 import { errorOf } from '../error-of.js'
 import { ComityError, RoomLeftError } from '../errors.js'
 import { type Joining, localNameOf } from '../options.js'
@@ -83,13 +84,16 @@ export class PagePeer implements SharedRoom {
   constructor(joining: Joining, platform: PagePlatform, onClosed: () => void) {
     this.connection = new RoomConnection(platform.clock, platform.timelines)
     this.variables = new PageVariables(() => Math.floor(platform.clock.now().wall), platform.randomAuthor)
-    this.documents = new PageDocuments(() => (this.hasDatabases && platform.documentCopies?.(this.localName)) || null)
+    this.documents = new PageDocuments(
+      () => (this.hasDatabases && platform.documentCopies?.(this.localName)) || null,
+      new DocumentKeepers(this.connection, () => this.members),
+    )
     this.#handles = new Handles(platform.clock, () => this.#leaveOnce())
     this.#platform = platform
     this.#joining = joining
     this.#onClosed = onClosed
     this.settings = joining.settings
-    const warn = (text: string) => platform.warn(`comity: the room ${JSON.stringify(joining.room)} ${text}`)
+    const warn = (text: string) => this.warn(text)
     this.unmerged = new PageUnmerged(this.connection, warn)
     this.waiting = new WaitWatch({
       connection: this.connection,
@@ -174,6 +178,11 @@ export class PagePeer implements SharedRoom {
     if (learnerOnly === this.learnerOnly) return
     this.#joining = { ...this.#joining, learnerOnly }
     this.#tellRole()
+  }
+
+  /** Writes a sentence about this room, without its subject, to the console. */
+  warn(text: string): void {
+    this.#platform.warn(`comity: the room ${JSON.stringify(this.name)} ${text}`)
   }
 
   #tellRole(): void {
@@ -295,6 +304,7 @@ export class PagePeer implements SharedRoom {
   async release(handle: RoomHandle<Value>): Promise<void> {
     // A closed peer has left already, so it needs no timer.
     await this.#handles.remove(handle, this.#isClosed ? 0 : this.#joining.linger)
+    for (const flushed of [...this.documents.closing]) await flushed
   }
 
   /** Begins a life. If that fails, the room ends with the error. */
@@ -418,6 +428,7 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker give up the peer's vote (M8), and says goodbye before the links close. */
   async #leave(before: Promise<void> = Promise.resolve()): Promise<void> {
+    for (const flushed of this.documents.closing) await flushed
     if (this.#isClosed) return
     // The worker closes the session, so other peers may get what this page has held.
     this.connection.loseHolds()

@@ -122,6 +122,16 @@ export class Association {
     return true
   }
 
+  /** Sends a probe, and returns the number for `hasAnswered`. */
+  probe(): number {
+    this.send({ type: 'probe' })
+    return this.#sent
+  }
+
+  hasAnswered(probe: number): boolean {
+    return this.#sent - this.#unacknowledged.length >= probe
+  }
+
   /** Later packets acknowledge all that has arrived. Returns false if earlier ones did so already. */
   acknowledge(): boolean {
     const isNew = this.#acknowledged < this.#received

@@ -11,6 +11,7 @@ import { Arrivals } from './arrivals.js'
 import { Association, answerWithin, type Outgoing, pieceMin, Stream } from './association.js'
 import type { ChannelNews, ChannelNotice } from './messages.js'
 import { type ChannelLinks, Routes, resetOf } from './routes.js'
+import { Surveys } from './surveys.js'
 
 export interface ChannelsOptions {
   /** The counter of this peer's incarnation. */
@@ -33,6 +34,7 @@ export class Channels {
   readonly #routes: Routes
   readonly #arrivals = new Arrivals()
   readonly #associations = new Map<PeerId, Association>()
+  readonly #surveys = new Surveys(this.#associations)
   /** The names that the page listens to, by the numbers that it gave them. */
   readonly #listening = new Map<number, string>()
   /** By their handles. */
@@ -75,6 +77,14 @@ export class Channels {
       case 'abort':
         this.#aborts.get(notice.message)?.()
         break
+      case 'survey': {
+        const { emit, links } = this.#options
+        this.#check()
+        this.#surveys.begin((reached) =>
+          emit({ type: 'settled', message: notice.message, delivered: [links.self, ...reached] }),
+        )
+        break
+      }
       case 'taken':
         this.#taken()
         break
@@ -241,6 +251,7 @@ export class Channels {
       this.#held.delete(association)
       if (association.acknowledge()) association.tell({ type: 'ack' })
     }
+    this.#surveys.advance(this.#options.now)
   }
 
   #send({ message: number, streams: handles, body }: Extract<ChannelNotice, { type: 'send' }>): void {

@@ -11,6 +11,8 @@ export type ChannelNotice =
   /** Answered by one `settled`, also after an `abort`. */
   | { readonly type: 'send'; readonly message: number; readonly streams: readonly number[]; readonly body: Uint8Array }
   | { readonly type: 'abort'; readonly message: number }
+  /** Answered by one `settled` that follows the streams of all peers in reach. It lists those peers, and this one. */
+  | { readonly type: 'survey'; readonly message: number }
   /** The answer to each `message`, in their order. */
   | { readonly type: 'taken' }
 

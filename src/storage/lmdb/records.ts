@@ -38,6 +38,22 @@ export class Records {
     return Array.from(found, ({ key, value }) => ({ key, value: this.#decode<T>(value) }))
   }
 
+  /** The parts that follow the prefix in its keys, each once and in order. Reads no value. */
+  children(prefix: Key): Key[number][] {
+    const parts: Key[number][] = []
+    for (let start = prefix; ; start = [...prefix, ...parts.slice(-1), '\uffff']) {
+      const [key] = this.#database.getKeys({ start, end: [...prefix, '\uffff'], limit: 1 })
+      const part = key?.[prefix.length]
+      if (part === undefined) return parts
+      parts.push(part)
+    }
+  }
+
+  /** The number of keys that begin with the prefix. */
+  count(prefix: Key): number {
+    return this.#database.getKeysCount({ start: prefix, end: [...prefix, '\uffff'] })
+  }
+
   /** Takes what `structuredClone` takes. */
   put(key: Key, value: unknown): void {
     const body = serialize(value)

@@ -1,0 +1,83 @@
+/** Finds the keepers that store a room's Yjs documents, and makes the requests of a backup to them. */
+import type { MemberRecord } from '../../host/page/protocol.js'
+import { type KeeperAnswer, type KeptContent, keeperChannel, type Refusal } from '../../shared/documents.js'
+import { isKeeperId } from '../../shared/keeper.js'
+import { encodeValue } from '../../shared/value.js'
+import { type ComityError, InvalidExportError, LimitExceededError, StorageError } from '../errors.js'
+import type { RoomConnection } from '../page/connection.js'
+
+/** The pause between two surveys, ms: about the time in which a link comes up. */
+const surveyAgainAfter = 100
+
+export class DocumentKeepers {
+  readonly #connection: RoomConnection
+  readonly #members: () => readonly MemberRecord[]
+  #requests = 0
+
+  constructor(connection: RoomConnection, members: () => readonly MemberRecord[]) {
+    this.#connection = connection
+    this.#members = members
+  }
+
+  /**
+   * Resolves with the peers in reach when the room is past `joining`, and this page has the streams of all pages in reach
+   * and of each keeper among the members. Without a quorum, it waits for an absent keeper only
+   * while `insists` says so. Rejects with the signal's reason, and when the room ends.
+   */
+  async survey(insists: () => boolean, signal?: AbortSignal): Promise<readonly string[]> {
+    const connection = this.#connection
+    for (;;) {
+      if (connection.ended) throw connection.ended
+      signal?.throwIfAborted()
+      const phase = connection.status?.phase ?? 'joining'
+      if (phase !== 'ready' && insists()) connection.isWanted = true
+      const reached = phase === 'joining' ? [] : await connection.channels.survey()
+      const lacksKeeper = this.#keepers.some(({ peerId }) => !reached.includes(peerId))
+      if (reached.length > 0 && !(lacksKeeper && (phase === 'ready' || insists()))) return reached
+      await new Promise<void>((resolve) => connection.clock.after(surveyAgainAfter, resolve))
+    }
+  }
+
+  /**
+   * Lets each keeper store the document, or without one send all that it has. Resolves with null if
+   * no keeper stores documents. Rejects with a keeper's refusal, or with the `ChannelError` of its stream.
+   */
+  async request(document?: KeptContent): Promise<KeptContent[] | null> {
+    if (this.#keepers.length === 0) return null
+    await this.survey(() => true)
+    const { channels } = this.#connection
+    let found: KeptContent[] | null = null
+    for (const { peerId, signal } of channels.peers(keeperChannel)) {
+      const answerTo = `${keeperChannel}/${++this.#requests}`
+      const documents: KeptContent[] = []
+      let stop = (): void => {}
+      const refusal = await new Promise<Refusal | undefined>((resolve, reject) => {
+        signal.throwIfAborted()
+        signal.addEventListener('abort', () => reject(signal.reason))
+        stop = channels.listen(answerTo, (value) => {
+          const answer = value as KeeperAnswer
+          if (answer.document) documents.push(answer.document)
+          else resolve(answer.refusal)
+        })
+        const request = { type: document ? 'import' : 'export', answerTo, document }
+        channels.send(keeperChannel, [peerId], encodeValue(request), () => {})
+      }).finally(() => stop())
+      const error = refusal && this.errorOf(refusal)
+      if (error) throw error
+      if (!refusal) found = [...(found ?? []), ...documents]
+    }
+    return found
+  }
+
+  /** Null for a keeper that stores no documents at all. */
+  errorOf(refusal: Refusal): ComityError | null {
+    if (refusal.code === 'unkept') return null
+    if (refusal.code === 'limit-exceeded') return new LimitExceededError(refusal.message, refusal.limit, refusal.value)
+    if (refusal.code === 'invalid-export') return new InvalidExportError(refusal.message, 'damaged')
+    return new StorageError(refusal.message, refusal.reason)
+  }
+
+  get #keepers(): readonly MemberRecord[] {
+    return this.#members().filter(({ browserId }) => isKeeperId(browserId))
+  }
+}

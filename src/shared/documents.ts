@@ -1,0 +1,31 @@
+/** What pages and keepers tell each other about the Yjs documents of a room, besides their content. */
+import type { StorageReason } from './storage-fault.js'
+
+/** Each keeper listens to this channel, so its streams show the keepers that store documents. */
+export const keeperChannel = 'yjs/keeper'
+
+export type KeeperRequest =
+  /** The page waits for the keeper's stream of that document, or for a `refused` message on its channel. */
+  | { readonly type: 'open'; readonly name: string }
+  /** `answerTo` names the channel for the answers. */
+  | { readonly type: 'export'; readonly answerTo: string }
+  | { readonly type: 'import'; readonly answerTo: string; readonly document: KeptContent }
+
+export interface KeptContent {
+  readonly name: string
+  /** Yjs updates. */
+  readonly updates: readonly Uint8Array[]
+}
+
+/** Why a keeper does not store a document. `unkept`: it lacks the package `yjs`, and stores none. */
+export type Refusal =
+  | { readonly code: 'unkept' }
+  | { readonly code: 'limit-exceeded'; readonly message: string; readonly limit: string; readonly value: number }
+  | { readonly code: 'storage'; readonly message: string; readonly reason: StorageReason }
+  | { readonly code: 'invalid-export'; readonly message: string }
+
+/** An export is answered by one message for each document. The last answer to any request has no document. */
+export interface KeeperAnswer {
+  readonly document?: KeptContent
+  readonly refusal?: Refusal
+}

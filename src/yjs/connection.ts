@@ -1,0 +1,122 @@
+/** One stretch of time in which a provider exchanges its document and its awareness, and the flushes of that time. */
+import type { Awareness } from 'y-protocols/awareness'
+import { ComityError } from '../client/errors.js'
+import type { PagePeer } from '../client/page/peer.js'
+import { Audience, type Flushed } from './audience.js'
+import { AwarenessSync } from './awareness-sync.js'
+import { contentOf, frozenContentOf } from './content.js'
+import { yjs } from './packages.js'
+import { PeerChannel } from './peer-channel.js'
+
+export interface ConnectionOptions {
+  readonly peer: PagePeer
+  readonly name: string
+  readonly awareness: Awareness
+  /** The provider, which is the origin of all changes that come from other pages. */
+  readonly origin: object
+  /** `document.isAnswered` may have changed. */
+  show(): void
+  fail(error: ComityError): void
+  /** Passes an awareness update to the other providers of this page. */
+  tellPage(update: Uint8Array): void
+}
+
+/** A document's channel for awareness is named by this and the document's name. */
+const awarenessPrefix = 'yjs/awareness/'
+/** The longest flush of a destroyed provider, ms. It outlasts the 10 s for which a silent page keeps its stream. */
+const lastFlushWithin = 15_000
+
+export class Connection {
+  readonly document: Audience
+  readonly awareness: AwarenessSync
+  readonly #options: ConnectionOptions
+  /** The document's part may outlive that of awareness, for a last flush. */
+  readonly #ends = { document: new AbortController(), awareness: new AbortController() }
+  readonly #flushes = new Set<Promise<Flushed>>()
+
+  /** Throws `LimitExceededError` if the page listens to too many channels. */
+  constructor(options: ConnectionOptions) {
+    const { peer, name, awareness, origin, show, tellPage } = options
+    const { clock, channels } = peer.connection
+    this.#options = options
+    const { signal } = this.#ends.awareness
+    // A last flush tells by itself what has become of the edits.
+    const shared = { name, clock, fail: (error: ComityError) => signal.aborted || options.fail(error) }
+    try {
+      const content = contentOf(yjs, awareness.doc, origin)
+      this.document = new Audience({ ...shared, yjs, content, signal: this.#ends.document.signal }, peer, show)
+      const cursors = new PeerChannel<Uint8Array>(channels, awarenessPrefix + name, signal)
+      this.awareness = new AwarenessSync({ ...shared, origin, signal }, cursors, awareness, tellPage)
+    } catch (error) {
+      this.close(error)
+      throw error
+    }
+  }
+
+  get isFlushing(): boolean {
+    return this.#flushes.size > 0
+  }
+
+  /** As `ComityProvider.flush`. */
+  async flush(signal?: AbortSignal): Promise<Flushed> {
+    const ended = new AbortController()
+    const sources = signal ? [signal, this.#ends.document.signal] : [this.#ends.document.signal]
+    const end = ({ target }: Event): void => ended.abort((target as AbortSignal).reason)
+    for (const source of sources) source.addEventListener('abort', end)
+    const flushed = untilAborted(this.document.flush(ended.signal), ended.signal)
+    this.#flushes.add(flushed)
+    try {
+      return await flushed
+    } finally {
+      this.#flushes.delete(flushed)
+      for (const source of sources) source.removeEventListener('abort', end)
+    }
+  }
+
+  /** The flushes under way reject with `reason`. */
+  close(reason?: unknown): void {
+    this.#ends.awareness.abort()
+    this.#ends.document.abort(reason)
+  }
+
+  /**
+   * Closes once the others have the document as it is now, since the app may go on to change it.
+   * `leave()` waits for that. The console hears if it fails.
+   */
+  closeAfterFlush(): Promise<Flushed> {
+    const { peer, name, awareness } = this.#options
+    const { connection, documents } = peer
+    this.#ends.awareness.abort()
+    this.document.freeze(frozenContentOf(yjs, awareness.doc))
+    const timer = connection.clock.after(lastFlushWithin, () => {
+      const text = `no confirmation came within ${lastFlushWithin / 1_000} s. Await provider.flush() before destroy() or leave()`
+      this.close(new ComityError('conflict', text))
+    })
+    const stop = connection.listen({ ended: (error) => this.close(error) })
+    const flushed = this.flush()
+    flushed.catch(({ message }: Error) =>
+      peer.warn(
+        `has closed the Yjs document ${JSON.stringify(name)}, whose last edits may not have arrived: ${message}`,
+      ),
+    )
+    const closed = Promise.allSettled(this.#flushes).then(() => {
+      timer.cancel()
+      stop()
+      this.close()
+      documents.closing.delete(closed)
+    })
+    documents.closing.add(closed)
+    return flushed
+  }
+}
+
+/** Settles as the promise does, or rejects with the signal's reason. */
+export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (!signal) return promise
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason)
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort)
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
+  })
+}

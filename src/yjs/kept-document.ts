@@ -1,0 +1,219 @@
+/** One document in a keeper's memory, and its way to the disk. Its content comes from pages, so every call of Yjs may throw. */
+import type * as Y from 'yjs'
+import { messageBytesMax } from '../shared/channel.js'
+import type { Refusal } from '../shared/documents.js'
+import { StorageFault } from '../shared/storage-fault.js'
+import type { DocumentStorage } from '../storage/documents.js'
+import { type Content, contentOf, emptyVector, noUpdate, type Yjs } from './content.js'
+
+export type KeeperYjs = Yjs & Pick<typeof Y, 'Doc'>
+
+export interface DocumentLimits {
+  /** Documents of one room, stored or open. */
+  readonly documents: number
+  /** Bytes of all documents of one room. */
+  readonly documentBytes: number
+}
+
+export interface KeptDocumentOptions {
+  readonly yjs: KeeperYjs
+  readonly storage: DocumentStorage
+  readonly limits: DocumentLimits
+  /** The limit of the whole keeper that admits no new document, or null. */
+  reachedLimit(): { readonly limit: string; readonly value: number } | null
+}
+
+/** The largest document, bytes. One message has to hold it, together with what a page adds before the keeper refuses. */
+export const documentBytesMax: number = messageBytesMax - 2 * 1024 * 1024
+
+/** Why a keeper does not store a document that it knows how to store. */
+export type Fault = Exclude<Refusal, { code: 'unkept' }>
+
+export interface KeptDocumentListener {
+  changed(): void
+  /** The document has to be closed. With a fault the keeper cannot store it, and without one it has to be read again. */
+  stopped(fault: Fault | null): void
+}
+
+export class KeptDocument {
+  readonly content: Content
+  /** True if a part of the stored document could not be read. */
+  readonly wasDamaged: boolean
+  readonly #name: string
+  readonly #options: KeptDocumentOptions
+  readonly #doc: Y.Doc
+  readonly #listener: KeptDocumentListener
+  #unwritten: Uint8Array[] = []
+  /** The readable updates of a damaged document, until its next write. */
+  #aside: readonly Uint8Array[] | undefined
+  /** Resolves after the writes so far: with the fault that has ended the storing, if any. */
+  #written: Promise<Fault | null> = Promise.resolve(null)
+  #isWriteDue = false
+  /** False after Yjs has thrown: the document in memory may be half changed, and is not written. */
+  #isSound = true
+
+  /** Reads the document. Throws a `StorageFault`. */
+  constructor(name: string, options: KeptDocumentOptions, listener: KeptDocumentListener) {
+    const { yjs, storage } = options
+    this.#name = name
+    this.#options = options
+    this.#listener = listener
+    const { updates, isDamaged } = storage.read(name)
+    const { doc, isWhole } = load(yjs, updates)
+    this.#doc = doc
+    this.wasDamaged = isDamaged || !isWhole
+    this.#aside = this.wasDamaged ? updates : undefined
+    const content = contentOf(yjs, doc, this)
+    this.content = {
+      stateVector: () => this.#guarded(content.stateVector, emptyVector),
+      diff: (theirs) => this.#guarded(() => content.diff(theirs), noUpdate),
+      hash: () => this.#guarded(content.hash, noUpdate),
+      apply: (update, damaged) => this.#apply(content, update, damaged),
+    }
+    if (this.wasDamaged) this.#write()
+  }
+
+  /** Resolves when all that was applied is on the disk, with null. Else with the fault. */
+  stored(): Promise<Fault | null> {
+    return this.#written
+  }
+
+  /** Writes the document as one state, and frees its memory. Never rejects. */
+  async close(): Promise<void> {
+    const { storage } = this.#options
+    const fault = await this.#written
+    // A full disk leaves the log as it is.
+    if (!fault && this.#isSound && storage.sizeOf(this.#name)?.log) await this.#compact().catch(() => {})
+    this.#doc.destroy()
+  }
+
+  #guarded<T>(read: () => T, otherwise: T): T {
+    try {
+      if (this.#isSound) return read()
+    } catch {
+      this.#break()
+    }
+    return otherwise
+  }
+
+  #break(): void {
+    if (!this.#isSound) return
+    this.#isSound = false
+    this.#listener.stopped(null)
+  }
+
+  #apply(content: Content, update: Uint8Array, damaged: (cause: unknown) => void): void {
+    if (!this.#isSound) return
+    const doc = this.#doc
+    let hasChanged = false
+    const changed = (): void => {
+      hasChanged = true
+    }
+    doc.on('update', changed)
+    try {
+      content.apply(update, (cause) => {
+        throw cause
+      })
+    } catch (cause) {
+      damaged(cause)
+      this.#break()
+      return
+    } finally {
+      doc.off('update', changed)
+    }
+    // Yjs holds back what builds on an update that has not come yet.
+    if (!hasChanged && !doc.store.pendingStructs && !doc.store.pendingDs) return
+    this.#unwritten.push(update)
+    this.#write()
+    if (hasChanged) this.#listener.changed()
+  }
+
+  /** Updates that come during a write share the next one. */
+  #write(): void {
+    if (this.#isWriteDue) return
+    this.#isWriteDue = true
+    this.#written = this.#written.then(async (earlier) => {
+      this.#isWriteDue = false
+      const updates = this.#unwritten.splice(0)
+      if (earlier) return earlier
+      const fault = await this.#store(updates).catch((error: unknown) => faultOf(this.#name, error))
+      if (fault) this.#listener.stopped(fault)
+      return fault
+    })
+  }
+
+  /** The log grows to the size of the state, so the disk has at most twice the document, and a write costs O(1) on average. */
+  async #store(updates: readonly Uint8Array[]): Promise<Fault | null> {
+    const { storage } = this.#options
+    const size = storage.sizeOf(this.#name)
+    const log = (size?.log ?? 0) + storage.costOf(updates)
+    const fits = size !== null && !this.#aside && !this.#limitFor(size.state + log)
+    if (this.#isSound && !(fits && log <= size.state)) return this.#compact()
+    // Pages send again what an unsound document drops.
+    if (fits) await storage.append(this.#name, updates)
+    return null
+  }
+
+  async #compact(): Promise<Fault | null> {
+    const { yjs, storage } = this.#options
+    const state = this.#guarded(() => yjs.encodeStateAsUpdate(this.#doc), null)
+    const fault = state && this.#limitFor(state.length)
+    if (!state || fault) return fault
+    await storage.replace(this.#name, state, this.#aside)
+    this.#aside = undefined
+    return null
+  }
+
+  /** The limit that keeps this document from having so many bytes. It may always shrink. */
+  #limitFor(bytes: number): Fault | null {
+    const { storage, limits, reachedLimit } = this.#options
+    const size = storage.sizeOf(this.#name)
+    const growth = bytes - (size ? size.state + size.log : 0)
+    const refusal = (limit: string, value: number): Fault => limitRefusal(this.#name, limit, value)
+    if (growth <= 0) return null
+    if (bytes > documentBytesMax) return refusal('documentBytes', Math.min(documentBytesMax, limits.documentBytes))
+    if (storage.bytes + growth > limits.documentBytes) return refusal('documentBytes', limits.documentBytes)
+    if (size) return null
+    if (storage.count >= limits.documents) return refusal('documents', limits.documents)
+    const reached = reachedLimit()
+    return reached && refusal(reached.limit, reached.value)
+  }
+}
+
+export function limitRefusal(name: string, limit: string, value: number): Fault {
+  const message = `the keeper does not store the Yjs document ${JSON.stringify(name)}: it has reached its limit ${limit}=${value}`
+  return { code: 'limit-exceeded', message, limit, value }
+}
+
+/** For pages, which must not learn the paths of the server. */
+export function faultOf(name: string, error: unknown): Fault {
+  const reason = error instanceof StorageFault ? error.reason : 'failed'
+  const message = `the keeper cannot store the Yjs document ${JSON.stringify(name)}: its disk ${reason === 'quota' ? 'is full' : 'fails'}`
+  return { code: 'storage', message, reason }
+}
+
+/** Leaves out each update on which Yjs throws, or else all but the state, or all. */
+function load(yjs: KeeperYjs, updates: readonly Uint8Array[]): { doc: Y.Doc; isWhole: boolean } {
+  const isReadable = (update: Uint8Array): boolean => attempt(() => yjs.decodeUpdate(update)) !== null
+  const from = (chosen: readonly Uint8Array[]): Y.Doc | null =>
+    attempt(() => {
+      const doc = new yjs.Doc()
+      yjs.transact(doc, () => {
+        for (const update of chosen) yjs.applyUpdate(doc, update)
+      })
+      // A state was written by Yjs, and a log has what pages sent.
+      if (chosen.length > 1) yjs.encodeStateAsUpdate(doc)
+      return doc
+    })
+  const whole = from(updates)
+  if (whole) return { doc: whole, isWhole: true }
+  return { doc: from(updates.filter(isReadable)) ?? from(updates.slice(0, 1)) ?? new yjs.Doc(), isWhole: false }
+}
+
+function attempt<T>(run: () => T): T | null {
+  try {
+    return run()
+  } catch {
+    return null
+  }
+}

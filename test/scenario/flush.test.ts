@@ -1,0 +1,493 @@
+import fc from 'fast-check'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Awareness } from 'y-protocols/awareness'
+import * as Y from 'yjs'
+import type { ComityError } from '../../src/index.js'
+import { StorageFault } from '../../src/shared/storage-fault.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
+import { KeptDocuments } from '../../src/yjs/kept-documents.js'
+import { changed, cut } from '../damage.js'
+import { metricsOf, Story } from './story.js'
+
+const peerOf = (tab: SimTab) => Reflect.get(tab.page.room, Symbol.for('comity.peer'))
+
+class Editor {
+  readonly tab: SimTab
+  readonly doc: Y.Doc
+  readonly text: Y.Text
+  readonly provider: ComityProvider
+  readonly errors: ComityError[] = []
+
+  constructor(
+    tab: SimTab,
+    { name = 'notes', doc = new Y.Doc(), ...options }: { name?: string; doc?: Y.Doc } & ProviderOptions = {},
+  ) {
+    this.tab = tab
+    this.doc = doc
+    this.text = doc.getText('text')
+    this.provider = new ComityProvider(tab.page.room, name, doc, options)
+    this.provider.on('error', (error) => this.errors.push(error))
+    onTestFinished(() => doc.destroy())
+  }
+
+  get peerId(): string {
+    return this.tab.page.peerId
+  }
+}
+
+/** A keeper's disk, whose writes take 30 ms of the keeper's time and die with it. */
+class Disk {
+  readonly stored = new Map<string, Uint8Array[]>()
+  after: (ms: number, run: () => void) => void = () => {}
+  isFull = false
+
+  get count() {
+    return this.stored.size
+  }
+
+  get bytes() {
+    return this.costOf([...this.stored.values()].flat())
+  }
+
+  names = () => [...this.stored.keys()]
+  costOf = (updates: readonly Uint8Array[]) => updates.reduce((sum, { length }) => sum + length, 0)
+  read = (name: string) => ({ updates: this.stored.get(name) ?? [], isDamaged: false })
+  append = (name: string, updates: readonly Uint8Array[]) => this.#write(name, [...this.read(name).updates, ...updates])
+  replace = (name: string, state: Uint8Array) => this.#write(name, [state])
+
+  sizeOf(name: string) {
+    const [state, ...log] = this.read(name).updates
+    return state ? { state: state.length, log: this.costOf(log) } : null
+  }
+
+  textOf(name: string): string {
+    const doc = new Y.Doc()
+    for (const update of this.read(name).updates) Y.applyUpdate(doc, update)
+    return doc.getText('text').toString()
+  }
+
+  async #write(name: string, updates: Uint8Array[]) {
+    await new Promise<void>((resolve) => this.after(30, resolve))
+    if (this.isFull) throw new StorageFault('quota', 'full')
+    this.stored.set(name, updates)
+  }
+}
+
+class Keeper {
+  readonly tab: SimTab
+  readonly disk = new Disk()
+  readonly lines: string[] = []
+  readonly limits = { documents: 1_000, documentBytes: 30_000_000 }
+  documents!: KeptDocuments
+  yjs: typeof Y | null = Y
+
+  constructor(story: Story) {
+    this.tab = story.sim.openTab(story.sim.createKeeper())
+    this.#serve()
+  }
+
+  restart(): void {
+    this.tab.reload()
+    this.#serve()
+  }
+
+  #serve(): void {
+    const { channels, clock } = peerOf(this.tab).connection
+    this.disk.after = (ms, run) => clock.after(ms, run)
+    this.documents = new KeptDocuments({
+      channels,
+      clock,
+      storage: this.disk,
+      limits: this.limits,
+      reachedLimit: () => null,
+      loadYjs: async () => this.yjs,
+      log: (line) => this.lines.push(line),
+      onRefused: () => {},
+    })
+  }
+}
+
+async function room(seed: string, browsers: number) {
+  const story = new Story(seed, { registrar: true })
+  const tabs = (await story.open(...Array.from({ length: browsers }, () => 1))) as [SimTab, SimTab, SimTab]
+  return { story, tabs }
+}
+
+async function keptRoom(seed: string, browsers: number) {
+  const story = new Story(seed, { registrar: true })
+  const keeper = new Keeper(story)
+  const tabs = (await story.open(...Array.from({ length: browsers }, () => 1))) as [SimTab, SimTab, SimTab]
+  await story.until(() => keeper.tab.page.connection.status?.role === 'leader')
+  await story.pass(500)
+  return { story, keeper, tabs }
+}
+
+/** Resolves in the moment in which the page of a new browser is ready. */
+async function newcomer(story: Story): Promise<SimTab> {
+  const tab = story.sim.openTab(story.sim.createBrowser())
+  await story.until(() => tab.page.room.status === 'ready')
+  return tab
+}
+
+/** Resolves with the text that the editor has in the moment of its first `synced`. */
+function textWhenSynced(story: Story, { provider, text }: Editor): Promise<string> {
+  const synced = new Promise<string>((resolve) => provider.once('synced', () => resolve(text.toString())))
+  return story.settle(synced, 2_000)
+}
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe('flush() among pages', () => {
+  it.each([1, 2, 3, 5])('reaches the last of %i browsers right after a join, as synced does', async (count) => {
+    const { story, tabs } = await room(`early ${count}`, count)
+    const ann = new Editor(tabs.at(-1) as SimTab)
+    ann.text.insert(0, 'ann')
+    await story.pass(3_000)
+    const script = new Editor(await newcomer(story))
+    script.text.insert(0, 'x')
+    expect(await story.settle(script.provider.flush(), 2_000)).toEqual({ pages: [ann.peerId], keepers: [] })
+    expect(ann.text.length).toBe(4)
+    await story.settle(script.tab.page.room.leave())
+    expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe(ann.text.toString())
+  })
+
+  it("gives a lock's next holder the last holder's edits, on a slow line too", async () => {
+    const { story, tabs } = await room('turns', 3)
+    const editors = tabs.map((tab) => new Editor(tab))
+    story.sim.ether.narrow(tabs[2].browser.id, 2_000)
+    const seen: number[] = []
+    const turns = editors.map(async ({ tab, text, provider }) => {
+      for (let turn = 0; turn < 4; turn++)
+        await tab.page.room.locks.request('section', async () => {
+          seen.push(text.length)
+          text.insert(0, 'x'.repeat(50_001))
+          text.delete(text.length - 1, 1)
+          await provider.flush()
+        })
+    })
+    await story.settle(Promise.all(turns), 60_000)
+    expect(seen).toEqual(Array.from({ length: 12 }, (_, turn) => turn * 50_000))
+  })
+
+  it('brings an earlier deletion, and the edits of a crashed page on which its own build', async () => {
+    const { story, tabs } = await room('builds on', 3)
+    const [ann, bob, eve] = tabs.map((tab) => new Editor(tab)) as [Editor, Editor, Editor]
+    ann.text.insert(0, 'abc')
+    await story.settle(ann.provider.flush())
+    const third = new Y.Doc()
+    Y.applyUpdate(third, Y.encodeStateAsUpdate(ann.doc))
+    third.getText('text').insert(3, 'd')
+    const message = { type: 'update', data: Y.encodeStateAsUpdate(third), question: 0 }
+    await story.settle(eve.tab.page.room.channel('yjs/document/notes').send(message, { to: ann.peerId }))
+    ann.text.insert(4, 'e')
+    await story.settle(ann.provider.flush(), 1_000)
+    expect(bob.text.toString()).toBe('abcde')
+    ann.provider.disconnect()
+    ann.text.delete(0, 1)
+    ann.provider.connect()
+    await story.settle(ann.provider.flush(), 1_000)
+    expect([bob.text.toString(), eve.text.toString()]).toEqual(['bcde', 'bcde'])
+  })
+
+  it.each([0, 20, 60, 150, 400])('goes on over a link that breaks after %i ms', async (after) => {
+    const { story, tabs } = await room(`break ${after}`, 2)
+    const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    await story.pass(3_000)
+    story.sim.ether.narrow(tabs[1].browser.id, 2_000)
+    ann.text.insert(0, 'x'.repeat(1_000_000))
+    const length = ann.provider.flush().then(() => bob.text.length)
+    await story.pass(after)
+    story.sim.ether.breakLinks(ann.peerId, bob.peerId)
+    expect(await story.settle(length, 20_000)).toBe(1_000_000)
+  })
+
+  it('does not wait for a crashed or blocked page beyond its stream', async () => {
+    const { story, tabs } = await room('silent', 4)
+    const [ann, bob, eve, joe] = tabs.map((tab) => new Editor(tab)) as [Editor, Editor, Editor, Editor]
+    await story.pass(3_000)
+    bob.tab.freeze(60_000)
+    eve.tab.block(60_000)
+    ann.text.insert(0, 'a')
+    expect(await story.settle(ann.provider.flush(), 15_000)).toEqual({ pages: [joe.peerId], keepers: [] })
+  })
+
+  it('sends a large document once to a page that is still loading it', async () => {
+    const { story, tabs } = await room('once', 3)
+    const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    ann.doc.getMap('files').set('film', new Uint8Array(3_000_000))
+    await story.pass(10_000)
+    story.sim.ether.narrow(tabs[2].browser.id, 5_000)
+    new Editor(tabs[2])
+    await story.pass(200)
+    await story.settle(Promise.all([ann.provider.flush(), bob.provider.flush()]), 20_000)
+    expect(metricsOf(tabs[2]).bytesReceived).toBeLessThan(4_000_000)
+  })
+
+  it('reaches a page of 0.3.0, which does not confirm', async () => {
+    const { story, tabs } = await room('old', 2)
+    const old = new Y.Doc()
+    const channel = tabs[1].page.room.channel<{ type: string; data: Uint8Array; question: number }>(
+      'yjs/document/notes',
+    )
+    channel.listen(({ type, data, question }, to) => {
+      if (type === 'update') Y.applyUpdate(old, data)
+      if (type === 'ask')
+        void channel.send({ type: 'answer', data: Y.encodeStateAsUpdate(old, data), question }, { to })
+    })
+    const ann = new Editor(tabs[0])
+    for (const text of ['a', 'ba']) {
+      ann.text.insert(0, text[0] as string)
+      expect((await story.settle(ann.provider.flush(), 1_000)).pages).toEqual([tabs[1].page.peerId])
+      expect(old.getText('text').toString()).toBe(text)
+    }
+  })
+
+  it('rejects by name if it cannot go on', async () => {
+    const { story, tabs } = await room('rejects', 2)
+    const [ann] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    await story.pass(1_000)
+    await expect(ann.provider.flush({ signal: 1 } as never)).rejects.toThrow(/^options.signal:/)
+    const stop = new AbortController()
+    const [aborted, parted] = [ann.provider.flush({ signal: stop.signal }), ann.provider.flush()]
+    stop.abort('enough')
+    await expect(aborted).rejects.toBe('enough')
+    ann.provider.disconnect()
+    for (const flush of [parted, ann.provider.flush()])
+      await expect(flush).rejects.toMatchObject({ code: 'conflict', message: expect.stringContaining('connect()') })
+    ann.provider.connect()
+    ann.doc.getMap('files').set('film', new Uint8Array(33 * 2 ** 20))
+    await expect(story.settle(ann.provider.flush())).rejects.toMatchObject({ limit: 'messageBytes' })
+  })
+})
+
+describe('leave()', () => {
+  it.each(['synced', 'loaded', 'made'])(
+    'brings the edits of a provider that was destroyed when it was %s',
+    async (when) => {
+      const { story, tabs } = await room(`leave ${when}`, 1)
+      const ann = new Editor(tabs[0])
+      const script = new Editor(await newcomer(story))
+      if (when === 'loaded') await script.provider.loaded
+      if (when === 'synced') await story.until(() => script.provider.synced)
+      for (let i = 0; i < 2_000; i++) script.text.insert(i, 'ten signs ')
+      script.provider.destroy()
+      script.text.delete(0, 20_000)
+      await story.settle(script.tab.page.room.leave(), 2_000)
+      expect(ann.text.length).toBe(20_000)
+      script.tab.crash()
+      await story.pass(5_000)
+      expect([ann.text.length, script.text.length, ann.errors]).toEqual([20_000, 0, []])
+    },
+  )
+
+  it('gives up after 15 s, and says so', async () => {
+    const { story, tabs } = await room('bound', 2)
+    const [ann] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    await story.pass(1_000)
+    const warn = vi.spyOn(peerOf(ann.tab), 'warn').mockImplementation(() => {})
+    story.sim.ether.narrow(tabs[1].browser.id, 100)
+    ann.text.insert(0, 'x'.repeat(5_000_000))
+    await story.settle(ann.tab.page.room.leave(), 20_000)
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('"notes", whose last edits may not have arrived')]])
+  })
+})
+
+describe('a provider that is made again for the same Doc', () => {
+  it.each([
+    ['its own awareness', false],
+    ['a new given awareness', true],
+  ])('shows its cursor and its edits at once, with %s', async (title, isGiven) => {
+    const { story, tabs } = await room(title, 2)
+    const [first, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    const { doc } = first
+    const cursor = () => bob.provider.awareness.getStates().get(doc.clientID)?.['cursor']
+    bob.provider.awareness.setLocalStateField('cursor', 'of bob')
+    for (let at = 0; at < 50; at++) first.provider.awareness.setLocalStateField('cursor', at)
+    first.text.insert(0, 'abc')
+    await story.until(() => cursor() === 49)
+    first.provider.destroy()
+    first.text.delete(0, 1)
+    const second = new Editor(tabs[0], { doc, ...(isGiven && { awareness: new Awareness(doc) }) })
+    second.provider.awareness.setLocalStateField('cursor', 'again')
+    const events: unknown[] = []
+    second.provider.on('synced', (event) => events.push(event))
+    await story.pass(500)
+    expect([cursor(), bob.text.toString(), events]).toEqual(['again', 'bc', [{ synced: true }]])
+    expect(second.provider.awareness.getStates().get(bob.doc.clientID)).toEqual({ cursor: 'of bob' })
+  })
+})
+
+describe('a keeper', () => {
+  it('has the text for a newcomer when it is synced, and holds it only while a page has it open', async () => {
+    const { story, keeper, tabs } = await keptRoom('next day', 2)
+    for (const tab of tabs) {
+      const { text } = new Editor(tab)
+      await story.pass(500)
+      text.insert(text.length, tab === tabs[0] ? 'one ' : 'two')
+    }
+    await story.pass(200)
+    expect(keeper.documents.openCount).toBe(1)
+    for (const tab of tabs) {
+      tab.close()
+      await story.pass(1_000)
+    }
+    expect([keeper.documents.openCount, keeper.disk.stored.get('notes')?.length]).toEqual([0, 1])
+    keeper.tab.crash()
+    keeper.restart()
+    await story.pass(5_000)
+    expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe('one two')
+  })
+
+  it.each([0, 10, 20, 30, 45, 60, 80, 100, 130, 160, 200])(
+    'that crashes %i ms into a flush has the edit when it resolves',
+    async (after) => {
+      const { story, keeper, tabs } = await keptRoom(`crash ${after}`, 1)
+      const ann = new Editor(tabs[0])
+      ann.text.insert(0, 'kept')
+      const stored = ann.provider.flush().then(({ keepers }) => [keepers.length, keeper.disk.textOf('notes')])
+      await story.pass(after)
+      keeper.tab.crash()
+      await story.pass(20_000)
+      keeper.restart()
+      expect(await story.settle(stored, 20_000)).toEqual([1, 'kept'])
+    },
+  )
+
+  it('that has crashed holds up the flush of two browsers only until its lease ends', async () => {
+    const { story, keeper, tabs } = await keptRoom('without', 2)
+    const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
+    await story.pass(1_000)
+    keeper.tab.crash()
+    ann.text.insert(0, 'a')
+    expect(await story.settle(ann.provider.flush(), 40_000)).toEqual({ pages: [bob.peerId], keepers: [] })
+  })
+
+  it('that is out of reach does not hold up leave()', async () => {
+    const { story, keeper, tabs } = await keptRoom('offline', 1)
+    keeper.tab.crash()
+    await story.until(() => tabs[0].page.room.status === 'no-quorum', 20_000)
+    const ann = new Editor(tabs[0])
+    await story.until(() => ann.provider.synced, 1_000)
+    ann.text.insert(0, 'a')
+    ann.provider.destroy()
+    expect(await story.settle(ann.provider.flush(), 1_000)).toEqual({ pages: [], keepers: [] })
+  })
+
+  it('shares a document with a second keeper, and both close it', async () => {
+    const { story, keeper, tabs } = await keptRoom('two', 1)
+    const second = new Keeper(story)
+    await story.pass(3_000)
+    const ann = new Editor(tabs[0])
+    ann.text.insert(0, 'twice')
+    expect((await story.settle(ann.provider.flush())).keepers).toHaveLength(2)
+    ann.provider.destroy()
+    await story.pass(1_000)
+    for (const one of [keeper, second])
+      expect([one.disk.textOf('notes'), one.documents.openCount]).toEqual(['twice', 0])
+  })
+
+  it('without yjs holds up nothing', async () => {
+    const { story, keeper, tabs } = await keptRoom('no yjs', 1)
+    keeper.yjs = null
+    const ann = new Editor(tabs[0])
+    await textWhenSynced(story, ann)
+    expect([await story.settle(ann.provider.flush(), 1_000), ann.errors]).toEqual([{ pages: [], keepers: [] }, []])
+  })
+
+  it.each([
+    ['a document above its limit', { name: 'LimitExceededError', limit: 'documentBytes' }],
+    ['a write on a full disk', { name: 'StorageError', reason: 'quota' }],
+  ])('refuses %s by name, and stores it by itself once it can', async (title, error) => {
+    const { story, keeper, tabs } = await keptRoom(title, 2)
+    keeper.limits.documentBytes = 10_000
+    const [ann, bob, other] = [new Editor(tabs[0]), new Editor(tabs[1]), new Editor(tabs[0], { name: 'other' })]
+    ann.text.insert(0, 'fits')
+    await story.settle(ann.provider.flush())
+    keeper.disk.isFull = 'reason' in error
+    ann.text.insert(4, 'x'.repeat(keeper.disk.isFull ? 1_000 : 20_000))
+    await expect(story.settle(ann.provider.flush(), 2_000)).rejects.toMatchObject(error)
+    const twin = new Editor(tabs[0])
+    await story.pass(60_000)
+    expect([ann.errors, bob.errors, twin.errors]).toMatchObject([[error], [error], [error]])
+    expect([bob.text.length, ann.provider.synced, keeper.disk.textOf('notes')]).toEqual([ann.text.length, true, 'fits'])
+    keeper.disk.isFull = false
+    other.text.insert(0, 'goes on')
+    expect((await story.settle(other.provider.flush(), 2_000)).keepers).toHaveLength(1)
+    ann.text.delete(5, ann.text.length - 5)
+    await story.until(() => keeper.disk.textOf('notes') === 'fitsx', 120_000)
+    expect((await story.settle(ann.provider.flush(), 2_000)).keepers).toHaveLength(1)
+    expect(keeper.lines).toHaveLength(1)
+  })
+
+  it('refuses the names beyond its limit, and goes on with the others', async () => {
+    const { story, keeper, tabs } = await keptRoom('names', 3)
+    keeper.limits.documents = 100
+    const ann = new Editor(tabs[0])
+    ann.text.insert(0, 'a')
+    await story.settle(ann.provider.flush())
+    for (const tab of tabs.slice(1))
+      for (let i = 0; i < 1_000; i++) tab.page.room.channel(`yjs/document/${tab.name}${i}`).listen(() => {})
+    await story.pass(3_000)
+    const late = new Editor(tabs[0], { name: 'late' })
+    await expect(story.settle(late.provider.flush())).rejects.toMatchObject({ limit: 'documents', value: 100 })
+    ann.text.insert(0, 'b')
+    await story.settle(ann.provider.flush(), 2_000)
+    expect([keeper.disk.textOf('notes'), keeper.documents.openCount, keeper.disk.count]).toEqual(['ba', 100, 1])
+    for (const tab of tabs.slice(1)) tab.close()
+    await story.pass(20_000)
+    expect((await story.settle(late.provider.flush())).keepers).toHaveLength(1)
+  })
+
+  it('outlives cut and changed updates and requests, and stores what can be read again', async () => {
+    const { story, keeper, tabs } = await keptRoom('damage', 2)
+    const ann = new Editor(tabs[0], { name: 'sound' })
+    const valid = fc.string({ minLength: 1 }).map((text) => {
+      const doc = new Y.Doc()
+      doc.clientID = text.length
+      doc.getMap('other').set(text, [text, 1])
+      doc.getText('text').insert(0, text)
+      doc.getText('text').insert(1, text)
+      doc.getText('text').delete(0, 1)
+      return Y.encodeStateAsUpdate(doc)
+    })
+    const { room } = tabs[1].page
+    const to = keeper.tab.page.peerId
+    for (const [i, updates] of fc
+      .sample(fc.array(fc.oneof(cut(valid), changed(valid)), { minLength: 8 }), 30)
+      .entries()) {
+      const channel = room.channel(`yjs/document/${i}`)
+      const stop = channel.listen(() => {})
+      for (const data of updates) {
+        await story.pass(100)
+        for (const type of ['update', 'ask', 'hash', 'flush']) void channel.send({ type, data, question: 0 }, { to })
+      }
+      await story.pass(100)
+      stop()
+    }
+    for (const request of [
+      null,
+      7,
+      { type: 'open' },
+      { type: 'import', answerTo: 'x', document: { name: 'x', updates: [7] } },
+    ])
+      void room.channel('yjs/keeper').send(request)
+    ann.text.insert(0, 'goes on')
+    await story.settle(ann.provider.flush(), 2_000)
+    await story.pass(1_000)
+    expect([keeper.disk.textOf('sound'), keeper.documents.openCount, ann.errors]).toEqual(['goes on', 1, []])
+    expect(keeper.lines.filter((line) => line.includes('damaged')).length).toBeGreaterThan(50)
+  })
+
+  it('tells of a stored update that Yjs cannot read, and keeps the others', async () => {
+    const { story, keeper, tabs } = await keptRoom('stored damage', 1)
+    const doc = new Y.Doc()
+    doc.getText('text').insert(0, 'rest')
+    keeper.disk.stored.set('notes', [Y.encodeStateAsUpdate(doc), Uint8Array.of(9, 9, 9)])
+    const ann = new Editor(tabs[0])
+    expect(await textWhenSynced(story, ann)).toBe('rest')
+    expect(ann.errors).toMatchObject([{ name: 'StorageError', message: expect.stringContaining('was damaged') }])
+    await story.settle(ann.provider.flush())
+    expect(keeper.disk.textOf('notes')).toBe('rest')
+  })
+})
