@@ -1,12 +1,14 @@
 /**
  * Checks N4 and N5 by values alone, without the origins that the machine records. After all
  * browsers have met, each acknowledged write is in the store, was replaced by a later write of a
- * history that had it, or is listed as unmerged.
+ * history that had it, or is listed as unmerged. A deleted key is absent, was set again by a
+ * history that had the deletion, or is listed.
  */
 import type { Unmerged } from '../../client/unmerged.js'
 import { readCounter } from '../../machine/counter/counter.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
+import type { Entry } from '../../raft/entry.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Simulation } from '../simulation.js'
 import type { TrueChange } from './changes.js'
@@ -35,6 +37,11 @@ export class LastingChecker {
   readonly #sim: Simulation
   readonly #writes: Write[] = []
   readonly #bits: number[] = []
+  /** The highest token of each lock: until now, and until the last night. */
+  readonly #tokens = new Map<string, number>()
+  #tokensBefore = new Map<string, number>()
+  /** After a flood a merge cannot tell every new key from a deleted one, and may list it. */
+  #isFlooded = false
 
   constructor(sim: Simulation) {
     this.#sim = sim
@@ -56,22 +63,56 @@ export class LastingChecker {
     this.#bits.push(bit)
   }
 
-  /** `listed`: the unmerged writes of all browsers. */
+  /** A history is about to delete more keys than it remembers. */
+  flooded(): void {
+    this.#isFlooded = true
+  }
+
+  /** T1: a grant has a larger token than those of earlier nights. A fork puts its tokens an hour ahead. */
+  granted(name: string, token: number): void {
+    const before = this.#tokensBefore.get(name) ?? 0
+    const hasForked = this.#sim.checkers.all.some(({ log }) => log.machine.branches.length > 0)
+    if (token <= before && !hasForked)
+      this.#sim.world.convict('token-order', `${name} has the token ${token}, and had ${before} before the night`)
+    this.#tokens.set(name, Math.max(token, this.#tokens.get(name) ?? 0))
+  }
+
+  nightPassed(): void {
+    this.#tokensBefore = new Map(this.#tokens)
+  }
+
+  /** N5: after the pages have dismissed all that they see, no disk has an unmerged write left. */
+  checkDismissed(): void {
+    for (const { id, merges } of this.#sim.browsers) {
+      const left = merges?.unmerged.find(({ reason }) => reason !== 'dismissed')
+      if (left)
+        this.#sim.world.convict('unseen-write', `${id} lists ${left.key} as ${left.reason}, and no page sees it`)
+    }
+  }
+
+  /** `listed`: the unmerged writes that pages see. A keeper's own list does not count. */
   check(machine: MachineState, listed: readonly Unmerged[]): void {
     const { world } = this.#sim
-    const steps = this.#steps()
+    const [stepsOf, listedOf] = [byKey(this.#steps()), byKey(listed)]
     const stored = (key: string): string | null => textOf(machine.store.items.get(key))
-    for (const write of this.#writes) {
-      const { key, value } = write
-      if (!write.isAcknowledged || value === null) continue
-      const ofKey = steps.filter((step) => step.key === key)
-      const unmerged = listed.filter((item) => item.key === key).map((item) => item.value ?? null)
-      const isReplaced = ofKey.some(({ from, isCarry }) => from === value && !isCarry)
-      if (stored(key) === value) {
-        if (isReplaced && unmerged.length === 0) world.convict('undone-write', `${key} is ${value}, which was replaced`)
-      } else if (key.startsWith(ownPrefix)) world.convict('lost-write', `${key} had no conflict, and is not stored`)
-      else if (!isReplaced && !unmerged.includes(value) && !this.#hasUnseenWrite(key, ofKey, unmerged))
-        world.convict('lost-write', `${key} = ${value} is neither stored, replaced nor unmerged`)
+    for (const [key, writes] of byKey(this.#writes)) {
+      const steps = stepsOf.get(key) ?? []
+      const unmerged = (listedOf.get(key) ?? []).map((item) => item.value ?? null)
+      const now = stored(key)
+      if (now !== null && unmerged.length === 0 && isAfterDeleted(now, steps))
+        world.convict('lost-deletion', `${key} is ${now}, and its deletion is not unmerged`)
+      for (const { value, isAcknowledged } of writes) {
+        if (!isAcknowledged || value === null) continue
+        const isReplaced = steps.some(({ from, isCarry }) => from === value && !isCarry)
+        if (now === value) {
+          if (isReplaced && unmerged.length === 0)
+            world.convict('undone-write', `${key} is ${value}, which was replaced`)
+        } else if (isReplaced || hasUnseenWrite(writes, steps, unmerged)) continue
+        else if (!unmerged.includes(value))
+          world.convict('lost-write', `${key} = ${value} is neither stored, replaced nor unmerged`)
+        else if (key.startsWith(ownPrefix) && !this.#isFlooded)
+          world.convict('lost-write', `${key} had no conflict, and is not stored`)
+      }
     }
     if (stored('left') !== stored('right')) world.convict('torn-write', 'half of a transaction was carried')
     const sums = [
@@ -84,26 +125,13 @@ export class LastingChecker {
       if (reason === 'pending') world.convict('liveness', `${key} is still pending, and no lock is held`)
   }
 
-  /**
-   * Whether a write without an answer has come from the uncommitted end of a log. No checker has
-   * seen which value it replaced there.
-   */
-  #hasUnseenWrite(key: string, steps: readonly Step[], unmerged: readonly unknown[]): boolean {
-    return this.#writes.some(({ key: other, value, isAcknowledged }) => {
-      if (other !== key || isAcknowledged) return false
-      const results = steps.filter(({ to }) => to === value)
-      const hasArrived = unmerged.includes(value) || results.some(({ isCarry }) => isCarry)
-      return hasArrived && (value === null || results.every(({ isCarry }) => isCarry))
-    })
-  }
-
   /** The changes of all histories. Also checks that no history has applied a write twice. */
   #steps(): Step[] {
     return this.#sim.checkers.all.flatMap(({ log }) => {
       const seen = new Set<string>()
+      const carries = new Map<number, boolean>()
       return log.changes.all.map(({ key, revision, now, previous }: TrueChange): Step => {
-        const entry = log.entryAt(revision)
-        const said = entry?.type === 'command' ? decodeInstruction(entry.data) : null
+        if (!carries.has(revision)) carries.set(revision, isCarry(log.entryAt(revision)))
         const to = textOf(now)
         if (to !== null && seen.has(key + to)) this.#sim.world.convict('written-twice', `${key} = ${to} at ${revision}`)
         seen.add(key + to)
@@ -111,11 +139,46 @@ export class LastingChecker {
           key,
           from: textOf(previous),
           to,
-          isCarry: said?.type === 'numbered' && said.command?.type === 'store.carry',
+          isCarry: carries.get(revision) === true,
         }
       })
     })
   }
+}
+
+/**
+ * Whether a history has deleted this value, or one that it has replaced. The writer of a replacement
+ * still had the old value, so it did not know of that deletion.
+ */
+function isAfterDeleted(value: string, steps: readonly Step[]): boolean {
+  const own = steps.filter(({ isCarry }) => !isCarry)
+  if (own.some(({ from, to }) => from === value && to === null)) return true
+  const replaced = own.find(({ to }) => to === value)?.from
+  return replaced ? isAfterDeleted(replaced, own) : false
+}
+
+/**
+ * Whether a write of one key without an answer has come from the uncommitted end of a log. No checker
+ * has seen which value it replaced there.
+ */
+function hasUnseenWrite(writes: readonly Write[], steps: readonly Step[], unmerged: readonly unknown[]): boolean {
+  return writes.some(({ value, isAcknowledged }) => {
+    if (isAcknowledged) return false
+    const results = steps.filter(({ to }) => to === value)
+    const hasArrived = unmerged.includes(value) || results.some(({ isCarry }) => isCarry)
+    return hasArrived && (value === null || results.every(({ isCarry }) => isCarry))
+  })
+}
+
+function isCarry(entry: Entry | null | undefined): boolean {
+  const said = entry?.type === 'command' ? decodeInstruction(entry.data) : null
+  return said?.type === 'numbered' && said.command?.type === 'store.carry'
+}
+
+function byKey<T extends { readonly key: string }>(items: readonly T[]): Map<string, T[]> {
+  const groups = new Map<string, T[]>()
+  for (const item of items) groups.set(item.key, [...(groups.get(item.key) ?? []), item])
+  return groups
 }
 
 function textOf(item: { readonly value: Uint8Array } | null | undefined): string | null {
