@@ -29,7 +29,7 @@ export interface HistoryClaim {
 export interface History {
   readonly lineage: Lineage
   readonly claim: HistoryClaim
-  /** So many of its voters have left for other histories that it cannot have a quorum again. */
+  /** Its peer cannot get a quorum again, since too many voters have left for other histories or are out of its reach. */
   readonly isDeserted?: boolean
 }
 

@@ -190,3 +190,19 @@ describe('[N3] a peer without a quorum', () => {
     expect(left).toEqual([{ lineage: fork, partsAt: 4 }])
   })
 })
+
+describe('[N2] a peer of the older room without a quorum', () => {
+  it.each([
+    [['me', 'ann', 'bob'], ['ann', 'other'], false],
+    [['me', 'ann', 'bob'], ['ann', 'bob'], true],
+    [['me', 'ann'], ['ann'], true],
+  ])('with the voters %j, after %j have left, leaves for a younger one: %s', (voters, archived, leaves) => {
+    write()
+    context.core.configuration = { ...context.core.configuration, voters }
+    context.wait(2_000)
+    for (const peerId of archived) merge.noteArchived([peerId])
+    const younger = { roomId: 'younger', epoch: 0, forkId: '' }
+    merge.heard(stranger(younger), claimOf(younger, { branches: [], foundedAt: context.machine.foundedAt + 1 }))
+    expect(left).toEqual(leaves ? [{ lineage: younger, partsAt: 1 }] : [])
+  })
+})

@@ -132,9 +132,11 @@ export class HistoryMerge {
     return elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
   }
 
-  /** True if the voters that are not archived are no quorum. */
+  /** True if the voters that are not archived are no quorum, or if this peer cannot reach them. */
   #isDeserted(): boolean {
     const { raft, self } = this.#context
+    // The node of a closed tab reaches other browsers only through a page of its own history.
+    if (self.resident) return true
     // A crash can leave this identity listed and in use.
     this.noteArchived(this.#actions.archived().filter((peerId) => peerId !== self.peerId))
     const { voters, outgoing } = raft.configuration
