@@ -64,9 +64,12 @@ export class KeptRoom {
     return room.members.current.length > 1
   }
 
-  /** Resolves when the peer has read its disk. Rejects as `join` does, and then tries again until `close`. */
-  start(): Promise<void> {
-    const started = this.#join()
+  /**
+   * Resolves when the peer has read its disk. Rejects as `join` does, and then tries again until `close`.
+   * `earlier` resolves when the last peer of this room has closed.
+   */
+  start(earlier?: Promise<void>): Promise<void> {
+    const started = earlier ? earlier.then(() => this.#join()) : this.#join()
     this.#starting = started.catch((error: Error) => this.#failed(error))
     return started
   }

@@ -13,6 +13,7 @@ import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
+import { KeptRoom } from './keep-room.js'
 
 let directory: string
 let lines: string[]
@@ -174,6 +175,23 @@ describe('[M7] a server that keeps rooms', () => {
         mend()
       })
       expect(await claim(await joined)).toBe(false)
+    })
+
+    it('while its last closing hangs', async () => {
+      const { visit, write, read, allClosed } = await serve({ limits: { lingerMs: 1 } }, forgetful)
+      let mend = () => {}
+      const { close } = KeptRoom.prototype
+      vi.spyOn(KeptRoom.prototype, 'close').mockImplementationOnce(async function (this: KeptRoom) {
+        await close.call(this)
+        await new Promise<void>((resolve) => {
+          mend = resolve
+        })
+      })
+      await write('minutes')
+      await allClosed()
+      const { joined } = await waitingFor('has not opened it yet', visit).finally(() => mend())
+      await (await joined).leave()
+      expect(await read('minutes')).toBe('of minutes')
     })
 
     it('without its secret, until forget() has deleted it', async () => {

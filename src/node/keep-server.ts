@@ -114,7 +114,6 @@ class ServerKeeper implements RoomKeeper {
   async enter(page: object, address: string): Promise<string | null> {
     this.#roomOf.set(page, null)
     const identified = this.#open.has(address) ? null : await this.#identify(address)
-    if (this.#closing.has(address)) await this.#closing.get(address)
     if (this.#isClosed) return 'the server is closing'
     if (!this.#roomOf.has(page)) return null
     let open = this.#open.get(address)
@@ -233,7 +232,7 @@ class ServerKeeper implements RoomKeeper {
         clearTimeout(timer)
         resolve()
       }
-      room.start().then(() => {
+      room.start(this.#closing.get(address)).then(() => {
         look = () => (room.isStored ? server.hasId : server.hasPeer) && end()
         look()
       }, end)
@@ -252,11 +251,11 @@ class ServerKeeper implements RoomKeeper {
   #closeRoom({ address, localName, room, timer }: OpenRoom): void {
     clearTimeout(timer)
     this.#open.delete(address)
-    const closed = room
+    const closed: Promise<void> = room
       .close()
       .then(() => (this.#directory.has(address) ? undefined : this.#directory.discard(localName)))
       .catch((error: Error) => this.#log(address, `could not be closed: ${error.message}`))
-      .finally(() => this.#closing.delete(address))
+      .finally(() => this.#closing.get(address) === closed && this.#closing.delete(address))
     this.#closing.set(address, closed)
   }
 
