@@ -21,6 +21,8 @@ export const moreFiles: readonly string[] = [
   'test/simulation/planted.test.ts',
   // The installs from git, and beside old versions of the optional packages.
   'test/package/git.test.ts',
+  // The installed package with a keeper.
+  'test/package/documents.test.ts',
   'test/package/peers.test.ts',
   // Demos and examples.
   'examples/hierarchy/hierarchy.test.ts',

@@ -354,6 +354,22 @@ describe('a keeper', () => {
     },
   )
 
+  it('without a quorum still has the text for a newcomer that joins with until: local', async () => {
+    const { story, tabs } = await keptRoom('all at once', 2)
+    const ann = new Editor(tabs[0])
+    ann.text.insert(0, 'last night')
+    await story.settle(ann.provider.flush())
+    for (const tab of tabs) tab.crash()
+    await story.pass(60_000)
+    const tab = story.sim.openTab(story.sim.createBrowser())
+    await story.until(() => tab.page.peerId !== '')
+    const cat = new Editor(tab)
+    await story.until(() => cat.text.length > 0, 2_000)
+    await story.until(() => cat.provider.synced)
+    cat.text.insert(0, 'of ')
+    expect([(await story.settle(cat.provider.flush())).keepers.length, tab.page.room.status]).toEqual([1, 'no-quorum'])
+  })
+
   it('that has crashed holds up the flush of two browsers only until its lease ends', async () => {
     const { story, keeper, tabs } = await keptRoom('without', 2)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
