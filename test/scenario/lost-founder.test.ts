@@ -59,4 +59,22 @@ describe('[N2] an older room without its quorum', () => {
     await allInOne(story, [newcomer, first, visit(story, {}, b)])
     expect(await story.settle(newcomer.page.room.counter('sold').get())).toBe(3)
   })
+
+  it('is merged from the log of a closed tab, which cannot reach the voters of other browsers', async () => {
+    const story = new Story('stray', abroad)
+    const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await set(story, a, 'first', 'of a founder')
+    b.crash()
+    // The first tab hangs, so the second one of its browser enters the newcomer's room.
+    a.page.worker?.thread.die()
+    a.browser.roomId = null
+    await night(story)
+    const newcomer = await ready(story, visit(story))
+    await set(story, newcomer, 'second', 'of the newcomer')
+    const second = visit(story, { create: false }, a)
+    await allInOne(story, [newcomer, second])
+    a.crash()
+    await story.until(() => story.hostOf(newcomer).host.machine.store.items.has('first'), 20_000, 'the first key')
+    await allInOne(story, [newcomer, second, visit(story, {}, b)])
+  })
 })

@@ -6,9 +6,10 @@ import { isThorough } from '../thorough.js'
 const seeds = Array.from({ length: isThorough ? 200 : 10 }, (_, i) => i + 1)
 let merged = 0
 
-it.each(seeds)('[N4][N5] no acknowledged write disappears in week %i', async (seed) => {
-  const { violation, histories, unmerged } = await runNights(seed)
-  expect(violation, `replay: npm run soak -- --nights --seed ${seed} --trace`).toBeNull()
+it.each(seeds)('[N4][N5] no acknowledged write or deletion disappears in week %i', async (seed) => {
+  const keeper = seed % 2 === 0
+  const { violation, histories, unmerged } = await runNights(seed, keeper ? { keeper } : {})
+  expect(violation, `replay: npm run soak -- --nights${keeper ? ' --keeper' : ''} --seed ${seed} --trace`).toBeNull()
   if (histories > 1 && unmerged > 0) merged += 1
 })
 

@@ -39,6 +39,7 @@ npm run soak -- --coverage           and shows how often each fault and branch w
                                      the host no run has executed
 npm run soak -- --variables          variables in a world of their own (test/variables); also with --seed, --seeds, --minutes
 npm run soak -- --nights             weeks of people who are seldom online together; also with --seed, --seeds, --minutes
+npm run soak -- --nights --keeper --seeds 1000   every week has a keeper
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -73,6 +74,7 @@ const runOptions: RunOptions = {
   ...(values['all-primitives'] && { users: allPrimitives }),
   keeper: values.keeper,
 }
+const nightsOptions = values.keeper ? { keeper: true } : {}
 /** The options that change a run, for child processes and for the command that replays it. */
 const runFlags = [
   ...(values.variables ? ['--variables'] : []),
@@ -95,7 +97,7 @@ else await soak()
 async function one(seed: string, trace: boolean): Promise<void> {
   if (values.variables || values.nights) {
     const { violation, tail, updates } = await (values.nights
-      ? runNights(seed, trace ? console.log : undefined)
+      ? runNights(seed, { ...nightsOptions, ...(trace && { print: console.log }) })
       : runVariables(seed))
     console.log(`${tail.join('\n')}\n${updates} updates, ${violation ? `FAILED ${violation}` : 'ok'}`)
     process.exitCode = violation ? 1 : 0
@@ -123,7 +125,9 @@ async function shard(which: string): Promise<void> {
   const executed = values.coverage ? await watchExecution(watched) : null
   for (let seed = first + at; seed < first + count && performance.now() < deadline; seed += of) {
     if (values.variables || values.nights) {
-      const { violation, virtualMs, updates } = await (values.nights ? runNights(seed) : runVariables(seed))
+      const { violation, virtualMs, updates } = await (values.nights
+        ? runNights(seed, nightsOptions)
+        : runVariables(seed))
       process.send?.({
         seed,
         violation,
