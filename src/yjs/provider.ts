@@ -127,8 +127,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   /**
    * Resolves when each present page that has the document open has applied all that `doc` has now,
-   * and each keeper of the room has stored it. It waits while the room is `joining`, and for a
-   * keeper that is a member but out of reach: `onWaiting` tells why.
+   * and each keeper of the room has stored it. It waits while the room is `joining`, and for an
+   * absent keeper while the room has no quorum: `onWaiting` tells why.
    *
    * Rejects with the `LimitExceededError` or `StorageError` of a keeper that refuses the document,
    * with the code `conflict` if the provider is disconnected or destroyed first, with the reason of

@@ -370,13 +370,28 @@ describe('a keeper', () => {
     expect([(await story.settle(cat.provider.flush())).keepers.length, tab.page.room.status]).toEqual([1, 'no-quorum'])
   })
 
-  it('that has crashed holds up the flush of two browsers only until its lease ends', async () => {
-    const { story, keeper, tabs } = await keptRoom('without', 2)
+  it.each([
+    ['has crashed', (tab: SimTab) => tab.crash()],
+    ['stands still', (tab: SimTab) => tab.freeze(3_600_000)],
+  ])('that %s holds up two browsers once', async (title, stop) => {
+    const { story, keeper, tabs } = await keptRoom(title, 2)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(1_000)
-    keeper.tab.crash()
+    stop(keeper.tab)
+    for (const within of [30_000, 1_000]) {
+      ann.text.insert(0, 'a')
+      expect(await story.settle(ann.provider.flush(), within)).toEqual({ pages: [bob.peerId], keepers: [] })
+    }
+    await textWhenSynced(story, new Editor(tabs[0], { name: 'other' }))
+  })
+
+  it('that stands still holds up a single browser until it goes on', async () => {
+    const { story, keeper, tabs } = await keptRoom('single', 1)
+    const ann = new Editor(tabs[0])
+    await story.pass(30_000)
+    keeper.tab.freeze(60_000)
     ann.text.insert(0, 'a')
-    expect(await story.settle(ann.provider.flush(), 40_000)).toEqual({ pages: [bob.peerId], keepers: [] })
+    expect((await story.settle(ann.provider.flush(), 90_000)).keepers).toHaveLength(1)
   })
 
   it('that is out of reach does not hold up leave()', async () => {

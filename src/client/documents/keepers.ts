@@ -9,9 +9,17 @@ import type { RoomConnection } from '../page/connection.js'
 /** The pause between two surveys, ms: about the time in which a link comes up. */
 const surveyAgainAfter = 100
 
+/**
+ * How long a page of a ready room waits for a keeper that it cannot reach, ms. A page that needs
+ * that keeper's vote has lost its quorum by then, also in an idle room.
+ */
+const keeperWithin = 12_000
+
 export class DocumentKeepers {
   readonly #connection: RoomConnection
   readonly #members: () => readonly MemberRecord[]
+  /** Since when the surveys of a ready room lack a keeper, ms of monotonic time. */
+  #lacksSince: number | null = null
   #requests = 0
 
   constructor(connection: RoomConnection, members: () => readonly MemberRecord[]) {
@@ -20,9 +28,9 @@ export class DocumentKeepers {
   }
 
   /**
-   * Resolves with the peers in reach when the room is past `joining`, and this page has the streams of all pages in reach
-   * and of each keeper among the members. Without a quorum, it waits for an absent keeper only
-   * while `insists` says so. Rejects with the signal's reason, and when the room ends.
+   * Resolves with the peers in reach when the room is past `joining`, and this page has their streams.
+   * It waits for a keeper that is a member and out of reach: for 12 s in a ready room, and without a
+   * quorum while `insists` says so. Rejects with the signal's reason, and when the room ends.
    */
   async survey(insists: () => boolean, signal?: AbortSignal): Promise<readonly string[]> {
     const connection = this.#connection
@@ -33,7 +41,11 @@ export class DocumentKeepers {
       if (phase !== 'ready' && insists()) connection.isWanted = true
       const reached = phase === 'joining' ? [] : await connection.channels.survey()
       const lacksKeeper = this.#keepers.some(({ peerId }) => !reached.includes(peerId))
-      if (reached.length > 0 && !(lacksKeeper && (phase === 'ready' || insists()))) return reached
+      const now = connection.clock.now().monotonic
+      const since = lacksKeeper && connection.status?.phase === 'ready' ? (this.#lacksSince ?? now) : null
+      this.#lacksSince = since
+      const waits = since === null ? lacksKeeper && insists() : now - since < keeperWithin
+      if (reached.length > 0 && !waits) return reached
       await new Promise<void>((resolve) => connection.clock.after(surveyAgainAfter, resolve))
     }
   }
