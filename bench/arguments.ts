@@ -26,7 +26,17 @@ export const sectionNames = [
 export type SectionName = (typeof sectionNames)[number]
 
 /** Parts that need no place. */
-const coreNames = ['raft', 'replica', 'testing', 'signaling', 'node', 'keeper', 'crowd', 'crowd-simulated'] as const
+const coreNames = [
+  'raft',
+  'replica',
+  'testing',
+  'signaling',
+  'node',
+  'keeper',
+  'kept-documents',
+  'crowd',
+  'crowd-simulated',
+] as const
 export type CoreName = (typeof coreNames)[number]
 
 const names = [...coreNames, ...placeNames, ...sectionNames] as const

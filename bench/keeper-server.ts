@@ -5,6 +5,7 @@ import { createSignalingServer } from '../src/signaling/index.js'
 export interface Usage {
   readonly url: string
   readonly openRooms: number
+  readonly openDocuments: number
   /** CPU time and monotonic time, ms. */
   readonly cpu: number
   readonly at: number
@@ -26,6 +27,7 @@ function tell(message: unknown): void {
   const usage: Usage = {
     url: server.url,
     openRooms: server.metrics().keptOpenRooms ?? 0,
+    openDocuments: server.metrics().keptOpenDocuments ?? 0,
     cpu: (user + system) / 1_000,
     at: performance.now(),
     resident: rss,

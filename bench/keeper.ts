@@ -1,13 +1,11 @@
 /** What open kept rooms cost a server: memory, and CPU time while they are idle. All on loopback. */
-import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join as joinPath } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import WebSocket from 'ws'
-import { root } from '../scripts/tree.js'
 import { join } from '../src/node/index.js'
 import { signalingVersion } from '../src/signaling/protocol.js'
-import type { Usage } from './keeper-server.js'
+import { startKeeperProcess } from './keeper-process.js'
 import type { Part } from './result.js'
 
 const counts = [50, 500]
@@ -26,21 +24,9 @@ export async function benchKeeper(folder: string, seconds: number): Promise<Part
   const found = async (i: number) => (await join(`room ${i}`, { directory, onWaiting: () => {} })).leave()
   for (let first = 0; first < Math.max(...counts); first += foundedAtOnce)
     await Promise.all(Array.from({ length: foundedAtOnce }, (_, i) => found(first + i)))
-  const args = [joinPath(root, 'bench/keeper-server.ts'), directory]
-  const child = fork(joinPath(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
-  const exited = once(child, 'exit')
-  const next = async (): Promise<Usage> => {
-    const usage = await Promise.race([once(child, 'message'), exited.then(() => null)])
-    if (!usage) throw new Error('the keeper has ended')
-    return usage[0]
-  }
-  const ask = (message: 'collect' | 'look'): Promise<Usage> => {
-    child.send(message)
-    return next()
-  }
+  const { url, ask, stop } = await startKeeperProcess(directory)
   const rows: string[][] = []
   try {
-    const { url } = await next()
     let opened = 0
     const openUpTo = async (count: number): Promise<void> => {
       while (opened < count) await Promise.all(Array.from({ length: batch }, () => knock(url, `room ${opened++}`)))
@@ -58,8 +44,7 @@ export async function benchKeeper(folder: string, seconds: number): Promise<Part
       rows.push([String(end.openRooms), each('heap'), each('resident'), share.toFixed(1)])
     }
   } finally {
-    child.kill()
-    await exited
+    await stop()
   }
   return {
     id: 'keeper',

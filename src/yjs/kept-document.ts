@@ -26,6 +26,12 @@ export interface KeptDocumentOptions {
 /** The largest document, bytes. One message has to hold it, together with what a page adds before the keeper refuses. */
 export const documentBytesMax: number = messageBytesMax - 2 * 1024 * 1024
 
+/**
+ * The log is merged into the state when it has this share of the state's bytes. During that write the
+ * disk has both states and the log, which stays below three times the document.
+ */
+const logShare = 0.25
+
 /** Why a keeper does not store a document that it knows how to store. */
 export type Fault = Exclude<Refusal, { code: 'unkept' }>
 
@@ -142,13 +148,12 @@ export class KeptDocument {
     })
   }
 
-  /** The log grows to the size of the state, so the disk has at most twice the document, and a write costs O(1) on average. */
   async #store(updates: readonly Uint8Array[]): Promise<Fault | null> {
     const { storage } = this.#options
     const size = storage.sizeOf(this.#name)
     const log = (size?.log ?? 0) + storage.costOf(updates)
     const fits = size !== null && !this.#aside && !this.#limitFor(size.state + log)
-    if (this.#isSound && !(fits && log <= size.state)) return this.#compact()
+    if (this.#isSound && !(fits && log <= size.state * logShare)) return this.#compact()
     // Pages send again what an unsound document drops.
     if (fits) await storage.append(this.#name, updates)
     return null
