@@ -6,7 +6,7 @@ export const keeperChannel = 'yjs/keeper'
 
 export type KeeperRequest =
   /** The page waits for the keeper's stream of that document, or for a `refused` message on its channel. */
-  | { readonly type: 'open'; readonly name: string }
+  | { readonly type: 'open'; readonly name: string; readonly forFlush?: boolean }
   /** `answerTo` names the channel for the answers. */
   | { readonly type: 'export'; readonly answerTo: string }
   | { readonly type: 'import'; readonly answerTo: string; readonly document: KeptContent }

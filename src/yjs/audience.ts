@@ -164,14 +164,14 @@ export class Audience {
     return this.#unserved.some((peerId) => !this.#refusals.has(peerId))
   }
 
-  #askKeeper(peerId: string): void {
+  #askKeeper(peerId: string, forFlush = false): void {
     this.#refusals.delete(peerId)
-    this.#keepers.offer({ type: 'open', name: this.#context.name }, [peerId])
+    this.#keepers.offer({ type: 'open', name: this.#context.name, forFlush }, [peerId])
     this.#changed()
   }
 
   #askRefusers(): void {
-    for (const [peerId, error] of [...this.#refusals]) if (error) this.#askKeeper(peerId)
+    for (const [peerId, error] of [...this.#refusals]) if (error) this.#askKeeper(peerId, true)
   }
 
   #notice({ type, refusal }: Message, from: string): void {

@@ -9,6 +9,7 @@ import { nameMax } from './message.js'
 export interface BackupContext {
   readonly storage: DocumentStorage
   readonly clock: Clock
+  log(text: string): void
   /** As `PeerChannel.send`, to the page that has asked. */
   send(answer: KeeperAnswer, settled: (isDelivered: boolean) => void): void
   /** Resolves when the writes of that document so far have ended. */
@@ -65,7 +66,7 @@ async function sendAll(context: BackupContext): Promise<Refusal | null> {
     }
     return null
   } catch (error) {
-    return faultOf(name ?? '', error)
+    return faultOf(name ?? '', error, context.log)
   }
 }
 

@@ -19,6 +19,8 @@ export interface KeptDocumentOptions {
   readonly yjs: KeeperYjs
   readonly storage: DocumentStorage
   readonly limits: DocumentLimits
+  /** Gets a sentence about this room, without its subject. */
+  log(text: string): void
   /** The limit of the whole keeper that admits no new document, or null. */
   reachedLimit(): { readonly limit: string; readonly value: number } | null
 }
@@ -142,7 +144,7 @@ export class KeptDocument {
       this.#isWriteDue = false
       const updates = this.#unwritten.splice(0)
       if (earlier) return earlier
-      const fault = await this.#store(updates).catch((error: unknown) => faultOf(this.#name, error))
+      const fault = await this.#store(updates).catch((error: unknown) => faultOf(this.#name, error, this.#options.log))
       if (fault) this.#listener.stopped(fault)
       return fault
     })
@@ -190,9 +192,10 @@ export function limitRefusal(name: string, limit: string, value: number): Fault 
   return { code: 'limit-exceeded', message, limit, value }
 }
 
-/** For pages, which must not learn the paths of the server. */
-export function faultOf(name: string, error: unknown): Fault {
+/** Only the log gets the error's own text, since pages must not learn the paths of the server. */
+export function faultOf(name: string, error: unknown, log: (text: string) => void): Fault {
   const reason = error instanceof StorageFault ? error.reason : 'failed'
+  if (reason !== 'quota') log(`reports: ${(error as Error).message}`)
   const message = `the keeper cannot store the Yjs document ${JSON.stringify(name)}: its disk ${reason === 'quota' ? 'is full' : 'fails'}`
   return { code: 'storage', message, reason }
 }

@@ -25,8 +25,6 @@ export interface KeptDocumentsOptions extends Omit<KeptDocumentOptions, 'yjs'> {
   readonly clock: Clock
   /** Resolves with null if `yjs` is not installed. */
   loadYjs(): Promise<KeeperYjs | null>
-  /** Gets a sentence about this room, without its subject. */
-  log(text: string): void
   /** Called each time that the keeper begins to refuse a document. */
   onRefused(): void
 }
@@ -36,8 +34,8 @@ interface Entry {
   /** The steps of opening and closing, one after the other. */
   steps: Promise<void>
   open: { readonly document: KeptDocument; readonly end: AbortController } | null
-  /** `until` is the earliest next try, and `pause` the time before it: ms of monotonic time. */
-  refused: { readonly refusal: Refusal; readonly until: number; readonly pause: number } | null
+  /** `at` is the monotonic time of the last try, and `pause` the time until the next one, ms. */
+  refused: { readonly refusal: Refusal; readonly at: number; readonly pause: number } | null
   /** How often Yjs has thrown on this document since its last flush. */
   breaks: number
   /** The steps that have not ended. */
@@ -46,7 +44,7 @@ interface Entry {
 
 /**
  * The pause before a refused document is tried again, ms. It doubles up to the maximum, since pages
- * send the whole document for each try. A flush ends the doubling.
+ * send the whole document for each try. An app's `flush()` never meets more than the first pause.
  */
 const firstPause = 5_000
 const pauseMax = 300_000
@@ -86,7 +84,7 @@ export class KeptDocuments {
   #request(value: unknown, from: string): void {
     const request = checkRequest(value)
     if (!request) this.#options.log(`got a damaged request for its Yjs documents from ${from}`)
-    else if (request.type === 'open') this.#review(request.name, from)
+    else if (request.type === 'open') this.#review(request.name, from, request.forFlush)
     else {
       const { storage, channels } = this.#options
       void answerBackup(request, {
@@ -96,17 +94,18 @@ export class KeptDocuments {
         stored: (name) => this.#step(name, (entry) => entry.open?.document.stored()),
         merge: (name, updates) => this.#import(name, updates),
         clock: this.#options.clock,
+        log: this.#options.log,
       })
     }
   }
 
   /** Opens or closes the document as the pages need it. `asker` hears of a refusal that stands. */
-  #review(name: string, asker?: string): void {
+  #review(name: string, asker?: string, forFlush = false): void {
     if (name.length > nameMax || (!this.#entries.has(name) && !this.#isWanted(name))) return
     void this.#step(name, async (entry) => {
       if (!this.#isWanted(name)) return this.#close(entry)
       const { refused } = entry
-      if (refused && this.#now < refused.until)
+      if (refused && this.#now < refused.at + (forFlush ? firstPause : refused.pause))
         return this.#tell(name, 'refused', refused.refusal, asker === undefined ? undefined : [asker])
       await this.#open(name, entry)
     })
@@ -159,7 +158,7 @@ export class KeptDocuments {
         },
       )
     } catch (error) {
-      return this.#refuse(name, entry, faultOf(name, error))
+      return this.#refuse(name, entry, faultOf(name, error, log))
     }
     entry.open = { document, end }
     this.#openCount += 1
@@ -213,7 +212,7 @@ export class KeptDocuments {
       this.#options.log(`reports: ${refusal.message}`)
       this.#options.onRefused()
     }
-    entry.refused = { refusal, pause, until: this.#now + pause }
+    entry.refused = { refusal, pause, at: this.#now }
     this.#tell(name, 'refused', refusal)
   }
 

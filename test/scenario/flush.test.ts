@@ -451,6 +451,17 @@ describe('a keeper', () => {
     expect(keeper.lines).toHaveLength(1)
   })
 
+  it('tries a refused document again for a flush, however long it was refused', async () => {
+    const { story, keeper, tabs } = await keptRoom('trimmed', 1)
+    keeper.limits.documentBytes = 1_000
+    const ann = new Editor(tabs[0])
+    ann.text.insert(0, 'x'.repeat(2_000))
+    await story.pass(100_000)
+    ann.text.delete(0, 1_999)
+    await story.settle(ann.provider.flush(), 1_000)
+    expect(keeper.disk.textOf('notes')).toBe('x')
+  })
+
   it('refuses the names beyond its limit, and goes on with the others', async () => {
     const { story, keeper, tabs } = await keptRoom('names', 3)
     keeper.limits.documents = 100
