@@ -129,6 +129,7 @@ describe('a table of situations', () => {
     ['a peer that asks is admitted as a learner', 'A||B', 'A|B'],
     ['one peer is admitted at a time', 'A||B C', 'A|B'],
     ['a peer that asked and is away is not admitted', 'A||B-', null],
+    ['a silent peer with a link is not admitted, since the next step would remove it', 'Ak||Bs', null],
     ['a peer that asked and is gone is not admitted', 'A||Bg', null],
     ['a resident is not admitted', 'A||Bgl', null],
     ['[M2] with two browsers, one peer of each votes', 'A|B', 'AB|'],

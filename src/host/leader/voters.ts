@@ -196,7 +196,7 @@ function relieved(situation: Situation): Configuration[] {
 function admitted({ configuration, candidates }: Situation): Configuration[] {
   const members = new Set([...configuration.voters, ...configuration.learners])
   const asking = [...candidates.values()]
-    .filter(({ peerId, live, gone }) => live && !gone && !members.has(peerId))
+    .filter(({ peerId, live, gone, silent }) => live && !gone && !silent && !members.has(peerId))
     .map(({ peerId }) => peerId)
     .slice(0, Math.max(0, membersMax - members.size))
   return inSteps(asking, candidates).map((step) => ({
