@@ -102,6 +102,27 @@ describe('[N1] [N2] the room that goes on ends for good', () => {
     expect(await get(story, other, 'anew')).toBe('of both')
   })
 
+  it('a peer that meets a member while its founding is on the way to the disk keeps its log, and merges', async () => {
+    const { story, elder, younger } = await orphans('met meanwhile', 1)
+    const [tab] = younger
+    const { ether } = story.sim
+    ether.estrange(elder.browser.id, tab.browser.id)
+    elder.reload()
+    await story.until(() => tab.page.room.status === 'no-quorum', 2 * unheard, 'no-quorum')
+    const { host, network } = story.hostOf(tab)
+    const disk = tab.browser.disks.get(story.peerOf(tab))
+    ether.reconcile(elder.browser.id, tab.browser.id)
+    await story.until(() => network.links.size > 0, 10_000, 'the link')
+    // The member's greeting arrives during this write.
+    Object.assign(disk?.condition ?? {}, { stallMs: 20 })
+    host.call({ type: 'recover', founds: 'at-once' }, () => {})
+    await story.until(() => host.lineage !== null, 100, 'the founding')
+    const founded = host.lineage
+    expect(founded).not.toEqual(lineageOf(elder))
+    await allInOne(story, [elder, tab])
+    expect(disk?.read().lineage).toEqual(founded)
+  })
+
   it('one peer founds it, and the others that are looking for the room join it', async () => {
     const { story, younger } = await orphans('one asks', 2)
     const [one, other] = younger as [SimTab, SimTab]

@@ -146,10 +146,10 @@ export class OwnHistory {
 
   /**
    * N1: a peer without a room takes over the lineage of the first member that it meets, and stores
-   * it before anything else.
+   * it before anything else. A peer that is just writing its own founding has a room.
    */
   found(lineage: Lineage): void {
-    if (this.#lineage || !this.#hasWaitedWith(lineage)) return
+    if (this.#lineage || this.#forking || !this.#hasWaitedWith(lineage)) return
     const { actions } = this.#options
     this.#lineage = lineage
     actions.keep(lineage, false)
