@@ -31,6 +31,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/demo-private.spec.ts',
   'test/browser/demo.spec.ts',
   'test/browser/examples.spec.ts',
+  'test/browser/sections.spec.ts',
   'test/browser/game.spec.ts',
   'test/browser/notes.spec.ts',
   'test/browser/offline-demo.spec.ts',

@@ -19,9 +19,12 @@ if (!location.search) history.replaceState(null, '', newAddress())
 export const roomName: string = location.pathname + location.search
 byId<HTMLAnchorElement>('next').href = location.href
 
-/** The number of this tab, from 1. It stays over a reload. */
-export const seat: number = await takeSeat(Number(sessionStorage.getItem(location.pathname) ?? 1))
-export const me = `Tab ${seat}`
+/** Each browser counts its own tabs, so guests from several browsers begin at a random number. */
+const hasGuests = document.querySelector('[data-guests]') !== null
+const firstSeat = hasGuests ? 100 + Math.floor(900 * Math.random()) : 1
+/** The number of this tab, from `firstSeat`. It stays over a reload. */
+export const seat: number = await takeSeat(Number(sessionStorage.getItem(location.pathname) ?? firstSeat))
+export const me = `${hasGuests ? 'Guest' : 'Tab'} ${seat}`
 /** Set by `serve.ts`. */
 declare const SIGNALING_URL: string
 /** Tabs find each other without a server. Only a page that other browsers or Node workers may join uses one. */

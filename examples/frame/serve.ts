@@ -1,7 +1,7 @@
 /**
  * `npm run examples`: serves the examples to this machine, on $PORT or a free port from 8000 on.
  * The library is built once. The examples are built at each request, so a reload shows an edit.
- * A signaling server on another free port lets Node workers join.
+ * A signaling server on another free port lets other browsers and Node workers join.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { test as base, type Page, expect as quickly } from '@playwright/test'
 import { root } from '../../scripts/tree.js'
+import { serve } from './examples.js'
 
 const expect = quickly.configure({ timeout: 60_000 })
 
@@ -20,19 +21,6 @@ const test = base.extend<{ open: (title: string) => Promise<[Page, Page, Page]> 
     expect(errors).toEqual([])
   },
 })
-
-// biome-ignore lint/correctness/noEmptyPattern: Playwright reads the fixtures that are needed from the pattern.
-async function serve({}, use: (url: string) => Promise<void>): Promise<void> {
-  const server = spawn('node', ['scripts/run.mjs', 'examples/frame/serve.ts'], {
-    cwd: root,
-    env: { ...process.env, PORT: '0' },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  const [line] = await once(server.stdout, 'data')
-  await use(String(line).replace('Comity examples:', '').trim())
-  server.kill('SIGTERM')
-  await once(server, 'exit')
-}
 
 async function another(from: Page): Promise<Page> {
   const [tab] = await Promise.all([from.context().waitForEvent('page'), from.getByText('Open another tab').click()])
