@@ -43,7 +43,7 @@ export function openSection(room: Room, provider: ComityProvider, { name, elemen
     await using lock = await room.locks.acquire(name, { signal: left, attributes: user.name })
     const over = AbortSignal.any([left, lock.signal])
     // The last holder's flush may have missed a page that has only just opened the document.
-    if (!provider.synced) await Promise.race([new Promise((resolve) => provider.once('sync', resolve)), aborted(over)])
+    await Promise.race([new Promise((resolve) => provider.once('synced', resolve)), aborted(over)])
 
     // An `unsure` lock may have another holder already.
     const follow = () => editor.setEditable(lock.state === 'held' && !over.aborted)

@@ -124,6 +124,19 @@ describe('a server that keeps documents', () => {
     expect([await read('notes', restored), await read('agenda', restored)]).toEqual(['first', 'second'])
   })
 
+  it('gives Node no cause for a warning, with many flushes and many documents in a backup', async () => {
+    const warned = vi.fn()
+    process.on('warning', warned)
+    endings.push(() => process.off('warning', warned))
+    const { visit, write } = await serve()
+    await write(Object.fromEntries(Array.from({ length: 15 }, (_, i) => [`note ${i}`, 'text'])))
+    const { room, open } = await visit()
+    const { provider } = await open()
+    await Promise.all(Array.from({ length: 15 }, () => provider.flush()))
+    expect((await room.import(await room.export())).written).toBe(16)
+    expect(warned.mock.calls).toEqual([])
+  })
+
   it.each([
     ['documents', 1],
     ['documentBytes', 1_000],

@@ -32,7 +32,8 @@ export class Connection {
   readonly #options: ConnectionOptions
   /** The document's part may outlive that of awareness, for a last flush. */
   readonly #ends = { document: new AbortController(), awareness: new AbortController() }
-  readonly #flushes = new Set<Promise<Flushed>>()
+  /** Each with what ends it. Node warns of more than ten listeners on one signal, so they share none. */
+  readonly #flushes = new Map<Promise<Flushed>, AbortController>()
 
   /** Throws `LimitExceededError` if the page listens to too many channels. */
   constructor(options: ConnectionOptions) {
@@ -60,23 +61,23 @@ export class Connection {
   /** As `ComityProvider.flush`. */
   async flush(signal?: AbortSignal): Promise<Flushed> {
     const ended = new AbortController()
-    const sources = signal ? [signal, this.#ends.document.signal] : [this.#ends.document.signal]
-    const end = ({ target }: Event): void => ended.abort((target as AbortSignal).reason)
-    for (const source of sources) source.addEventListener('abort', end)
+    const end = (): void => ended.abort(signal?.reason)
+    signal?.addEventListener('abort', end)
     const flushed = untilAborted(this.document.flush(ended.signal), ended.signal)
-    this.#flushes.add(flushed)
+    this.#flushes.set(flushed, ended)
     try {
       return await flushed
     } finally {
       this.#flushes.delete(flushed)
-      for (const source of sources) source.removeEventListener('abort', end)
+      signal?.removeEventListener('abort', end)
     }
   }
 
   /** The flushes under way reject with `reason`. */
   close(reason?: unknown): void {
     this.#ends.awareness.abort()
-    this.#ends.document.abort(reason)
+    for (const ended of this.#flushes.values()) ended.abort(reason)
+    this.#ends.document.abort()
   }
 
   /**
@@ -99,7 +100,7 @@ export class Connection {
         `has closed the Yjs document ${JSON.stringify(name)}, whose last edits may not have arrived: ${message}`,
       ),
     )
-    const closed = Promise.allSettled(this.#flushes).then(() => {
+    const closed = Promise.allSettled(this.#flushes.keys()).then(() => {
       timer.cancel()
       stop()
       this.close()

@@ -26,7 +26,7 @@ export interface ProviderOptions {
 export interface ProviderEvents {
   /** `synced` has changed. */
   sync(synced: boolean): void
-  /** The same, in the form of `y-webrtc`. */
+  /** The same, in the form of `y-webrtc`. A listener that is added while the provider is synced hears that in a microtask. */
   synced(event: { synced: boolean }): void
   /** The provider has begun or ceased to exchange updates, whether or not other pages are there. */
   status(event: { status: 'connected' | 'disconnected' }): void
@@ -45,6 +45,9 @@ const twoCopies =
 
 /** The connected providers of each peer of this page. A channel does not reach its own page. */
 const connectedOf = new WeakMap<PagePeer, Set<ComityProvider>>()
+
+/** The providers of a room share one listener, since Node warns of more than ten. */
+const statusListeners = new WeakMap<AnyRoom, Set<() => void>>()
 
 /** Shares a Yjs document and its awareness with the pages of a room that have it open, and stores it in this browser. */
 export class ComityProvider extends ObservableV2<ProviderEvents> {
@@ -103,7 +106,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     peer.documents.open.add(this.#forBackup)
     doc.on('update', this.#updated)
     doc.on('destroy', this.#destroy)
-    room.addEventListener('statuschange', this.#follow)
+    statusListenersOf(room).add(this.#follow)
     // Connects only then, or the stored document would be sent to pages that have it.
     this.loaded = Promise.resolve(this.#copy?.loaded).then(() => {
       this.#merge(peer.documents.imported.get(name) ?? [])
@@ -137,13 +140,23 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   async flush(options?: { signal?: AbortSignal }): Promise<Flushed> {
     const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
     signal?.throwIfAborted()
-    if (!this.#isLoaded) await this.loaded
+    if (!this.#isLoaded) await untilAborted(this.loaded, signal)
     if (this.#lastFlush) return untilAborted(this.#lastFlush, signal)
     if (!this.#connection) throw this.#whyDisconnected()
     const { made } = this.#edits
     const reached = await this.#connection.flush(signal)
     this.#edits.flushed = Math.max(this.#edits.flushed, made)
     return reached
+  }
+
+  /** Tiptap's UniqueID waits for `synced` without reading the property, also in an editor that is created later. */
+  override on<Name extends keyof ProviderEvents>(name: Name, listener: ProviderEvents[Name]): ProviderEvents[Name] {
+    const tell = (): void => {
+      if (this.synced && this._observers.get(name)?.has(listener))
+        (listener as ProviderEvents['synced'])({ synced: true })
+    }
+    if (name === 'synced' && this.#shown.synced) queueMicrotask(() => this.#tell(tell))
+    return super.on(name, listener)
   }
 
   /** Exchanges updates again after `disconnect()`, or for the first time with `connect: false`. */
@@ -172,7 +185,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#copy?.close()
     this.doc.off('update', this.#updated)
     this.doc.off('destroy', this.#destroy)
-    this.#room.removeEventListener('statuschange', this.#follow)
+    statusListenersOf(this.#room).delete(this.#follow)
     if (this.#ownsAwareness) this.awareness.destroy()
     super.destroy()
   }
@@ -323,6 +336,17 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       report(error)
     }
   }
+}
+
+function statusListenersOf(room: AnyRoom): Set<() => void> {
+  const known = statusListeners.get(room)
+  if (known) return known
+  const listeners = new Set<() => void>()
+  statusListeners.set(room, listeners)
+  room.addEventListener('statuschange', () => {
+    for (const listener of [...listeners]) listener()
+  })
+  return listeners
 }
 
 function checkDoc(doc: unknown): void {

@@ -119,9 +119,9 @@ it.each(['open', 'private'])(
     await expect.poll(() => bob.area.inputValue(), { timeout: 60_000 }).toBe('Ann was here. ')
     await bob.area.pressSequentially('Bob too.')
     await expect.poll(() => ann.area.inputValue(), { timeout: 60_000 }).toBe('Ann was here. Bob too.')
-    await ann.page.close()
+    await ann.page.close({ runBeforeUnload: true })
     await expect.poll(() => bob.area.getAttribute('data-members'), { timeout: 60_000 }).toBe('2')
-    await bob.page.close()
+    await Promise.all([bob.page.waitForEvent('close'), bob.page.close({ runBeforeUnload: true })])
     await stop(today.child, 'SIGTERM')
 
     const tomorrow = await startKeeper(kind, { flags })

@@ -8,6 +8,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { KeptDocuments } from '../../src/yjs/kept-documents.js'
 import { changed, cut } from '../damage.js'
+import { isThorough } from '../thorough.js'
 import { metricsOf, Story } from './story.js'
 
 const peerOf = (tab: SimTab) => Reflect.get(tab.page.room, Symbol.for('comity.peer'))
@@ -293,6 +294,19 @@ describe('leave()', () => {
   })
 })
 
+it('a listener of synced that is added late hears it once, unless it is removed at once', async () => {
+  const { story, tabs } = await room('late', 1)
+  const { provider } = new Editor(tabs[0])
+  await story.until(() => provider.synced)
+  const [late, removed, sync] = [vi.fn(), vi.fn(), vi.fn()]
+  provider.on('synced', late)
+  provider.on('synced', removed)
+  provider.off('synced', removed)
+  provider.on('sync', sync)
+  await story.settle(new Promise((resolve) => provider.once('synced', resolve)), 10)
+  expect([late, removed, sync].map(({ mock }) => mock.calls)).toEqual([[[{ synced: true }]], [], []])
+})
+
 describe('a provider that is made again for the same Doc', () => {
   it.each([
     ['its own awareness', false],
@@ -404,6 +418,51 @@ describe('a keeper', () => {
     ann.provider.destroy()
     expect(await story.settle(ann.provider.flush(), 1_000)).toEqual({ pages: [], keepers: [] })
   })
+
+  it.each(Array.from({ length: isThorough ? 60 : 2 }, (_, i) => i))(
+    'has each edit that a flush has confirmed, through broken links, crashes and new providers, seed %i',
+    async (seed) => {
+      const { story, keeper, tabs } = await keptRoom(`storm ${seed}`, 1 + (seed % 3))
+      const prng = story.sim.world.prng.fork('storm')
+      const editors = tabs.map((tab) => new Editor(tab))
+      const flushes: Promise<void>[] = []
+      const missed: string[] = []
+      let confirmed = 0
+      for (let step = 0; step < 100; step++) {
+        const at = prng.pick([...editors.keys()])
+        const { tab, doc, provider, text } = editors[at] as Editor
+        const word = `[${step}]`
+        text.insert(0, `${word}-`)
+        const isReplaced = prng.chance(0.2)
+        if (isReplaced) provider.destroy()
+        const flushed = provider.flush()
+        text.delete(word.length, 1)
+        flushes.push(
+          flushed.then(
+            ({ keepers }) => {
+              confirmed += keepers.length
+              if (keepers.length > 0 && !keeper.disk.textOf('notes').includes(word)) missed.push(word)
+            },
+            // The bound of a destroyed provider.
+            ({ message }) => void expect(message).toContain('no confirmation came'),
+          ),
+        )
+        if (isReplaced) editors[at] = new Editor(tab, { doc })
+        if (prng.chance(0.15)) story.sim.ether.breakLinks(tab.page.peerId, prng.pick([keeper.tab, ...tabs]).page.peerId)
+        if (prng.chance(0.04)) {
+          keeper.tab.crash()
+          await story.pass(prng.pick([100, 3_000]))
+          keeper.restart()
+        }
+        await story.pass(prng.pick([1, 20, 200, 1_000]))
+      }
+      await story.settle(Promise.all(flushes), 60_000)
+      await story.settle(Promise.all(editors.map(({ provider }) => provider.flush())), 60_000)
+      const texts = new Set([keeper.disk.textOf('notes'), ...editors.map(({ text }) => text.toString())])
+      expect([missed, confirmed > 50, texts.size]).toEqual([[], true, 1])
+      expect([...texts][0]).toMatch(/^(\[\d+\]){100}$/)
+    },
+  )
 
   it('shares a document with a second keeper, and both close it', async () => {
     const { story, keeper, tabs } = await keptRoom('two', 1)

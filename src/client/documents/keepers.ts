@@ -3,6 +3,7 @@ import type { MemberRecord } from '../../host/page/protocol.js'
 import { type KeeperAnswer, type KeptContent, keeperChannel, type Refusal } from '../../shared/documents.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { encodeValue } from '../../shared/value.js'
+import { whenAborted } from '../aborted.js'
 import { type ComityError, InvalidExportError, LimitExceededError, StorageError } from '../errors.js'
 import type { RoomConnection } from '../page/connection.js'
 
@@ -62,18 +63,21 @@ export class DocumentKeepers {
     for (const { peerId, signal } of channels.peers(keeperChannel)) {
       const answerTo = `${keeperChannel}/${++this.#requests}`
       const documents: KeptContent[] = []
-      let stop = (): void => {}
+      const stops: (() => void)[] = []
       const refusal = await new Promise<Refusal | undefined>((resolve, reject) => {
         signal.throwIfAborted()
-        signal.addEventListener('abort', () => reject(signal.reason))
-        stop = channels.listen(answerTo, (value) => {
+        stops.push(whenAborted(signal, () => reject(signal.reason)))
+        const stop = channels.listen(answerTo, (value) => {
           const answer = value as KeeperAnswer
           if (answer.document) documents.push(answer.document)
           else resolve(answer.refusal)
         })
+        stops.push(stop)
         const request = { type: document ? 'import' : 'export', answerTo, document }
         channels.send(keeperChannel, [peerId], encodeValue(request), () => {})
-      }).finally(() => stop())
+      }).finally(() => {
+        for (const stop of stops) stop()
+      })
       const error = refusal && this.errorOf(refusal)
       if (error) throw error
       if (!refusal) found = [...(found ?? []), ...documents]
