@@ -1540,7 +1540,7 @@ const founding: readonly RoomMutant[] = [
   },
   {
     file: 'host/carry/judge.ts',
-    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week' },
+    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge replaces a key that both histories have changed',
     find: 'if (origin) return !this.#had(key, origin)',
     replace: 'if (origin) return false',
@@ -1572,7 +1572,7 @@ const founding: readonly RoomMutant[] = [
   },
   {
     file: 'host/carry/ended-store.ts',
-    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week' },
+    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge carries nothing',
     find: 'if (!last) return null',
     replace: 'if (!last || lineage) return null',
@@ -1596,7 +1596,7 @@ const founding: readonly RoomMutant[] = [
   },
   {
     file: 'tabs/merges.ts',
-    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week' },
+    tests: { files: ['test/simulation/nights.test.ts'], title: 'disappears in week 7' },
     name: 'a merge drops the keys that it cannot carry',
     find: 'newest(others, left)',
     replace: "newest(others, left.filter(({ kind }) => kind !== 'key'))",
