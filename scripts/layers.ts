@@ -32,29 +32,9 @@ const contracts = [
   'network/limits.ts',
 ]
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
-const signalingServer = [
-  'address*',
-  'backend',
-  'connection',
-  'ice',
-  'index',
-  'keeping',
-  'limits',
-  'memory-backend',
-  'origins',
-  'pending-sockets',
-  'public',
-  'redis-*',
-  'relay-quotas',
-  'rooms',
-  'server',
-  'server-stream',
-  'service',
-  'shared-socket',
-  'state-file',
-  'stun*',
-  'token',
-].map((name) => `signaling/${name}.ts`)
+const signalingServer = ['index.ts', 'public.ts', 'address.ts', 'server/**', 'rooms/**', 'redis/**', 'stun/**'].map(
+  (name) => `signaling/${name}`,
+)
 const pageSignaling = ['signaling/**', ...signalingServer.map((file) => `!${file}`)]
 // What a page may load: names and limits to check arguments against, never what applies a command.
 const constants = [
@@ -192,7 +172,7 @@ export const layers: readonly Layer[] = [
     // Page and worker in one thread, without what needs IndexedDB or a bundler.
     may: [
       ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
-      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/socket-pool.ts', 'yjs/kept-*'],
+      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/client/socket-pool.ts', 'yjs/kept-*'],
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],

@@ -11,8 +11,8 @@ import { root } from '../scripts/tree.js'
 export const moreFiles: readonly string[] = [
   // These need Firefox, WebKit or Redis.
   'src/command/signal-redis.test.ts',
-  'src/signaling/backend.test.ts',
-  'src/signaling/redis.test.ts',
+  'src/signaling/rooms/backend.test.ts',
+  'src/signaling/redis/redis.test.ts',
   'test/browser/mixed.spec.ts',
   'test/browser/redis.spec.ts',
   'test/browser/webkit.spec.ts',

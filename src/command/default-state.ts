@@ -7,7 +7,7 @@ import { copyFile, lstat, mkdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
-import { readStateFile } from '../signaling/state-file.js'
+import { readStateFile } from '../signaling/rooms/state-file.js'
 
 /** Undefined on Windows, where each user has a temporary folder. */
 const uid = process.geteuid?.()

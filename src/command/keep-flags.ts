@@ -1,5 +1,5 @@
 /** The options of `comity signal` that make it a keeper. */
-import type { SignalingServerOptions } from '../signaling/server.js'
+import type { SignalingServerOptions } from '../signaling/server/server.js'
 import { type readFlags, UsageError } from './mistake.js'
 import { followSecrets } from './secrets-file.js'
 

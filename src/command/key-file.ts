@@ -1,7 +1,7 @@
 /** Keys and secrets in files that an operator has typed. No message repeats their content. */
 import { closeSync, openSync, readSync } from 'node:fs'
 import process from 'node:process'
-import { requireToken } from '../signaling/token.js'
+import { requireToken } from '../signaling/server/token.js'
 import { UsageError } from './mistake.js'
 import { linesOf } from './text-file.js'
 

@@ -4,10 +4,10 @@
  */
 import { tmpdir } from 'node:os'
 import process from 'node:process'
-import { defaultSignalingLimits, type SignalingLimits } from '../signaling/limits.js'
 import type { IceServer, RedisOptions, StunOptions } from '../signaling/public.js'
-import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server.js'
-import { requireToken } from '../signaling/token.js'
+import { defaultSignalingLimits, type SignalingLimits } from '../signaling/server/limits.js'
+import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server/server.js'
+import { requireToken } from '../signaling/server/token.js'
 import { prepareDefaultState } from './default-state.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'

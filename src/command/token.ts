@@ -1,7 +1,7 @@
 /** The command `comity token`: prints one token for a signaling server that has the same key. */
 import process from 'node:process'
 import { roomLengthMax } from '../signaling/protocol.js'
-import { createToken } from '../signaling/token.js'
+import { createToken } from '../signaling/server/token.js'
 import { readTokenKey } from './key-file.js'
 import { readFlags, UsageError } from './mistake.js'
 

@@ -3,7 +3,7 @@ import process from 'node:process'
 import type { Waiting } from '../client/page/waiting.js'
 import type { Room } from '../client/room.js'
 import { join, roomAddress } from '../node/index.js'
-import { createToken } from '../signaling/token.js'
+import { createToken } from '../signaling/server/token.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
 import { UsageError } from './mistake.js'
 

@@ -1,7 +1,7 @@
 /** The keeper of a signaling server: it opens a room for its first page, and closes it after the last. */
 import { StorageError } from '../client/errors.js'
 import { keysOf } from '../client/secret.js'
-import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/keeping.js'
+import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
 import { KeeperDirectory } from './keep-directory.js'
 import { defaultDocumentLimits } from './keep-documents.js'
 import { KeptRoom } from './keep-room.js'

@@ -3,7 +3,7 @@
  * needs no port, no token and no file descriptor.
  */
 import { EventEmitter } from 'node:events'
-import type { WebSocketLike } from '../signaling/platform.js'
+import type { WebSocketLike } from '../signaling/client/platform.js'
 
 /** The server's end: what a `Connection` uses of the package `ws`. */
 export class ServerEnd extends EventEmitter {

@@ -1,6 +1,5 @@
 /** `comity/signaling`: the signaling server, for Node. */
-export type { KeepLimits, KeepMetrics, KeepOptions } from './keeping.js'
-export { defaultSignalingLimits, type SignalingLimits } from './limits.js'
+
 export type {
   Authorize,
   AuthorizeRequest,
@@ -11,5 +10,7 @@ export type {
   StunOptions,
   TokenOptions,
 } from './public.js'
-export { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server.js'
-export { createToken, requireToken } from './token.js'
+export type { KeepLimits, KeepMetrics, KeepOptions } from './server/keeping.js'
+export { defaultSignalingLimits, type SignalingLimits } from './server/limits.js'
+export { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
+export { createToken, requireToken } from './server/token.js'

@@ -2,8 +2,9 @@
  * The service's types that users of the server see. They are in their own file, so that these types
  * need no others than Node's own.
  */
-import type { KeepMetrics } from './keeping.js'
+
 import type { Refusal } from './protocol.js'
+import type { KeepMetrics } from './server/keeping.js'
 
 /**
  * The data that `authorize` may judge by. Like an `IncomingMessage`, with the token that the client

@@ -3,10 +3,10 @@
  * its own.
  */
 import { WebSocket } from 'ws'
-import { SignalingClient, type SignalingClientOptions, type SignalingEvent } from './client.js'
-import type { ChannelPlatform, WebSocketLike } from './platform.js'
+import { SignalingClient, type SignalingClientOptions, type SignalingEvent } from './client/client.js'
+import type { ChannelPlatform, WebSocketLike } from './client/platform.js'
 import { type ClientMessage, parseServerMessage, type ServerMessage, signalingVersion } from './protocol.js'
-import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server.js'
+import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
 
 const waitMs = 5_000
 

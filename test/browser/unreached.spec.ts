@@ -1,5 +1,5 @@
 /** Browsers that see each other at the signaling server and cannot connect. */
-import { createSignalingServer } from '../../src/signaling/server.js'
+import { createSignalingServer } from '../../src/signaling/server/server.js'
 import { expect, type PageJoinOptions, type Tab } from './kit.js'
 import { test as base } from './profiles.js'
 

@@ -6,7 +6,7 @@ import { checkJoin, type Joining } from '../../src/client/options.js'
 import { IceServers } from '../../src/client/page/ice-servers.js'
 import type { Room } from '../../src/index.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
-import type { SignalingServer, SignalingServerOptions } from '../../src/signaling/server.js'
+import type { SignalingServer, SignalingServerOptions } from '../../src/signaling/server/server.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 

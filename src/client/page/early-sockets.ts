@@ -2,7 +2,7 @@
  * Opens signaling sockets while the worker is loaded. TCP, TLS and the upgrade take three round
  * trips, and only the first frame needs the worker's identity.
  */
-import type { WebSocketLike } from '../../signaling/platform.js'
+import type { WebSocketLike } from '../../signaling/client/platform.js'
 
 /** An unused socket is closed after this long, ms: half the time that a server waits for the first frame. */
 const keepMs = 5_000

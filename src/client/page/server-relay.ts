@@ -1,5 +1,5 @@
 /** The page's part of links through signaling servers (F4): it passes packets between sockets and worker. */
-import type { RelayListener, SignalingClient } from '../../signaling/client.js'
+import type { RelayListener, SignalingClient } from '../../signaling/client/client.js'
 import type { RoutedPacket } from '../../signaling/packet.js'
 import type { LinksPort } from './network-platform.js'
 

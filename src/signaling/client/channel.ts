@@ -1,0 +1,493 @@
+/**
+ * The client's connection to one signaling server. It dials, enters the room, notices when the
+ * connection has died, and dials again for ever. It knows only its own server; `client.ts` combines
+ * several of them (N1). It runs in pages, so it uses nothing of Node.
+ */
+
+import { type RoutedPacket, writePacket } from '../packet.js'
+import {
+  type ClientMessage,
+  closeCodes,
+  type Ice,
+  type Parsed,
+  parseServerMessage,
+  type Refusal,
+  type ServerMessage,
+  signalingVersion,
+} from '../protocol.js'
+import { ChannelRelay, type RelayListener } from './channel-relay.js'
+import {
+  backOffMs,
+  dialLimitMs,
+  dialMs,
+  pingMs,
+  pongMs,
+  probeLimitMs,
+  relaySilenceMs,
+  replacedMs,
+  stableMs,
+} from './dial-times.js'
+import { SignalingOutbox } from './outbox.js'
+import type { ChannelPlatform, WebSocketLike } from './platform.js'
+
+export interface ChannelIdentity {
+  readonly room: string
+  readonly peerId: string
+  readonly browserId: string
+  readonly incarnation?: number | undefined
+  readonly token?: (() => string | Promise<string>) | undefined
+  readonly relay?: RelayListener | undefined
+}
+
+export interface ChannelListener {
+  /** The channel has entered the room: `peers` and `heldId` are valid. */
+  up(channel: Channel): void
+  /**
+   * The channel is down. `lostPeers` are the peers that it saw, or null if it did not come up. It
+   * dials again unless `stopped`.
+   */
+  down(lostPeers: readonly string[] | null): void
+  /**
+   * The server answered a `register`, or has forgotten the room's id, or the time of its `wait` is
+   * over.
+   */
+  registration(): void
+  peerEntered(channel: Channel, peer: { peerId: string; browserId: string }, isNew: boolean): void
+  peerLeft(channel: Channel, peerId: string): void
+  signal(from: string, data: string): void
+  /** The server has slowed or refused packets for its quota of `max` bytes a second. */
+  overQuota(message: string, max: number): void
+}
+
+/** The refusals that a client acts upon. After any other one it tries again. */
+const refused = { unauthorized: 'unauthorized', replaced: 'replaced', quota: 'relay-quota' } as const satisfies Record<
+  string,
+  Refusal
+>
+
+type State = 'idle' | 'dialing' | 'up' | 'waiting' | 'stopped'
+
+export class Channel {
+  readonly url: string
+  readonly #identity: ChannelIdentity
+  readonly #platform: ChannelPlatform
+  readonly #listener: ChannelListener
+  readonly #outbox: SignalingOutbox
+  readonly #peers = new Map<string, string>()
+  readonly #relay: ChannelRelay | undefined
+  #ice: Ice | undefined
+  #state: State = 'idle'
+  /** Null unless dialing or up. Events of any other socket are outdated and ignored. */
+  #socket: WebSocketLike | null = null
+  /** Counts the dials, so that a token that arrives late opens nothing. */
+  #dialNumber = 0
+  #dialedAt = 0
+  /**
+   * One timer, whose meaning depends on the state. Dialing: the dial's time-out. Up: the next ping,
+   * or the missing pong. Waiting: the next dial.
+   */
+  #cancelTimer = () => {}
+  #cancelWait = () => {}
+  /** Set from a ping until the next frame, ms. A `kick` meanwhile must not extend this deadline. */
+  #pongDueAt: number | null = null
+  /** When the last `enter` or ping was sent, and how long the last answer took, ms. */
+  #askedAt = 0
+  #rttMs = 0
+  #upSince = 0
+  #failures = 0
+  #lastFailure = 'not tried yet'
+  #lastRefusal: string | null = null
+  #serverId: string | undefined
+  #heldId: string | null = null
+  /** Whether the server says so when it forgets the room's id. */
+  #tellsForgotten = false
+  /** The `register` that is under way, also while the server makes it wait. */
+  #asked: { existing: boolean } | null = null
+  /** Why the server last made a founding wait, if it said so. */
+  #objection: string | undefined
+
+  constructor(
+    url: string,
+    options: { identity: ChannelIdentity; platform: ChannelPlatform; listener: ChannelListener },
+  ) {
+    this.url = url
+    this.#identity = options.identity
+    this.#platform = options.platform
+    this.#listener = options.listener
+    const { relay } = options.identity
+    this.#relay = relay && new ChannelRelay(url, options.platform, relay)
+    this.#outbox = new SignalingOutbox({
+      now: () => this.#platform.now(),
+      setTimer: (run, ms) => this.#platform.setTimer(run, ms),
+      send: (frame) => this.#write(frame),
+    })
+  }
+
+  get up(): boolean {
+    return this.#state === 'up'
+  }
+
+  /** Whether the server refused this peer, so that dialing again would not help. */
+  get stopped(): boolean {
+    return this.#state === 'stopped'
+  }
+
+  /** Failures since the last connection that lasted. */
+  get failures(): number {
+    return this.#failures
+  }
+
+  get lastFailure(): string {
+    return this.#lastFailure
+  }
+
+  /** The code by which the server refused the last try; null if the try failed otherwise. */
+  get lastRefusal(): string | null {
+    return this.#lastRefusal
+  }
+
+  /** The browser ids of the other peers in the room, by peer id. Empty while down. */
+  get peers(): ReadonlyMap<string, string> {
+    return this.#peers
+  }
+
+  /** The room's id at this server. Null if it has none, and while down. */
+  get heldId(): string | null {
+    return this.#heldId
+  }
+
+  /**
+   * Whether `register` may be sent: the server is up and holds no id, and no equally strong request
+   * is under way.
+   */
+  canRegister(existing: boolean): boolean {
+    return this.up && this.#heldId === null && (this.#asked === null || (existing && !this.#asked.existing))
+  }
+
+  get registering(): boolean {
+    return this.#asked !== null
+  }
+
+  /** Why this server lets no page found the room, while it is reached. */
+  get objection(): string | undefined {
+    return this.registering ? this.#objection : undefined
+  }
+
+  /** The STUN and TURN servers that this server named last. They outlive the socket. */
+  get iceServers(): Ice['servers'] {
+    const { stunPort, servers = [] } = this.#ice ?? {}
+    return stunPort ? [{ urls: [`stun:${new URL(this.url).hostname}:${stunPort}`] }, ...servers] : servers
+  }
+
+  /** Undefined if this server relays nothing to that peer. */
+  routeTo(peerId: string): string | undefined {
+    return this.#relay?.routeTo(peerId)
+  }
+
+  /** Sends a packet if its route is one of this socket. The links' windows bound what waits there. */
+  relay(packet: RoutedPacket): void {
+    if (this.routeTo(packet.peerId) === packet.route) this.#write(writePacket(packet))
+  }
+
+  connect(): void {
+    if (this.#state === 'idle') this.#dial()
+  }
+
+  /** Dials now, or pings an open socket. The page calls it when its network has changed. */
+  kick(): void {
+    this.#check(dialMs, pongMs)
+  }
+
+  /** Like `kick`, for a socket that is suspected dead: it gets only a few round trips. */
+  probe(): void {
+    const limitMs = probeLimitMs(this.#rttMs)
+    // A dial takes five round trips. Before the first one has ended, their length is unknown.
+    this.#check(this.#serverId === undefined ? dialMs : 2 * limitMs, limitMs)
+  }
+
+  #check(stuckAfterMs: number, pongWithinMs: number): void {
+    const isStuck = this.#state === 'dialing' && this.#platform.now() - this.#dialedAt >= stuckAfterMs
+    if (this.#state === 'waiting' || isStuck) {
+      this.#failures = 0
+      this.#drop('waiting')
+      this.#dial()
+    } else if (this.#state === 'up') {
+      this.#ping(pongWithinMs)
+    }
+  }
+
+  /** Like `kick`, but also after a refusal by the server: the peer may have a new token. */
+  beginAgain(): void {
+    if (this.#state === 'stopped') this.#state = 'waiting'
+    this.kick()
+  }
+
+  register(roomId: string, existing: boolean): void {
+    this.#cancelWait()
+    this.#asked = { existing }
+    this.#send({ type: 'register', roomId, existing })
+  }
+
+  /** Enters again, unless the server says by itself when it forgets the room's id. */
+  lookAgain(): void {
+    if (!this.up || this.#tellsForgotten) return
+    this.#write(JSON.stringify({ type: 'leave' } satisfies ClientMessage))
+    const lostPeers = this.#drop('waiting')
+    this.#dial()
+    this.#listener.down(lostPeers)
+  }
+
+  /** False if the signal was not even queued. */
+  signal(to: string, data: string): boolean {
+    return this.up && this.#send({ type: 'signal', to, data })
+  }
+
+  /** Idempotent. The listener hears nothing more. */
+  close(): void {
+    if (this.#state === 'up') this.#write(JSON.stringify({ type: 'leave' } satisfies ClientMessage))
+    this.#relay?.close()
+    this.#drop('stopped')
+  }
+
+  #dial(): void {
+    this.#state = 'dialing'
+    this.#dialedAt = this.#platform.now()
+    const limitMs = dialLimitMs(this.#failures)
+    this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
+    this.#dialNumber += 1
+    const dial = this.#dialNumber
+    const { token } = this.#identity
+    if (!token) {
+      this.#open(undefined)
+      return
+    }
+    // Asks for a new token at each dial, since tokens are short-lived.
+    Promise.resolve()
+      .then(token)
+      .then(
+        (value) => {
+          if (dial === this.#dialNumber && this.#state === 'dialing') this.#open(value)
+        },
+        (error: unknown) => {
+          if (dial === this.#dialNumber && this.#state === 'dialing') this.#fail(`no token: ${String(error)}`)
+        },
+      )
+  }
+
+  #open(token: string | undefined): void {
+    let socket: WebSocketLike
+    try {
+      // Throws if the page may not use this URL (mixed content, CSP).
+      socket = this.#platform.createSocket(this.url)
+    } catch (error) {
+      this.#fail(String(error))
+      return
+    }
+    this.#socket = socket
+    socket.binaryType = 'arraybuffer'
+    socket.onalive = () => {
+      if (socket === this.#socket && this.up) this.#expectSilence()
+    }
+    socket.addEventListener('open', () => {
+      if (socket === this.#socket) this.#enter(token)
+    })
+    socket.addEventListener('message', ({ data }) => {
+      if (socket === this.#socket) this.#onFrame(data)
+    })
+    socket.addEventListener('close', ({ code, reason }) => {
+      if (socket === this.#socket) this.#fail(`closed with ${code}${reason ? ` (${reason})` : ''}`)
+    })
+    // In a browser the event has no details, and `close` follows. Without a listener the ws package
+    // would throw.
+    socket.addEventListener('error', () => {})
+  }
+
+  #enter(token: string | undefined): void {
+    const { room, peerId, browserId, incarnation } = this.#identity
+    this.#outbox.reset()
+    this.#askedAt = this.#platform.now()
+    this.#send({
+      type: 'enter',
+      version: signalingVersion,
+      room,
+      peerId,
+      browserId,
+      ...(incarnation === undefined ? {} : { incarnation }),
+      ...(this.#serverId === undefined ? {} : { lastServerId: this.#serverId }),
+      ...(token === undefined ? {} : { token }),
+      knowsForgotten: true,
+      knowsIce: true,
+      ...(this.#relay && { relays: true }),
+    })
+  }
+
+  #onFrame(data: unknown): void {
+    if (this.up && this.#relay && data instanceof ArrayBuffer) {
+      this.#expectSilence()
+      this.#relay.receive(data)
+      return
+    }
+    const parsed: Parsed<ServerMessage> =
+      typeof data === 'string'
+        ? parseServerMessage(data)
+        : { ok: false, code: 'malformed', reason: 'expected a text frame' }
+    if (!parsed.ok) {
+      this.#fail(`sent a malformed frame: ${parsed.reason}`)
+      return
+    }
+    const { message } = parsed
+    // Any frame proves that the server is alive.
+    if (this.#state === 'up') this.#expectSilence()
+    if (message.type === 'error') this.#onError(message.code, message.message, message.max)
+    else if (message.type === 'entered') this.#onEntered(message)
+    else if (this.#state === 'up') this.#onMessage(message)
+    else this.#fail(`sent ${message.type} before entered`)
+  }
+
+  #onEntered(message: Extract<ServerMessage, { type: 'entered' }>): void {
+    if (this.#state !== 'dialing') {
+      this.#fail('sent entered twice')
+      return
+    }
+    this.#state = 'up'
+    this.#upSince = this.#platform.now()
+    this.#rttMs = this.#upSince - this.#askedAt
+    this.#ice = message.ice
+    this.#serverId = message.serverId
+    this.#heldId = message.roomId
+    this.#tellsForgotten = message.tellsForgotten === true
+    for (const { peerId, browserId } of message.peers) {
+      if (peerId !== this.#identity.peerId) this.#peers.set(peerId, browserId)
+    }
+    this.#expectSilence()
+    this.#relay?.entered(message.peers)
+    this.#listener.up(this)
+  }
+
+  #onMessage(message: Exclude<ServerMessage, { type: 'error' | 'entered' }>): void {
+    switch (message.type) {
+      case 'registered':
+        this.#endWait()
+        this.#objection = undefined
+        this.#heldId = message.roomId
+        this.#listener.registration()
+        break
+      case 'forgotten':
+        this.#heldId = null
+        this.#listener.registration()
+        break
+      case 'wait':
+        this.#objection = message.message
+        this.#cancelWait = this.#platform.setTimer(() => {
+          this.#endWait()
+          this.#listener.registration()
+        }, message.ms)
+        break
+      case 'peer-entered': {
+        const { peerId, browserId } = message
+        if (peerId === this.#identity.peerId) break
+        const isNew = !this.#peers.has(peerId)
+        this.#peers.set(peerId, browserId)
+        this.#relay?.entered([message])
+        this.#listener.peerEntered(this, { peerId, browserId }, isNew)
+        break
+      }
+      case 'peer-left':
+        this.#relay?.left([message.peerId])
+        if (this.#peers.delete(message.peerId)) this.#listener.peerLeft(this, message.peerId)
+        break
+      case 'signal':
+        this.#listener.signal(message.from, message.data)
+        break
+      case 'slowed':
+        this.#listener.overQuota(message.message, message.max)
+        break
+      case 'ice':
+        this.#ice = message.ice
+        break
+      case 'pong':
+        this.#rttMs = this.#platform.now() - this.#askedAt
+    }
+  }
+
+  #onError(code: string, text: string, max = 0): void {
+    this.#lastFailure = `${code}: ${text}`
+    if (code === refused.unauthorized) {
+      this.#listener.down(this.#drop('stopped'))
+      return
+    }
+    if (code === refused.quota) this.#relay?.pause()
+    this.#fail(this.#lastFailure, code)
+    if (code === refused.quota) this.#listener.overQuota(text, max)
+  }
+
+  #expectSilence(): void {
+    this.#pongDueAt = null
+    if (this.#relay?.isInUse) this.#arm(relaySilenceMs, () => this.probe())
+    else this.#arm(pingMs, () => this.#ping(pongMs))
+  }
+
+  #ping(withinMs: number): void {
+    const now = this.#platform.now()
+    if (this.#pongDueAt !== null && this.#pongDueAt <= now + withinMs) return
+    this.#pongDueAt = now + withinMs
+    this.#askedAt = now
+    this.#arm(withinMs, () => this.#fail(`did not answer a ping within ${Math.round(withinMs)} ms`))
+    // Bypasses the outbox: behind the frames that wait there, a ping would be late and the server
+    // would seem dead.
+    this.#write(JSON.stringify({ type: 'ping' } satisfies ClientMessage))
+  }
+
+  /** Gives up the socket, waits and dials again. `refusal` is the code that the server gave. */
+  #fail(reason: string, refusal: string | null = null): void {
+    if (this.up && this.#platform.now() - this.#upSince >= stableMs) this.#failures = 0
+    this.#lastFailure = reason
+    this.#lastRefusal = refusal
+    const lostPeers = this.#drop('waiting')
+    const jitteredMs = backOffMs(this.#failures, this.#platform.random())
+    this.#failures += 1
+    // Another connection of this same peer exists. Coming back fast would only replace that one
+    // again, and so on.
+    this.#arm(refusal === refused.replaced ? replacedMs : jitteredMs, () => this.#dial())
+    this.#listener.down(lostPeers)
+  }
+
+  /** Returns the peers that this channel saw, or null if it was not up. */
+  #drop(state: State): string[] | null {
+    const lostPeers = this.up ? [...this.#peers.keys()] : null
+    const socket = this.#socket
+    this.#state = state
+    this.#socket = null
+    this.#cancelTimer()
+    this.#endWait()
+    this.#outbox.reset()
+    this.#peers.clear()
+    this.#heldId = null
+    // A server takes a normal close for a goodbye, and soon forgets the room's id (N1).
+    socket?.close(state === 'stopped' ? closeCodes.normal : closeCodes.lost)
+    if (lostPeers) this.#relay?.left(lostPeers)
+    return lostPeers
+  }
+
+  #endWait(): void {
+    this.#cancelWait()
+    this.#asked = null
+  }
+
+  #arm(ms: number, run: () => void): void {
+    this.#cancelTimer()
+    this.#cancelTimer = this.#platform.setTimer(run, ms)
+  }
+
+  #send(message: ClientMessage): boolean {
+    return this.#outbox.push(JSON.stringify(message))
+  }
+
+  #write(frame: string | Uint8Array<ArrayBuffer>): void {
+    try {
+      this.#socket?.send(frame)
+    } catch {
+      // The socket is no longer open. Its close event follows, or has arrived.
+    }
+  }
+}

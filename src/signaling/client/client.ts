@@ -1,0 +1,413 @@
+/**
+ * A page's side of signaling: one channel for each configured server, used as one. It carries
+ * opaque strings between peers, and the founding of a room (N1). It does not know WebRTC or what a
+ * room is. Importing this file reads no global, so it works in server-side rendering.
+ */
+import type { Failure } from '../../shared/failure.js'
+import type { RoutedPacket } from '../packet.js'
+import { dataBytesMax, type Ice, isSignalData, type SignalingPeer } from '../protocol.js'
+import { Channel, type ChannelListener } from './channel.js'
+import type { RelayListener } from './channel-relay.js'
+import { decide, leading } from './majority.js'
+import { type ChannelPlatform, createPlatform } from './platform.js'
+
+export type { SignalingPeer } from '../protocol.js'
+export type { RelayListener } from './channel-relay.js'
+export type { WebSocketLike } from './platform.js'
+
+/**
+ * Parts of the platform that are missing are the page's own, looked up when the client is created.
+ */
+export interface SignalingClientOptions extends Partial<ChannelPlatform> {
+  /** From `parseSignalingUrls`; at least one. */
+  urls: readonly string[]
+  room: string
+  peerId: string
+  browserId: string
+  /** The peer's life (F2). A lower one replaces a higher one only if it goes on dialing. */
+  incarnation?: number
+  /** Called at each dial. */
+  token?: () => string | Promise<string>
+  /** Without it, the servers relay nothing to or from this peer. */
+  relay?: RelayListener
+  /** Called in order, never after `close()`. It may call any method. */
+  onEvent: (event: SignalingEvent) => void
+}
+
+export type SignalingEvent =
+  /**
+   * The first server is reached, also after `down`. `peers` is the whole list, `roomId` the id that
+   * a majority holds.
+   */
+  | { type: 'up'; peers: SignalingPeer[]; roomId: string | null }
+  /**
+   * No server is reached. Links between peers continue. The client does not know which peers are
+   * there until the next `up`.
+   */
+  | { type: 'down' }
+  /** Sent again for a known peer that has come back on a new connection. */
+  | { type: 'peer-entered'; peerId: string; browserId: string }
+  /** None of the reached servers sees this peer any more. Its links may still work. */
+  | { type: 'peer-left'; peerId: string }
+  | { type: 'signal'; from: string; data: string }
+  /**
+   * The servers no longer hold the id that was given to `expect`: no peer that had the room has
+   * come back in time.
+   */
+  | { type: 'forgotten' }
+  /**
+   * `signaling`: no server was reached at first, and the client goes on trying. `room-auth`: every
+   * server refused this peer, and the client has given up. `limit-exceeded`: a signal was too large,
+   * or the relay is above a server's quota.
+   */
+  | { type: 'failed'; failure: Failure }
+
+/**
+ * The first attempt has failed after this many dials of every server, or after this long: two dials
+ * of a server that does not answer.
+ */
+export const firstDials = 4
+export const firstDialsMs = 15_000
+
+/** The error that `register` rejects with. */
+export class SignalingFailure extends Error {
+  override readonly name = 'SignalingFailure'
+  readonly failure: Failure
+
+  constructor(failure: Failure) {
+    super(failure.message)
+    this.failure = failure
+  }
+}
+
+/**
+ * How often a peer that expects a room's id asks servers of the first release whether they still
+ * hold it, ms. These keep an id for 60 s after the last peer that had the room, and do not say when
+ * they forget it.
+ */
+export const askAgainMs = 61_000
+
+const closedMessage = 'the signaling client is closed'
+
+interface Registration {
+  roomId: string
+  existing: boolean
+  /** Null once it has been answered. */
+  waiting: { promise: Promise<string>; resolve(winner: string): void; reject(error: SignalingFailure): void } | null
+}
+
+export class SignalingClient {
+  readonly #platform: ChannelPlatform
+  readonly #channels: readonly Channel[]
+  readonly #onEvent: (event: SignalingEvent) => void
+  #state: 'idle' | 'open' | 'closed' = 'idle'
+  /** Whether the last event was `up` rather than `down`. */
+  #isUp = false
+  /**
+   * Whether a `signaling` failure may still be reported: not after the first success, and once for
+   * each `join`.
+   */
+  #triesFirst = true
+  #cancelFirstTimer = () => {}
+  #registration: Registration | null = null
+  /** The id of the room that this peer waits for, without having the room itself. */
+  #expected: string | null = null
+  #cancelAskAgain = () => {}
+
+  constructor(options: SignalingClientOptions) {
+    if (options.urls.length === 0) throw new TypeError('urls: expected at least one signaling URL')
+    this.#onEvent = options.onEvent
+    this.#platform = createPlatform(options)
+    const listener: ChannelListener = {
+      up: (channel) => this.#onUp(channel),
+      down: (lostPeers) => this.#onDown(lostPeers),
+      registration: () => {
+        this.#pursueRegistration()
+        this.#lookForExpected()
+      },
+      peerEntered: (channel, peer, isNew) => {
+        // Several servers may report the same new peer. The event is sent once.
+        if (isNew && this.#isSeen(peer.peerId, channel)) return
+        this.#emit({ type: 'peer-entered', ...peer })
+      },
+      peerLeft: (channel, peerId) => {
+        if (!this.#isSeen(peerId, channel)) this.#emit({ type: 'peer-left', peerId })
+      },
+      signal: (from, data) => this.#emit({ type: 'signal', from, data }),
+      overQuota: (message, max) => this.#exceeded(message, { limit: 'relayBytes', value: max }),
+    }
+    const settings = { identity: options, platform: this.#platform, listener }
+    this.#channels = options.urls.map((url) => new Channel(url, settings))
+  }
+
+  /** Idempotent. A closed client stays closed. */
+  connect(): void {
+    if (this.#state !== 'idle') return
+    this.#state = 'open'
+    this.#startFirst()
+    for (const channel of this.#channels) channel.connect()
+  }
+
+  /**
+   * For a page that joins again with this peer. While no server is reached, dials at once, and may
+   * report a failure again.
+   */
+  beginAgain(): void {
+    if (this.#state !== 'open' || this.#isUp) return
+    this.#startFirst()
+    for (const channel of this.#channels) channel.beginAgain()
+  }
+
+  /**
+   * For `online`, `visibilitychange` to visible, and `pageshow`: dials now, and pings open sockets.
+   */
+  kick(): void {
+    if (this.#state !== 'open') return
+    for (const channel of this.#channels) channel.kick()
+  }
+
+  /**
+   * For a page that suspects a change of its network. Like `kick`, but a socket that is silent for
+   * three round trips, and at least a second, is given up and dialed again.
+   */
+  probe(): void {
+    if (this.#state !== 'open') return
+    for (const channel of this.#channels) channel.probe()
+  }
+
+  /** The STUN and TURN servers that the signaling servers named last. */
+  get iceServers(): Ice['servers'] {
+    return this.#channels.flatMap((channel) => channel.iceServers)
+  }
+
+  /** Why a server does not let this peer found the room, if one has said so. */
+  get objection(): string | undefined {
+    return this.#channels.find(({ objection }) => objection)?.objection
+  }
+
+  /** The routes to each peer that a server relays to. */
+  get routes(): ReadonlyMap<string, readonly string[]> {
+    const routes = new Map<string, string[]>()
+    for (const channel of this.#channels) {
+      for (const peerId of channel.peers.keys()) {
+        const route = channel.routeTo(peerId)
+        if (route) routes.set(peerId, [...(routes.get(peerId) ?? []), route])
+      }
+    }
+    return routes
+  }
+
+  /** Sends a packet at once. It is dropped if its route is gone. */
+  relay(packet: RoutedPacket): void {
+    for (const channel of this.#channels) channel.relay(packet)
+  }
+
+  /** Whether any server is reached. */
+  get up(): boolean {
+    return this.#isUp
+  }
+
+  /**
+   * Registers the id of a room (N1) that this peer has founded (`existing: false`), or that was
+   * founded before and that this peer has. Resolves with the id that a majority of the configured
+   * servers holds, which may be another founder's. There is no time-out.
+   * Rejects with SignalingFailure when the client is closed, when so many servers refused this peer
+   * that no majority is left, or when it is called again for another room id.
+   * If a server forgets a room that this peer has, the client registers it there again, as
+   * existing. It does not do so for a room whose founding this peer has lost.
+   */
+  register(roomId: string, existing: boolean): Promise<string> {
+    if (this.#state === 'closed') return Promise.reject(refusedCall(closedMessage))
+    const before = this.#registration
+    if (before?.waiting && before.roomId === roomId) {
+      before.existing ||= existing
+      const { promise } = before.waiting
+      this.#pursueRegistration()
+      return promise
+    }
+    before?.waiting?.reject(refusedCall(`register(${before.roomId}) was superseded by register(${roomId})`))
+    let resolve: (winner: string) => void = () => {}
+    let reject: (error: SignalingFailure) => void = () => {}
+    const promise = new Promise<string>((onWinner, onFailure) => {
+      resolve = onWinner
+      reject = onFailure
+    })
+    this.#registration = { roomId, existing, waiting: { promise, resolve, reject } }
+    this.#pursueRegistration()
+    return promise
+  }
+
+  /**
+   * This peer was given the id of a room and waits for a peer that has that room (N1). Emits
+   * `forgotten` once when a majority of the servers is reached and no longer holds the id. Null
+   * ends the wait.
+   */
+  expect(roomId: string | null): void {
+    this.#expected = roomId
+    this.#cancelAskAgain()
+    if (roomId === null || this.#state !== 'open') return
+    this.#cancelAskAgain = this.#platform.setTimer(() => {
+      this.expect(roomId)
+      for (const channel of this.#channels) channel.lookAgain()
+    }, askAgainMs)
+    this.#lookForExpected()
+  }
+
+  /**
+   * Sends opaque text to a peer of the room, through any server that sees it. False if no server
+   * does, or if too much is waiting already. True does not guarantee delivery. More than
+   * `dataBytesMax` bytes of UTF-8 give false and a `failed` event.
+   */
+  signal(to: string, data: string): boolean {
+    if (!isSignalData(data)) {
+      const message = `expected a signal of at most ${dataBytesMax} bytes for peer ${to}, got ${data.length} or more`
+      this.#exceeded(message, { limit: 'signalBytes', value: dataBytesMax })
+      return false
+    }
+    return this.#channels.some((channel) => channel.peers.has(to) && channel.signal(to, data))
+  }
+
+  /**
+   * Leaves the room and ends everything. No event follows. Idempotent, and suitable for `pagehide`.
+   */
+  close(): void {
+    if (this.#state === 'closed') return
+    this.#state = 'closed'
+    this.#isUp = false
+    this.#cancelFirstTimer()
+    this.#cancelAskAgain()
+    for (const channel of this.#channels) channel.close()
+    this.#rejectRegistration({ code: 'signaling', message: closedMessage })
+    this.#registration = null
+  }
+
+  #onUp(channel: Channel): void {
+    this.#triesFirst = false
+    this.#cancelFirstTimer()
+    if (this.#isUp) {
+      for (const [peerId, browserId] of channel.peers) {
+        if (!this.#isSeen(peerId, channel)) this.#emit({ type: 'peer-entered', peerId, browserId })
+      }
+    } else {
+      this.#isUp = true
+      const peers = [...channel.peers].map(([peerId, browserId]) => ({ peerId, browserId }))
+      this.#emit({ type: 'up', peers, roomId: decide(this.#heldIds()) })
+    }
+    this.#pursueRegistration()
+    this.#lookForExpected()
+  }
+
+  #onDown(lostPeers: readonly string[] | null): void {
+    if (lostPeers && this.#channels.some(({ up }) => up)) {
+      for (const peerId of lostPeers) {
+        if (!this.#isSeen(peerId)) this.#emit({ type: 'peer-left', peerId })
+      }
+    } else if (lostPeers) {
+      this.#isUp = false
+      this.#emit({ type: 'down' })
+    }
+    const stopped = this.#channels.filter((channel) => channel.stopped).length
+    if (stopped >= this.#channels.length / 2) this.#rejectRegistration(this.#authFailure())
+    if (stopped === this.#channels.length) {
+      this.#triesFirst = false
+      this.#cancelFirstTimer()
+      this.#emit({ type: 'failed', failure: this.#authFailure() })
+    } else if (this.#channels.every((channel) => channel.stopped || channel.failures >= firstDials)) {
+      this.#failFirst()
+    }
+    this.#pursueRegistration()
+  }
+
+  #startFirst(): void {
+    this.#cancelFirstTimer()
+    this.#triesFirst = true
+    this.#cancelFirstTimer = this.#platform.setTimer(() => this.#failFirst(), firstDialsMs)
+  }
+
+  /**
+   * Reports that no server was reached at first, so that `join` need not wait any longer. The
+   * channels go on trying.
+   */
+  #failFirst(): void {
+    if (!this.#triesFirst) return
+    this.#triesFirst = false
+    this.#cancelFirstTimer()
+    this.#emit({ type: 'failed', failure: this.#failure('signaling', 'expected a signaling server to answer') })
+  }
+
+  /**
+   * Takes the founding one step further. A new id goes to one server first, and that server's
+   * answer to the others. Founders that race then register the same id everywhere. If each
+   * registered its own, there might be no majority.
+   */
+  #pursueRegistration(): void {
+    const registration = this.#registration
+    if (!registration) return
+    const winner = decide(this.#heldIds())
+    if (winner !== null && registration.waiting) {
+      const { waiting } = registration
+      registration.waiting = null
+      // This peer has lost its founding, and does not have the other founder's room yet.
+      if (!registration.existing && winner !== registration.roomId) this.#registration = null
+      registration.existing = true
+      waiting.resolve(winner)
+    }
+    if (this.#registration !== registration) return
+    const { existing } = registration
+    const candidate = existing ? registration.roomId : (leading(this.#heldIds()) ?? registration.roomId)
+    const isFirstStep = !existing && leading(this.#heldIds()) === null
+    if (isFirstStep && this.#channels.some((channel) => channel.registering)) return
+    const ready = this.#channels.filter((channel) => channel.canRegister(existing))
+    for (const channel of isFirstStep ? ready.slice(0, 1) : ready) channel.register(candidate, existing)
+  }
+
+  #lookForExpected(): void {
+    const expected = this.#expected
+    if (expected === null) return
+    const without = this.#channels.filter(({ up, heldId }) => up && heldId !== expected)
+    if (without.length <= this.#channels.length / 2) return
+    this.expect(null)
+    this.#emit({ type: 'forgotten' })
+  }
+
+  #rejectRegistration(failure: Failure): void {
+    const waiting = this.#registration?.waiting
+    if (!waiting) return
+    this.#registration = null
+    waiting.reject(new SignalingFailure(failure))
+  }
+
+  #heldIds(): (string | null)[] {
+    return this.#channels.map((channel) => channel.heldId)
+  }
+
+  #isSeen(peerId: string, except?: Channel): boolean {
+    return this.#channels.some((channel) => channel !== except && channel.peers.has(peerId))
+  }
+
+  #exceeded(message: string, details: { limit: string; value: number }): void {
+    this.#emit({ type: 'failed', failure: { code: 'limit-exceeded', message, details } })
+  }
+
+  #authFailure(): Failure {
+    return this.#failure('room-auth', 'expected the signaling server to let this peer in')
+  }
+
+  #failure(code: 'signaling' | 'room-auth', expected: string): Failure {
+    const servers = this.#channels.map(({ url, lastFailure, lastRefusal }) => ({
+      url,
+      reason: lastFailure,
+      refusal: lastRefusal,
+    }))
+    const got = servers.map(({ url, reason }) => `${url} ${reason}`).join('; ')
+    return { code, message: `${expected}, got: ${got}`, details: { servers } }
+  }
+
+  #emit(event: SignalingEvent): void {
+    if (this.#state === 'open') this.#onEvent(event)
+  }
+}
+
+function refusedCall(message: string): SignalingFailure {
+  return new SignalingFailure({ code: 'signaling', message })
+}

@@ -1,0 +1,267 @@
+/**
+ * The rules of `rooms.ts` as a Lua script. Redis runs each call whole and alone, so all processes see one order of
+ * events. `backend.test.ts` holds both versions of the rules to the same results.
+ *
+ * The script answers through the channels of the processes, also to its caller. So an answer cannot overtake an event.
+ * Texts of clients arrive as JSON and are never decoded: Redis's decoder throws for a lone surrogate.
+ */
+import { waitMsMax } from '../protocol.js'
+import { bringMs, earlierLifeWaitsMs, restartFactor } from '../rooms/rooms.js'
+
+/** A text of a client, as JSON. */
+export type Encoded = string
+
+/** A member as Redis has it. */
+export interface Seat {
+  /** The id of its process, a space, and a number. */
+  readonly id: string
+  readonly process: string
+  readonly peerId: Encoded
+  /** A `SignalingPeer`. */
+  readonly peer: Encoded
+  /** As text, since Redis's encoder keeps only 14 digits of a number. */
+  readonly incarnation: string | undefined
+}
+
+export type ScriptCall =
+  /** Returns the `serverId`. The given one is taken if a new life begins. `previous`: this process's id before. */
+  | { call: 'open'; runId: string; serverId: string; previous: string | undefined }
+  /** Returns a `Renewal`. */
+  | { call: 'renew' }
+  | { call: 'close' }
+  | { call: 'enter'; room: Encoded; seat: Seat; fromOtherLife: boolean }
+  | { call: 'register'; room: Encoded; id: string; roomId: Encoded; existing: boolean }
+  | { call: 'leave'; room: Encoded; id: string; isGoodbye: boolean }
+  /** Forgets the room's id if its time is over. */
+  | { call: 'look'; room: Encoded }
+
+/** Each is 1 or 0: whether more has expired than one call removes, and whether Redis is above its `maxmemory`. */
+export type Renewal = readonly [hasMore: number, isFull: number]
+
+/** `forgetInMs`: when the room's id is to be forgotten. Absent while the room has a holder, or no id. */
+export type RoomEvent = { room: Encoded; forgetInMs?: number } & (
+  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded }
+  | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' }
+  | { type: 'registered'; id: string; roomId: Encoded; isNew: boolean }
+  | { type: 'wait'; id: string; ms: number }
+  | { type: 'left'; seat: Seat }
+  | { type: 'forgotten' }
+  | { type: 'looked' }
+)
+
+/** The script's keys, after the prefix, in the order of `KEYS`. */
+export const keyNames = ['life', 'rooms', 'vacant', 'processes', 'ended', 'seats'] as const
+/** What the script publishes to a process that has renewed its members. */
+export const renewedNote = 'renewed'
+/** The start of the error for a process whose members have expired, or were flushed. */
+export const expiredReply = 'EXPIRED'
+/** The most members, and rooms, that one call removes: a few ms of Redis's time. */
+const batchMax = 200
+
+/**
+ * `ARGV`: the call, the settings (both JSON), the id of the calling process, and in tests the time.
+ *
+ * It has no `#!lua` line. With that line a Redis above its `maxmemory` refuses the whole script, and with the flag
+ * `allow-oom` the script would not learn of the limit.
+ */
+export const script = `
+local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart
+local rooms = KEYS[2]     -- hash: name -> JSON of { seats, roomId, forgetAt, settledAt }
+local vacant = KEYS[3]    -- sorted set: rooms with an id and without members, by forgetAt
+local processes = KEYS[4] -- sorted set: living processes, by the time at which they expire
+local ended = KEYS[5]     -- sorted set: processes whose seats are still to be removed, by the time of their end
+local seats = KEYS[6]     -- sorted set, by text: "SEAT_ID ROOM"
+local request, settings, caller = cjson.decode(ARGV[1]), cjson.decode(ARGV[2]), ARGV[3]
+local clock = redis.call('TIME')
+local now = tonumber(ARGV[4]) or clock[1] * 1000 + math.floor(clock[2] / 1000)
+
+-- Neither write changes anything. Above its maxmemory Redis refuses the first, since a ZADD may take memory. It always
+-- takes the second, and after one write it lets a script run to its end.
+local isFull = type(redis.pcall('ZADD', processes, 'XX', 0, '')) == 'table'
+redis.call('ZREM', processes, '')
+
+local function publish(process, room, event)
+  event.room = room.name
+  event.forgetInMs = room.forgetAt and room.forgetAt - now
+  redis.call('PUBLISH', settings.channel .. process, cjson.encode(event))
+end
+
+-- Publishes once to each process that has a member in the room, except to the process 'skipped'.
+local function broadcast(room, event, skipped)
+  local told = { [skipped or ''] = true }
+  for _, seat in ipairs(room.seats) do
+    if not told[seat.process] then publish(seat.process, room, event) end
+    told[seat.process] = true
+  end
+end
+
+local function save(room)
+  if #room.seats == 0 and room.roomId then redis.call('ZADD', vacant, room.forgetAt, room.name)
+  else redis.call('ZREM', vacant, room.name) end
+  if #room.seats == 0 and not room.roomId then redis.call('HDEL', rooms, room.name)
+  else redis.call('HSET', rooms, room.name, cjson.encode(room)) end
+end
+
+-- The room, which is empty if it did not exist. Forgets its id if the time is over.
+local function load(name)
+  local text = redis.call('HGET', rooms, name)
+  local room = text and cjson.decode(text) or { name = name, seats = {} }
+  if room.forgetAt and now >= room.forgetAt then
+    room.roomId, room.forgetAt = nil, nil
+    save(room)
+    broadcast(room, { type = 'forgotten' })
+  end
+  return room
+end
+
+local function find(room, field, value)
+  for index, seat in ipairs(room.seats) do
+    if seat[field] == value then return seat, index end
+  end
+end
+
+local function release(room, seat, forgetAt)
+  local wasHolder = seat.holds
+  seat.holds = nil
+  if wasHolder and not find(room, 'holds', true) then room.forgetAt = forgetAt end
+  redis.call('ZREM', seats, seat.id .. ' ' .. room.name)
+end
+
+local function leave(name, id, forgetAt)
+  local room = load(name)
+  local seat, index = find(room, 'id', id)
+  if not seat then return end
+  table.remove(room.seats, index)
+  release(room, seat, forgetAt)
+  save(room)
+  broadcast(room, { type = 'left', seat = seat })
+end
+
+local function drop(name)
+  redis.call('HDEL', rooms, name)
+  redis.call('ZREM', vacant, name)
+end
+
+local function makeSpace()
+  if redis.call('HLEN', rooms) < settings.rooms then return true end
+  local name = redis.call('ZRANGE', vacant, 0, 0)[1]
+  if name then drop(name) end
+  return name ~= nil
+end
+
+local function keepsOut(room, present, seat)
+  if not (seat.incarnation and present.incarnation) then return false end
+  if tonumber(seat.incarnation) >= tonumber(present.incarnation) then return false end
+  present.contestedAt = present.contestedAt or now
+  save(room)
+  return now - present.contestedAt < ${earlierLifeWaitsMs}
+end
+
+-- A process ends no later than its expiry. So the ids in an old snapshot of Redis are forgotten at once.
+local function finish(process)
+  local expiresAt = redis.call('ZSCORE', processes, process)
+  if not expiresAt then return end
+  redis.call('ZREM', processes, process)
+  redis.call('ZADD', ended, math.min(now, tonumber(expiresAt)), process)
+end
+
+local function finishUpTo(time)
+  for _, process in ipairs(redis.call('ZRANGE', processes, '-inf', time, 'BYSCORE')) do finish(process) end
+end
+
+local calls = {}
+
+function calls.open()
+  if request.previous then finish(request.previous) end
+  finishUpTo(now)
+  -- Without a living process no member was connected, so ids may have been forgotten although their rooms go on (N1).
+  if redis.call('HGET', life, 'runId') ~= request.runId or redis.call('ZCARD', processes) == 0 then
+    finishUpTo('+inf')
+    redis.call('HSET', life, 'runId', request.runId, 'serverId', request.serverId, 'startedAt', now, 'isRestart', 0)
+    redis.call('PUBLISH', settings.livesChannel, '')
+  end
+  redis.call('ZADD', processes, now + settings.expiryMs, caller)
+  return redis.call('HGET', life, 'serverId')
+end
+
+function calls.renew()
+  redis.call('ZADD', processes, now + settings.expiryMs, caller)
+  redis.call('PUBLISH', settings.channel .. caller, '${renewedNote}')
+  finishUpTo(now)
+  local process, endedAt = unpack(redis.call('ZRANGE', ended, 0, 0, 'WITHSCORES'))
+  if process then
+    local entries = redis.call('ZRANGE', seats, '[' .. process .. ' ', '(' .. process .. '!', 'BYLEX', 'LIMIT', 0, ${batchMax})
+    for _, entry in ipairs(entries) do
+      local id, name = string.match(entry, '^(%S+ %S+) (.*)$')
+      leave(name, id, endedAt + settings.roomIdleMs)
+      redis.call('ZREM', seats, entry)
+    end
+    if #entries < ${batchMax} then redis.call('ZREM', ended, process) end
+    return { 1, isFull and 1 or 0 }
+  end
+  local names = redis.call('ZRANGE', vacant, '-inf', now, 'BYSCORE', 'LIMIT', 0, ${batchMax})
+  for _, name in ipairs(names) do drop(name) end
+  return { #names == ${batchMax} and 1 or 0, isFull and 1 or 0 }
+end
+
+function calls.close()
+  finish(caller)
+end
+
+function calls.enter()
+  local room, seat = load(request.room), request.seat
+  local replaced, index = find(room, 'peerId', seat.peerId)
+  local reason
+  if replaced then reason = keepsOut(room, replaced, seat) and 'replaced'
+  elseif #room.seats >= settings.peersPerRoom then reason = 'room-full'
+  elseif #room.seats == 0 and not room.roomId then
+    reason = isFull and 'out-of-memory' or not makeSpace() and 'server-full'
+  end
+  if reason then return publish(caller, room, { type = 'refused', id = seat.id, reason = reason }) end
+  if request.fromOtherLife then
+    redis.call('HSET', life, 'isRestart', 1)
+    room.settledAt = now + math.min(${bringMs}, settings.settleMs)
+  end
+  if replaced then release(room, replaced, now + settings.roomIdleMs) end
+  -- Before the replaced seat is overwritten, so that its process is told.
+  broadcast(room, { type = 'entered', seat = seat }, caller)
+  room.seats[index or #room.seats + 1] = seat
+  redis.call('ZADD', seats, 0, seat.id .. ' ' .. room.name)
+  save(room)
+  publish(caller, room, { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId })
+end
+
+function calls.register()
+  local room = load(request.room)
+  local seat = find(room, 'id', request.id)
+  if not seat then return end
+  local isNew = not room.roomId
+  if isNew and not request.existing then
+    local startedAt, isRestart = unpack(redis.call('HMGET', life, 'startedAt', 'isRestart'))
+    local settledAt = startedAt + settings.settleMs * (isRestart == '1' and ${restartFactor} or 1)
+    local ms = math.min(${waitMsMax}, math.ceil(math.max(settledAt, room.settledAt or 0) - now))
+    if ms > 0 then return publish(caller, room, { type = 'wait', id = seat.id, ms = ms }) end
+  end
+  room.roomId = room.roomId or request.roomId
+  if room.roomId == request.roomId then
+    seat.holds, room.forgetAt = true, nil
+    save(room)
+  end
+  local event = { type = 'registered', id = seat.id, roomId = room.roomId, isNew = isNew }
+  if isNew then broadcast(room, event) else publish(caller, room, event) end
+end
+
+function calls.leave()
+  leave(request.room, request.id, now + (request.isGoodbye and settings.roomLeftMs or settings.roomIdleMs))
+end
+
+function calls.look()
+  publish(caller, load(request.room), { type = 'looked' })
+end
+
+if request.call ~= 'open' then
+  local expiresAt = tonumber(redis.call('ZSCORE', processes, caller) or 0)
+  if expiresAt <= now or redis.call('EXISTS', life) == 0 then return redis.error_reply('${expiredReply} process') end
+end
+return calls[request.call]()
+`

@@ -1,0 +1,145 @@
+/** The rooms of a server that is one process. It answers within each call. `rooms.ts` has the rules. */
+import { randomUUID } from 'node:crypto'
+import type { Packet } from '../packet.js'
+import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
+import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
+import type { RoomIds } from './state-file.js'
+
+export interface MemoryBackendOptions {
+  readonly limits: RoomLimits
+  readonly settleMs: number
+  /** The ids of the rooms that the server knew before it restarted. */
+  readonly ids?: RoomIds
+  /** Called when `roomIds` may have changed. */
+  readonly onRoomIds?: () => void
+  /** The clock, ms. Default: `performance.now`. */
+  readonly now?: () => number
+}
+
+export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
+  readonly isAvailable = true
+  readonly isCongested = false
+  readonly #serverId = randomUUID()
+  readonly #now: () => number
+  readonly #onRoomIds: () => void
+  readonly #rooms: Rooms<M>
+  readonly #roomOf = new Map<M, Room<M>>()
+  /** For rooms whose peers wait for others that had the room: fires when the room's id is to be forgotten. */
+  readonly #forgetTimers = new Map<Room<M>, NodeJS.Timeout>()
+  #listener!: BackendListener<M>
+
+  constructor({ limits, settleMs, ids = [], onRoomIds = () => {}, now }: MemoryBackendOptions) {
+    this.#now = now ?? (() => performance.now())
+    this.#onRoomIds = onRoomIds
+    this.#rooms = new Rooms({ limits, settleMs, ids, now: this.#now() })
+  }
+
+  listen(listener: BackendListener<M>): void {
+    this.#listener = listener
+  }
+
+  enter(member: M, lastServerId: string | undefined): void {
+    const fromOtherLife = lastServerId !== undefined && lastServerId !== this.#serverId
+    const result = this.#rooms.enter(member.room, member, { now: this.#now(), fromOtherLife })
+    if (result.type === 'refused') {
+      this.#listener.refused(member, result.reason, result.message)
+      return
+    }
+    const { room, replaced } = result
+    this.#roomOf.set(member, room)
+    if (replaced) {
+      this.#roomOf.delete(replaced)
+      this.#listener.refused(replaced, 'replaced', replacedMessage)
+    }
+    const peers = [...room.members.values()].filter((other) => other !== member).map(peerOf)
+    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId })
+    this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
+    this.#forgetInTime(room)
+  }
+
+  register(member: M, request: { roomId: string; existing: boolean }): void {
+    const room = this.#roomOf.get(member)
+    if (!room) return
+    const now = this.#now()
+    const isNew = this.#rooms.isForgotten(room, now)
+    const result = this.#rooms.register(room, member, request, now)
+    this.#listener.tell(member, result)
+    if (!isNew || result.type === 'wait') return
+    this.#listener.founded()
+    this.#onRoomIds()
+    // Founders that were told to wait can go on now.
+    this.#tellOthers(room, member, result)
+  }
+
+  leave(member: M, isGoodbye: boolean): void {
+    const room = this.#roomOf.get(member)
+    if (!room) return
+    this.#roomOf.delete(member)
+    this.#rooms.leave(room, member, { now: this.#now(), isGoodbye })
+    this.#tellOthers(room, member, { type: 'peer-left', peerId: member.peerId })
+    this.#forgetInTime(room)
+  }
+
+  signal(member: M, to: string, data: string): boolean {
+    const target = this.#roomOf.get(member)?.members.get(to)
+    if (!target) return false
+    this.#listener.tell(target, { type: 'signal', from: member.peerId, data })
+    return true
+  }
+
+  relay(member: M, packet: Packet): boolean {
+    const target = this.#roomOf.get(member)?.members.get(packet.peerId)
+    if (!target?.relays) return false
+    this.#listener.deliver(target, { ...packet, peerId: member.peerId })
+    return true
+  }
+
+  roomOf(member: M): object | undefined {
+    return this.#roomOf.get(member)
+  }
+
+  /** The ids of all rooms that have one. */
+  roomIds(): RoomIds {
+    return this.#rooms.ids(this.#now())
+  }
+
+  count(): { rooms: number; peers: number } {
+    this.#rooms.sweep(this.#now())
+    return { rooms: this.#rooms.size, peers: this.#rooms.peers }
+  }
+
+  sweep(): void {
+    this.#rooms.sweep(this.#now())
+    this.#onRoomIds()
+  }
+
+  async close(): Promise<void> {
+    for (const timer of this.#forgetTimers.values()) clearTimeout(timer)
+    this.#forgetTimers.clear()
+  }
+
+  #tellOthers(room: Room<M>, member: M | null, message: RoomMessage): void {
+    // Iterates over a copy, since a send may find that a client reads too slowly, and remove it from the room.
+    for (const other of [...room.members.values()]) {
+      if (other !== member) this.#listener.tell(other, message)
+    }
+  }
+
+  /**
+   * Peers may be waiting for a peer that had the room. When the room's id is forgotten they are told, so that one of
+   * them founds the room anew.
+   */
+  #forgetInTime(room: Room<M>): void {
+    clearTimeout(this.#forgetTimers.get(room))
+    this.#forgetTimers.delete(room)
+    if (room.forgetAt === null || room.members.size === 0) return
+    const look = (): void => {
+      this.#forgetTimers.delete(room)
+      if (this.#rooms.isForgotten(room, this.#now())) this.#tellOthers(room, null, { type: 'forgotten' })
+      // A member is back, or the timer fired early: Node measures from the last time that its event loop read the clock.
+      else this.#forgetInTime(room)
+    }
+    // One ms more, since timers round down.
+    this.#forgetTimers.set(room, setTimeout(look, room.forgetAt - this.#now() + 1).unref())
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * The room ids on the disk, so that a restarted server knows its rooms. The file contains only
+ * names of rooms and their ids, never members, signals or tokens.
+ */
+import { randomUUID } from 'node:crypto'
+import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import * as v from 'valibot'
+import { idSchema, roomSchema } from '../protocol.js'
+
+export type RoomIds = readonly (readonly [name: string, roomId: string])[]
+
+/** The least time between two writes, ms. Many rooms founded at once then cause few writes. */
+const writeEveryMs = 200
+
+const fileSchema = v.object({ comitySignaling: v.literal(1), rooms: v.array(v.tuple([roomSchema, idSchema])) })
+
+export class StateFile {
+  readonly #path: string
+  readonly #read: () => RoomIds
+  #written: string | null = null
+  /** The latest write. Writes follow each other. */
+  #last: Promise<void> = Promise.resolve()
+  #timer: NodeJS.Timeout | null = null
+  /**
+   * Whether the next failure prints a warning: one warning for each series of failures. False until
+   * the file exists, since `create` rejects if it cannot be made.
+   */
+  #mayWarn = false
+
+  /** `read` returns the ids to write. */
+  constructor(path: string, read: () => RoomIds) {
+    this.#path = resolve(path)
+    this.#read = read
+  }
+
+  /**
+   * Creates the file. Rejects with Node's own error if that is impossible, so that the user learns
+   * it at the start and not when the first room is founded.
+   */
+  async create(): Promise<void> {
+    await mkdir(dirname(this.#path), { recursive: true })
+    await replaceFile(this.#path, format(this.#read()))
+    this.#mayWarn = true
+  }
+
+  /** Writes soon, unless nothing has changed since the last write. */
+  changed(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = null
+      void this.#save()
+    }, writeEveryMs).unref()
+  }
+
+  /** Writes for the last time. Never rejects. */
+  close(): Promise<void> {
+    if (this.#timer) clearTimeout(this.#timer)
+    return this.#save()
+  }
+
+  #save(): Promise<void> {
+    this.#last = this.#last.then(async () => {
+      const text = format(this.#read())
+      if (text === this.#written) return
+      try {
+        await replaceFile(this.#path, text)
+        this.#written = text
+        this.#mayWarn = true
+      } catch (error) {
+        // The server continues without the file. The next change tries again.
+        if (this.#mayWarn) process.emitWarning(`comity signaling: the state file could not be written: ${error}`)
+        this.#mayWarn = false
+      }
+    })
+    return this.#last
+  }
+}
+
+/**
+ * The ids in that file, or null if it does not exist or is empty. Rejects with a TypeError if it is
+ * a file of another kind, which must not be overwritten, and with Node's own error if it cannot be
+ * read.
+ */
+export async function readStateFile(path: string): Promise<RoomIds | null> {
+  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return ''
+    throw error
+  })
+  const ids = text === '' ? null : parse(text)
+  if (ids === undefined)
+    throw new TypeError(`stateFile: expected a file that a signaling server has written, got ${path}`)
+  return ids
+}
+
+function parse(text: string): RoomIds | undefined {
+  try {
+    const parsed = v.safeParse(fileSchema, JSON.parse(text))
+    return parsed.success ? parsed.output.rooms : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function format(rooms: RoomIds): string {
+  return `${JSON.stringify({ comitySignaling: 1, rooms })}\n`
+}
+
+/** Replaces the whole file or nothing, even if the machine stops meanwhile. */
+async function replaceFile(path: string, text: string): Promise<void> {
+  const temporary = `${path}.${randomUUID()}.tmp`
+  try {
+    // Only this user may read the names of rooms. 'x' follows no symlink.
+    const file = await open(temporary, 'wx', 0o600)
+    try {
+      await file.writeFile(text)
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+    await rename(temporary, path)
+  } catch (error) {
+    await rm(temporary, { force: true })
+    throw error
+  }
+}

@@ -1,0 +1,458 @@
+/**
+ * The signaling server: HTTP, the WebSocket handshake, and the listening socket. `service.ts`
+ * handles the messages. The server does not trust clients: each limit of `limits.ts` is enforced
+ * before the server stores anything.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { Server as HttpsServer } from 'node:https'
+import type { AddressInfo, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { isMainThread } from 'node:worker_threads'
+import { type WebSocket, WebSocketServer } from 'ws'
+import { addressKey } from '../address.js'
+import { settleMsDefault, waitMsMax } from '../protocol.js'
+import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions } from '../public.js'
+import { RedisBackend } from '../redis/redis-backend.js'
+import { MemoryBackend } from '../rooms/memory-backend.js'
+import { type RoomIds, readStateFile, StateFile } from '../rooms/state-file.js'
+import { StunServer } from '../stun/stun.js'
+import type { Member } from './connection.js'
+import { IceOffer } from './ice.js'
+import type { KeepOptions } from './keeping.js'
+import { completeLimits, type SignalingLimits } from './limits.js'
+import { allowOrigins, nameOrigin } from './origins.js'
+import { PendingSockets } from './pending-sockets.js'
+import { closeTimeoutMs, SignalingService } from './service.js'
+
+export const signalingPortDefault = 4444
+
+export interface SignalingServerOptions {
+  /** Default 4444; 0 takes any free port. */
+  port?: number
+  /** Default: all addresses of this machine. */
+  host?: string
+  /**
+   * Your own HTTP server, used instead of `port` and `host`. `close()` leaves it open, and it
+   * answers `/healthz` and `/metrics` and limits its silent sockets itself.
+   */
+  server?: Server | HttpsServer
+  /** The path for connections. Default: every path, or `/signal` on your own server. */
+  path?: string
+  /**
+   * Origins of the pages that may connect, such as `https://example.org`, `https://*.example.org`
+   * or `capacitor://localhost`. Default: all. Clients other than browsers send no origin and are let
+   * in. This list protects users from foreign pages; `authorize` protects the server.
+   */
+  origins?: readonly string[]
+  /** Called with the origin of each page that `origins` refuses. */
+  onRefusedOrigin?: (origin: string) => void
+  limits?: Partial<SignalingLimits>
+  /**
+   * Called for each client that wants to enter `room`. Only `true` lets it in. If the hook throws,
+   * the client tries again later. For a private room, `room` is its address. `requireToken` makes
+   * such a hook.
+   */
+  authorize?: Authorize
+  /**
+   * The file in which the server keeps the ids of its rooms, so that it knows them after a restart.
+   * Created if missing; its folder must be writable. Without it, members bring the ids back, and
+   * new rooms wait for `settleMs`.
+   */
+  stateFile?: string
+  /**
+   * Keeps the rooms in Redis or Valkey, so that several processes are one server. Needs the package
+   * `@redis/client`, and excludes `stateFile` and `keep`. Default: the rooms are in this process.
+   */
+  redis?: RedisOptions
+  /**
+   * How long a server without the state of an earlier run founds no new rooms after its start, ms
+   * (N1). Four times as long once a peer of an earlier run comes back. Default: 2,000, and 0 with
+   * port 0 and no Redis, since no such peer can know that port.
+   */
+  settleMs?: number
+  /**
+   * How many of your own proxies are in front of the server; `true` is one. The client's address is
+   * then taken from `X-Forwarded-For`: the entry that the outermost of them wrote. Default: none,
+   * and the header is ignored.
+   */
+  trustProxy?: boolean | number
+  /**
+   * Answers STUN binding requests, so that browsers in different networks connect directly. Pages
+   * send them to the host of their signaling URL. Default: no STUN.
+   */
+  stun?: StunOptions
+  /** More STUN and TURN servers, for pages that give no `iceServers` of their own. */
+  iceServers?: readonly IceServer[]
+  /**
+   * coturn's `static-auth-secret`. Each page that enters a room gets short-lived credentials for
+   * the TURN servers in `iceServers` that have none.
+   */
+  turnSecret?: string
+  /** False: passes on no frames between peers that cannot connect. Default: true, within `limits`. */
+  relay?: boolean
+  /**
+   * Stores every room that the server lets in, as a member of it, so that a page finds what was
+   * written while it was closed. Without `authorize`, every client can fill the directory.
+   */
+  keep?: KeepOptions
+}
+
+export interface SignalingServer {
+  /** A URL that can be opened from this machine, such as `ws://localhost:4444`. */
+  readonly url: string
+  /** The UDP port at which it answers STUN, or null. */
+  readonly stunPort: number | null
+  /**
+   * Ends all connections and frees the port, so that another server may listen on it at once.
+   * Idempotent.
+   */
+  close(): Promise<void>
+  metrics(): SignalingMetrics
+}
+
+/**
+ * A frame up to this many times the limit is refused with a reason. For a larger one, ws closes the
+ * connection with 1009.
+ */
+const payloadFactor = 2
+/** Sockets in addition to the WebSocket connections: for `/healthz`, `/metrics` and handshakes. */
+const httpSocketsMax = 256
+/** Pending sockets that one address may have however low its limit is, so that its pages hear why they are refused. */
+const pendingPerAddressMin = 16
+/** The metrics that are present numbers. All others count since the start. */
+const gauges: readonly string[] = [
+  'connections',
+  'rooms',
+  'peers',
+  'keptRooms',
+  'keptOpenRooms',
+  'keptDocuments',
+  'keptOpenDocuments',
+  'keptBytes',
+] satisfies (keyof SignalingMetrics)[]
+
+/**
+ * Starts a signaling server. Resolves when it listens. Rejects with Node's own error (`EADDRINUSE`,
+ * `EACCES`) if it cannot, with TypeError or RangeError for bad options, and with an error of the
+ * code `ERR_COMITY_REDIS` if it cannot use Redis.
+ */
+export async function createSignalingServer(options: SignalingServerOptions = {}): Promise<SignalingServer> {
+  const { stateFile } = options
+  if (options.redis !== undefined && stateFile !== undefined) {
+    throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
+  }
+  if (options.redis !== undefined && options.keep !== undefined) {
+    throw new TypeError(
+      'keep: expected no redis, since each process would keep the same rooms: run comity keep instead',
+    )
+  }
+  if (options.keep !== undefined && !isMainThread) {
+    const cause = 'a keeper in a worker thread has no WebRTC'
+    if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)
+    process.emitWarning(`comity signaling: ${cause}, so pages reach it only through the relay and within its quotas`)
+  }
+  const ids = stateFile === undefined ? null : await readStateFile(stateFile)
+  const server = new WebSocketSignalingServer(options, ids)
+  if (options.keep !== undefined) await server.keep(options.keep)
+  await server.listen(options.stun)
+  return server
+}
+
+class WebSocketSignalingServer implements SignalingServer {
+  readonly #http: Server | HttpsServer
+  readonly #attached: boolean
+  readonly #path: string | undefined
+  readonly #port: number
+  readonly #host: string | undefined
+  readonly #allowsOrigin: (origin: string) => boolean
+  readonly #onRefusedOrigin: (origin: string) => void
+  readonly #proxies: number
+  #hasWarnedOfProxy = false
+  readonly #limits: SignalingLimits
+  readonly #service: SignalingService
+  readonly #state: StateFile | null
+  readonly #redis: RedisBackend<Member> | null
+  readonly #sockets: WebSocketServer
+  readonly #pending = new PendingSockets()
+  readonly #onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => this.#upgrade(request, socket, head)
+  #stun: StunServer | null = null
+  #closing: Promise<void> | null = null
+  /** The last known URL, so that it can still be read after the server has closed. */
+  #url: string | undefined
+
+  /** `ids` come from the state file; null without one. */
+  constructor(options: SignalingServerOptions, ids: RoomIds | null) {
+    const { server, port = signalingPortDefault } = options
+    // With port 0 the port is new, so no member of an earlier run knows it.
+    const { settleMs = port === 0 && !server && !options.redis ? 0 : settleMsDefault } = options
+    if (!Number.isInteger(port) || port < 0 || port > 65_535) {
+      throw new RangeError(`port: expected an integer from 0 to 65535, got ${port}`)
+    }
+    if (!(settleMs >= 0 && settleMs <= waitMsMax)) {
+      throw new RangeError(`settleMs: expected 0 to ${waitMsMax}, got ${settleMs}`)
+    }
+    this.#path = parsePath(options.path ?? (server ? '/signal' : undefined))
+    this.#allowsOrigin = allowOrigins(options.origins)
+    this.#onRefusedOrigin = options.onRefusedOrigin ?? (() => {})
+    this.#proxies = Number(options.trustProxy ?? 0)
+    if (!Number.isInteger(this.#proxies) || this.#proxies < 0) {
+      throw new RangeError(`trustProxy: expected a boolean or how many proxies there are, got ${options.trustProxy}`)
+    }
+    this.#limits = completeLimits(options.limits)
+    const { relay = true } = options
+    if (typeof relay !== 'boolean') throw new TypeError(`relay: expected a boolean, got ${typeof relay}`)
+    const offer = new IceOffer(options.iceServers ?? [], options.turnSecret, this.#limits.turnCredentialMs)
+    this.#port = port
+    this.#host = options.host
+    this.#attached = server !== undefined
+    this.#http = server ?? this.#createHttp()
+    const settings = {
+      noServer: true,
+      clientTracking: false,
+      maxPayload: this.#limits.frameBytes * payloadFactor,
+      // A compressed frame of 64 KiB could expand to megabytes.
+      perMessageDeflate: false,
+      closeTimeout: closeTimeoutMs,
+    }
+    this.#sockets = new WebSocketServer(settings)
+    const { redis } = options
+    this.#redis = redis === undefined ? null : new RedisBackend(redis, { limits: this.#limits, settleMs })
+    const memory = new MemoryBackend<Member>({
+      limits: this.#limits,
+      settleMs: ids ? 0 : settleMs,
+      ids: ids ?? [],
+      onRoomIds: () => this.#state?.changed(),
+    })
+    this.#service = new SignalingService({
+      limits: this.#limits,
+      backend: this.#redis ?? memory,
+      authorize: options.authorize,
+      relays: relay,
+      ice: () => {
+        const servers = offer.issue()
+        if (this.#stun) return { stunPort: this.#stun.port, servers }
+        return servers.length > 0 ? { servers } : null
+      },
+    })
+    const { stateFile } = options
+    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => memory.roomIds())
+  }
+
+  get url(): string {
+    const address = this.#http.address()
+    if (address === null || typeof address === 'string') {
+      if (this.#url === undefined) throw new Error('url: the HTTP server listens on no port yet')
+      return this.#url
+    }
+    // Recognises https servers without loading node:tls.
+    const scheme = 'setSecureContext' in this.#http ? 'wss' : 'ws'
+    this.#url = `${scheme}://${urlHost(address)}:${address.port}${this.#path ?? ''}`
+    return this.#url
+  }
+
+  get stunPort(): number | null {
+    return this.#stun?.port ?? null
+  }
+
+  /** Only a server that keeps rooms loads the code of a peer. */
+  async keep(options: KeepOptions): Promise<void> {
+    try {
+      const { startKeeper } = await import('../../node/keep-server.js')
+      this.#service.keeper = await startKeeper(options, (socket, room) => {
+        const handshake = { url: '/', headers: {}, address: `keeper of ${room}`, isKeeper: true } as const
+        this.#service.accept(socket as unknown as WebSocket, handshake)
+      })
+    } catch (error) {
+      await this.#service.close()
+      throw error
+    }
+  }
+
+  async listen(stun: StunOptions | undefined): Promise<void> {
+    try {
+      await this.#redis?.open()
+      if (stun !== undefined) this.#stun = await StunServer.listen(stun, this.#limits)
+    } catch (error) {
+      await this.#service.close()
+      throw error
+    }
+    this.#http.on('upgrade', this.#onUpgrade)
+    if (!this.#attached) await this.#listenAtPort()
+    try {
+      await this.#state?.create()
+    } catch (error) {
+      await this.close()
+      throw error
+    }
+  }
+
+  async #listenAtPort(): Promise<void> {
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#http.once('error', reject)
+        this.#http.listen({ port: this.#port, ...(this.#host === undefined ? {} : { host: this.#host }) }, () => {
+          this.#http.off('error', reject)
+          resolve()
+        })
+      })
+    } catch (error) {
+      await this.#stun?.close()
+      await this.#service.close()
+      throw error
+    }
+    // Accepting a connection may fail later, for example without file descriptors. Then that
+    // connection is lost, and the server continues.
+    this.#http.on('error', () => {})
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#shutDown()
+    return this.#closing
+  }
+
+  metrics(): SignalingMetrics {
+    return { ...this.#service.metrics(), stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
+  }
+
+  async #shutDown(): Promise<void> {
+    if (this.#http.listening) this.#url = this.url
+    this.#http.off('upgrade', this.#onUpgrade)
+    const ended = this.#attached ? null : new Promise<void>((resolve) => this.#http.close(() => resolve()))
+    await this.#service.close()
+    await this.#stun?.close()
+    await this.#state?.close()
+    if (!this.#attached) this.#http.closeAllConnections()
+    await ended
+  }
+
+  #createHttp(): Server {
+    const http = createServer((request, response) => this.#onRequest(request, response))
+    return http.on('connection', (socket) => this.#onSocket(socket))
+  }
+
+  #onSocket(socket: Socket): void {
+    const { connections, connectionsPerAddress } = this.#limits
+    const inAll = connections + httpSocketsMax - this.#service.connections
+    // Behind a proxy all sockets have its address.
+    const ofAddress = this.#proxies > 0 ? inAll : Math.max(connectionsPerAddress, pendingPerAddressMin)
+    this.#pending.add(socket, addressOfSocket(socket), { inAll, ofAddress })
+  }
+
+  #onRequest(request: IncomingMessage, response: ServerResponse): void {
+    const answer = (status: number, text: string, headers: Record<string, string> = {}) => {
+      response.writeHead(status, {
+        'content-type': 'text/plain; charset=utf-8',
+        'cache-control': 'no-store',
+        // A socket that is kept for the next request could be cut in the middle of it.
+        connection: 'close',
+        ...headers,
+      })
+      response.end(request.method === 'HEAD' ? undefined : text)
+    }
+    // Discards the body, which would otherwise keep the socket busy.
+    request.resume()
+    const path = pathOf(request)
+    if (path !== '/healthz' && path !== '/metrics') {
+      answer(426, 'This is a Comity signaling server: connect by WebSocket.\n', { upgrade: 'websocket' })
+    } else if (request.method !== 'GET' && request.method !== 'HEAD') {
+      answer(405, 'method not allowed\n', { allow: 'GET, HEAD' })
+    } else if (path === '/healthz' && !this.#service.isAvailable) {
+      answer(503, 'the server cannot reach its Redis\n')
+    } else {
+      answer(200, path === '/healthz' ? 'ok\n' : formatMetrics(this.metrics()))
+    }
+  }
+
+  #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    if (this.#path !== undefined && pathOf(request) !== this.#path) {
+      // On the user's own server, another listener may handle this path.
+      if (this.#http.listenerCount('upgrade') === 1) refuseHandshake(socket, 404, 'not found')
+      return
+    }
+    const { url = '/', headers } = request
+    const address = this.#addressOf(request)
+    const foreignOrigin = this.#foreignOriginOf(headers.origin)
+    const refusal =
+      foreignOrigin === null
+        ? this.#service.fullFor(address)
+        : ({ reason: 'origin', message: `the server lets in no pages of ${foreignOrigin}` } as const)
+    this.#sockets.handleUpgrade(request, socket, head, (webSocket) => {
+      if (refusal) this.#service.turnAway(webSocket, refusal)
+      else {
+        this.#pending.remove(socket)
+        if (request.socket.localAddress) this.#stun?.noteDialed(request.socket.localAddress)
+        this.#service.accept(webSocket, { url, headers, address })
+      }
+      if (foreignOrigin !== null) this.#onRefusedOrigin(foreignOrigin)
+    })
+  }
+
+  /** The origin of a page that may not connect, or null. */
+  #foreignOriginOf(origin: string | undefined): string | null {
+    if (origin === undefined || this.#allowsOrigin(origin)) return null
+    return nameOrigin(origin)
+  }
+
+  #addressOf(request: IncomingMessage): string {
+    const remoteAddress = addressOfSocket(request.socket)
+    const header = request.headers['x-forwarded-for']
+    if (header === undefined) return remoteAddress
+    if (this.#proxies === 0) {
+      this.#warnOfProxy()
+      return remoteAddress
+    }
+    // Each proxy appends the address that called it. The client itself may have written the entries
+    // before those of our own proxies.
+    const entries = String(header).split(',')
+    return addressKey(entries[Math.max(0, entries.length - this.#proxies)]?.trim() ?? '') ?? remoteAddress
+  }
+
+  #warnOfProxy(): void {
+    if (this.#hasWarnedOfProxy) return
+    this.#hasWarnedOfProxy = true
+    const { connectionsPerAddress } = this.#limits
+    process.emitWarning(
+      `comity signaling: connections come through a proxy, and all of its clients together may have ${connectionsPerAddress}. If the proxy is your own, say so: --trust-proxy 1, or trustProxy: 1`,
+    )
+  }
+}
+
+function addressOfSocket({ remoteAddress = '' }: Socket): string {
+  return addressKey(remoteAddress) ?? 'unknown'
+}
+
+function refuseHandshake(socket: Duplex, status: number, reason: string): void {
+  socket.on('error', () => {})
+  const head = `HTTP/1.1 ${status} Refused\r\nConnection: close\r\nContent-Type: text/plain\r\n`
+  socket.end(`${head}Content-Length: ${reason.length}\r\n\r\n${reason}`, () => socket.destroy())
+}
+
+function pathOf(request: IncomingMessage): string {
+  const url = request.url ?? '/'
+  const end = url.search(/[?#]/)
+  return end === -1 ? url : url.slice(0, end)
+}
+
+/** A wildcard address cannot be opened, but `localhost` can. */
+function urlHost({ address, family }: AddressInfo): string {
+  if (address === '::' || address === '0.0.0.0') return 'localhost'
+  return family === 'IPv6' ? `[${address}]` : address
+}
+
+function parsePath(path: string | undefined): string | undefined {
+  if (path === undefined || (path.startsWith('/') && !/[?#\s]/.test(path))) return path
+  throw new TypeError(`path: expected a path that starts with '/', got ${JSON.stringify(path)}`)
+}
+
+/** The text format that Prometheus reads. */
+function formatMetrics({ refused, ...counters }: SignalingMetrics): string {
+  const lines = Object.entries(counters).flatMap(([key, value]) => {
+    const name = `comity_signaling_${key.replace(/[A-Z]/g, '_$&').toLowerCase()}`
+    return [`# TYPE ${name} ${gauges.includes(key) ? 'gauge' : 'counter'}`, `${name} ${value}`]
+  })
+  lines.push('# TYPE comity_signaling_refused counter')
+  for (const [reason, count] of Object.entries(refused)) {
+    lines.push(`comity_signaling_refused{reason="${reason}"} ${count}`)
+  }
+  return `${lines.join('\n')}\n`
+}

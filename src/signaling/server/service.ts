@@ -1,0 +1,416 @@
+/**
+ * What the signaling server does with its connections' messages. A backend holds the rooms
+ * (`backend.ts`). The service knows neither HTTP nor the disk.
+ */
+import type { WebSocket } from 'ws'
+import type { Packet } from '../packet.js'
+import {
+  closeCodes,
+  type Enter,
+  type Ice,
+  type Refusal,
+  refusalNames,
+  refusals,
+  type ServerMessage,
+} from '../protocol.js'
+import type { Authorize, RefusalReason, SignalingMetrics } from '../public.js'
+import type { BackendListener, Entered, RoomBackend } from '../rooms/backend.js'
+import { KeeperStun } from '../stun/stun-keeper.js'
+import { AddressUsage } from './address-usage.js'
+import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
+import type { RoomKeeper } from './keeping.js'
+import type { SignalingLimits } from './limits.js'
+import { RelayQuotas } from './relay-quotas.js'
+import { SharedSocket } from './shared-socket.js'
+
+/** How long a client has to answer a close frame before its socket is cut, ms. */
+export const closeTimeoutMs = 1_000
+/** How often a paused sender checks whether the backend is still congested, ms: several round trips to Redis. */
+const congestionPauseMs = 10
+/** Connections that are pinged together, and the pause after them, ms. A batch takes about 1 ms. */
+const pingBatchMin = 32
+const pingPauseMs = 10
+/** A page that may not found a stored room asks again after this long, ms, so that it hears the present reason. */
+const foundAgainAfter = 2_000
+
+/** Why a connection is closed at once, before it has sent anything. */
+export interface TurningAway {
+  readonly reason: Refusal
+  readonly message: string
+}
+
+/** A WebSocket: the connection of its only room, or a socket that rooms share. */
+type Socket = Connection | SharedSocket
+
+export interface ServiceOptions {
+  readonly limits: SignalingLimits
+  /** The service closes it. */
+  readonly backend: RoomBackend<Member>
+  readonly authorize: Authorize | undefined
+  readonly relays: boolean
+  /** The STUN and TURN servers for one client, or null if there are none. */
+  readonly ice: () => Ice | null
+}
+
+export class SignalingService implements ConnectionListener {
+  /** Set before the first connection, if the server keeps rooms. */
+  keeper: RoomKeeper | null = null
+  readonly #limits: SignalingLimits
+  readonly #authorize: Authorize | undefined
+  readonly #backend: RoomBackend<Member>
+  readonly #sockets = new Set<Socket>()
+  readonly #addresses = new Map<string, AddressUsage>()
+  /** The room that each connection counts as for its address. */
+  readonly #rooms = new Map<Connection, string>()
+  readonly #refused = new Map<RefusalReason, number>()
+  readonly #pingTimer: NodeJS.Timeout
+  /** Null if the server relays nothing. */
+  readonly #quotas: RelayQuotas | null
+  readonly #ice: () => Ice | null
+  readonly #keeperStun = new KeeperStun()
+  /** For connections that were given credentials: sends new ones. */
+  readonly #iceTimers = new Map<Connection, NodeJS.Timeout>()
+  #relayPackets = 0
+  #relayBytes = 0
+  #relaySlowed = 0
+  #messages = 0
+  #signals = 0
+  #undeliverable = 0
+  #registrations = 0
+  /** Whether `authorize` has ever read a handshake's headers. Cookies change, so each room then needs its own. */
+  #readsHeaders = false
+  #closing = false
+  #onDrained = () => {}
+
+  constructor(options: ServiceOptions) {
+    const { limits, backend } = options
+    this.#limits = limits
+    this.#authorize = options.authorize
+    this.#quotas = options.relays ? new RelayQuotas(limits) : null
+    this.#ice = options.ice
+    this.#backend = backend
+    backend.listen(this.#createBackendListener())
+    this.#pingTimer = setInterval(() => this.#onPingTimer(), limits.pingMs)
+    this.#pingTimer.unref()
+  }
+
+  get connections(): number {
+    return this.#sockets.size
+  }
+
+  /** False while the backend cannot hold rooms. */
+  get isAvailable(): boolean {
+    return this.#backend.isAvailable
+  }
+
+  /** Why another connection of this address cannot be taken now, or null. */
+  fullFor(address: string): TurningAway | null {
+    const { connections, connectionsPerAddress } = this.#limits
+    if (this.#sockets.size >= connections) {
+      return { reason: 'server-full', message: `the server has all of its ${connections} connections` }
+    }
+    if ((this.#addresses.get(address)?.sockets ?? 0) >= connectionsPerAddress) {
+      const message = `the network address of this page has all of its ${connectionsPerAddress} connections`
+      return { reason: 'address-full', message }
+    }
+    return null
+  }
+
+  /**
+   * Sends the reason over the connection and closes it, since a browser hides from its page why a
+   * handshake failed. Such a connection does not count towards the limits.
+   */
+  turnAway(socket: WebSocket, { reason, message }: TurningAway): void {
+    this.refused(reason)
+    socket.on('error', () => {})
+    socket.send(JSON.stringify({ type: 'error', code: reason, message } satisfies ServerMessage))
+    socket.close(refusals[reason], reason)
+  }
+
+  accept(socket: WebSocket, handshake: Handshake): void {
+    const { address } = handshake
+    // The handshake was under way when the server began to close.
+    if (this.#closing) {
+      socket.terminate()
+      return
+    }
+    this.#usageOf(address).sockets += 1
+    this.#sockets.add(new Connection(socket, handshake, { limits: this.#limits, listener: this }))
+  }
+
+  metrics(): Omit<SignalingMetrics, `stun${string}`> {
+    const refused = refusalNames.map((reason) => [reason, this.#refused.get(reason) ?? 0] as const)
+    return {
+      connections: this.#sockets.size,
+      ...this.#backend.count(),
+      ...this.keeper?.metrics(),
+      messages: this.#messages,
+      signals: this.#signals,
+      undeliverable: this.#undeliverable,
+      registrations: this.#registrations,
+      relayPackets: this.#relayPackets,
+      relayBytes: this.#relayBytes,
+      relaySlowed: this.#relaySlowed,
+      refused: Object.fromEntries(refused) as Record<RefusalReason, number>,
+    }
+  }
+
+  /**
+   * Closes all connections. Resolves when every socket has ended. A socket that does not answer in
+   * time is cut.
+   */
+  async close(): Promise<void> {
+    // The keeper's goodbyes need the connections.
+    if (this.keeper) await this.keeper.close()
+    this.#closing = true
+    clearInterval(this.#pingTimer)
+    for (const connection of this.#sockets) connection.close(closeCodes.shutdown, 'the server is closing')
+    await Promise.all([this.#backend.close(), this.#drain()])
+  }
+
+  async #drain(): Promise<void> {
+    if (this.#sockets.size === 0) return
+    const timer = setTimeout(() => this.#terminate(), closeTimeoutMs)
+    await new Promise<void>((resolve) => {
+      this.#onDrained = resolve
+    })
+    clearTimeout(timer)
+  }
+
+  frameReceived(): void {
+    this.#messages += 1
+  }
+
+  refused(reason: RefusalReason): void {
+    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1)
+  }
+
+  enter(connection: Connection, message: Enter): void {
+    if (!this.#usageOf(connection.handshake.address).enter(message.room)) {
+      const { roomsPerAddress } = this.#limits
+      // The page's other rooms may be ones that its address is in already.
+      this.#share(connection, message)
+      connection.refuse('address-full', `the network address of this page has all of its ${roomsPerAddress} rooms`)
+      return
+    }
+    this.#rooms.set(connection, message.room)
+    // Without a hook there is no await here, so peers enter the room in the order in which they
+    // arrived.
+    const authorize = this.#authorize ?? (this.keeper && (() => true))
+    const isChecked = authorize && !connection.handshake.isKeeper
+    // The hook begins first, so that its very first call can show that it reads the headers.
+    if (isChecked) void this.#authorizeThenSeat(connection, message, authorize)
+    this.#share(connection, message)
+    if (!isChecked) this.#seat(connection, message)
+  }
+
+  message(connection: Connection, member: Member, message: SeatedMessage): void {
+    this.#waitIfCongested(connection)
+    if (message.type === 'register') this.#register(member, message)
+    else if (this.#backend.signal(member, message.to, message.data)) this.#signals += 1
+    // A peer may leave while a signal to it is on its way. That is not the sender's fault, and the
+    // sender hears `peer-left` anyway.
+    else this.#undeliverable += 1
+  }
+
+  /** A stored room is not founded again, also while its keeper cannot open it. Its members may still meet (M7). */
+  #register(member: Member, request: Extract<SeatedMessage, { type: 'register' }>): void {
+    const message = request.existing ? null : this.keeper?.objectionToFounding(member.room)
+    if (message) member.connection.send({ type: 'wait', ms: foundAgainAfter, message })
+    else this.#backend.register(member, request)
+  }
+
+  /** A packet is dropped only together with one of the two connections, so both ends learn of it. */
+  packet(member: Member, packet: Packet, bytes: number): void {
+    const { connection } = member
+    const room = this.#backend.roomOf(member) ?? member
+    const excess = this.#quotas?.take(room, connection.handshake.address, bytes, performance.now())
+    if (excess && !excess.isRefused) {
+      this.#relaySlowed += 1
+      connection.slowDown(excess)
+    } else this.#waitIfCongested(connection)
+    if (excess?.isRefused) connection.refuse('relay-quota', excess.message, excess.max)
+    else if (!this.#backend.relay(member, packet)) this.#undeliverable += 1
+    else {
+      this.#relayPackets += 1
+      this.#relayBytes += bytes
+    }
+  }
+
+  left(member: Member, isGoodbye: boolean): void {
+    this.#backend.leave(member, isGoodbye)
+  }
+
+  closed(connection: Connection): void {
+    this.keeper?.leave(connection)
+    this.#keeperStun.leave(connection)
+    clearInterval(this.#iceTimers.get(connection))
+    this.#iceTimers.delete(connection)
+    const { address } = connection.handshake
+    const room = this.#rooms.get(connection)
+    if (room !== undefined) this.#addresses.get(address)?.leave(room)
+    this.#rooms.delete(connection)
+    this.#removeSocket(connection, address)
+  }
+
+  #usageOf(address: string): AddressUsage {
+    const usage = this.#addresses.get(address) ?? new AddressUsage(this.#limits)
+    this.#addresses.set(address, usage)
+    return usage
+  }
+
+  #removeSocket(socket: Socket, address: string): void {
+    if (!this.#sockets.delete(socket)) return
+    const usage = this.#usageOf(address)
+    usage.sockets -= 1
+    if (usage.sockets === 0) this.#addresses.delete(address)
+    if (this.#sockets.size === 0) this.#onDrained()
+  }
+
+  /** Makes the connection's socket a shared one, if both sides can. */
+  #share(connection: Connection, { shares }: Enter): void {
+    if (!shares || this.#readsHeaders || this.#limits.roomsPerSocket < 2) return
+    const { handshake } = connection
+    const limits = this.#limits
+    connection.moveToStream((socket) => {
+      const shared: SharedSocket = new SharedSocket(socket, {
+        limits,
+        addressFrames: this.#usageOf(handshake.address).frames,
+        opened: (stream) => new Connection(stream, handshake, { limits, listener: this }),
+        pinged: () => this.frameReceived(),
+        refused: (reason) => this.refused(reason),
+        closed: () => this.#removeSocket(shared, handshake.address),
+      })
+      this.#sockets.delete(connection)
+      this.#sockets.add(shared)
+      return shared.first
+    })
+  }
+
+  #waitIfCongested(connection: Connection): void {
+    if (this.#backend.isCongested) connection.pause(congestionPauseMs, () => this.#backend.isCongested)
+  }
+
+  #createBackendListener(): BackendListener<Member> {
+    return {
+      entered: (member, answer) => this.#onEntered(member, answer),
+      refused: ({ connection }, reason, message) => connection.refuse(reason, message),
+      tell: ({ connection, knowsForgotten }, message) => {
+        if (message.type !== 'forgotten' || knowsForgotten) connection.send(message)
+      },
+      deliver: ({ connection }, packet) => connection.sendPacket(packet),
+      founded: () => {
+        this.#registrations += 1
+      },
+      lost: () => {
+        for (const connection of this.#sockets) closeAsUnavailable(connection)
+      },
+    }
+  }
+
+  async #authorizeThenSeat(connection: Connection, message: Enter, authorize: Authorize): Promise<void> {
+    const { url, headers } = connection.handshake
+    let hasReadHeaders = false
+    const readHeaders = (): Handshake['headers'] => {
+      hasReadHeaders = true
+      this.#readsHeaders = true
+      return headers
+    }
+    const request = {
+      url,
+      token: message.token,
+      get headers() {
+        return readHeaders()
+      },
+    }
+    try {
+      const granted = await authorize(request, message.room)
+      if (hasReadHeaders && connection.isLaterStream) {
+        connection.refuse('socket-full', 'the server checks the headers of this room on a socket of its own')
+        return
+      }
+      // Only `true` lets the client in: a hook without a return value must not open the room.
+      if (granted === true) await this.#keepThenSeat(connection, message)
+      else connection.refuse('unauthorized', 'the server refused this token for this room')
+    } catch {
+      // An error in the hook is not a refusal, so the client may try again. The text of the error
+      // stays on the server.
+      connection.refuse('server-error', 'the server could not check the token')
+    }
+  }
+
+  /** A kept room is open before its first page is answered, so that the page does not found it again (M7). */
+  async #keepThenSeat(connection: Connection, message: Enter): Promise<void> {
+    try {
+      const obstacle = this.keeper && connection.open ? await this.keeper.enter(connection, message.room) : null
+      if (obstacle !== null) connection.refuse('server-full', obstacle)
+    } catch {
+      connection.refuse('server-error', 'the keeper could not open the room')
+    }
+    this.#seat(connection, message)
+  }
+
+  #seat(connection: Connection, message: Enter): void {
+    // The client may have left while the hook was running.
+    if (!connection.open) return
+    if (!this.#backend.isAvailable) {
+      closeAsUnavailable(connection)
+      return
+    }
+    const { room, peerId, browserId, incarnation, lastServerId } = message
+    const member: Member = {
+      room,
+      peerId,
+      browserId,
+      incarnation,
+      connection,
+      knowsForgotten: message.knowsForgotten === true,
+      knowsIce: message.knowsIce === true,
+      relays: this.#quotas !== null && message.relays === true,
+    }
+    connection.seat(member)
+    // The keeper needs its STUN server before it hears of this page.
+    const keeper = this.keeper && this.#keeperStun.enter(connection, room)
+    if (keeper) this.#sendIce(keeper)
+    this.#backend.enter(member, lastServerId)
+  }
+
+  #onEntered({ connection, knowsIce }: Member, answer: Entered): void {
+    const ice = knowsIce ? this.#keeperStun.offer(connection, this.#ice()) : null
+    if (ice?.servers.some(({ credential }) => credential)) this.#renewIce(connection)
+    connection.send({ type: 'entered', ...answer, tellsForgotten: true, ...(ice && { ice }) })
+  }
+
+  #renewIce(connection: Connection): void {
+    const renew = (): void => this.#sendIce(connection)
+    this.#iceTimers.set(connection, setInterval(renew, this.#limits.turnCredentialMs / 2).unref())
+  }
+
+  #sendIce(connection: Connection): void {
+    const ice = this.#keeperStun.offer(connection, this.#ice())
+    if (ice) connection.send({ type: 'ice', ice })
+  }
+
+  #terminate(): void {
+    for (const connection of this.#sockets) connection.terminate()
+  }
+
+  #onPingTimer(): void {
+    this.#quotas?.sweep(performance.now())
+    this.#backend.sweep()
+    const connections = [...this.#sockets]
+    // All are pinged within a quarter of the interval, so each has at least three quarters of it for its pong.
+    const batches = Math.max(1, Math.floor(this.#limits.pingMs / 4 / pingPauseMs))
+    this.#pingInBatches(connections, Math.max(pingBatchMin, Math.ceil(connections.length / batches)))
+  }
+
+  /** Thousands of pings at once would hold up all signals meanwhile. */
+  #pingInBatches(connections: Socket[], size: number): void {
+    for (const connection of connections.splice(0, size)) if (this.#sockets.has(connection)) connection.ping()
+    if (connections.length > 0) setTimeout(() => this.#pingInBatches(connections, size), pingPauseMs).unref()
+  }
+}
+
+function closeAsUnavailable(connection: Socket): void {
+  connection.close(closeCodes.unavailable, 'the server cannot reach its Redis')
+}
