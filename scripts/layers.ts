@@ -110,7 +110,7 @@ export const layers: readonly Layer[] = [
     files: ['signaling/**'],
     may: ['shared/**'],
     mayTypes: [],
-    packages: ['valibot'],
+    packages: ['valibot', 'lib0'],
   },
   {
     name: 'bridge, worker side',
@@ -172,7 +172,13 @@ export const layers: readonly Layer[] = [
     // Page and worker in one thread, without what needs IndexedDB or a bundler.
     may: [
       ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
-      ...['bridge/worker-links.ts', 'bridge/worker-server-relay.ts', 'signaling/client/socket-pool.ts', 'yjs/kept-*'],
+      ...[
+        'bridge/worker-links.ts',
+        'bridge/worker-server-relay.ts',
+        'signaling/client/socket-pool.ts',
+        'signaling/transport/**',
+        'yjs/kept-*',
+      ],
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],

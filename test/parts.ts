@@ -62,6 +62,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/recovery.spec.ts',
   'test/browser/roles.spec.ts',
   'test/browser/server-relay.spec.ts',
+  'test/browser/transport.spec.ts',
   'test/browser/unreached.spec.ts',
   'test/browser/variables.spec.ts',
   'test/browser/versions.spec.ts',

@@ -2,7 +2,8 @@ import type { Limits, RoomSettings, Timing } from '../machine/command.js'
 import { defaultLimits, defaultTiming, durationMax, limitMax, votersMax } from '../machine/settings.js'
 import { type RoomKeys, roomNameMax } from '../shared/secret.js'
 import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
-import { parseSignalingUrls } from '../signaling/client/urls.js'
+import { parseSignaling } from '../signaling/client/urls.js'
+import type { SignalingTransport } from '../signaling/transport/transport.js'
 import { checkMembers, checkSignal } from './arguments.js'
 import { LimitExceededError } from './errors.js'
 import type { Waiting } from './page/waiting.js'
@@ -10,9 +11,10 @@ import type { Waiting } from './page/waiting.js'
 export interface JoinOptions<P = Value> {
   /**
    * URLs of signaling servers as `new WebSocket` takes them: ws, wss, http, https, or relative to
-   * the page. Default: none, so that only tabs of this browser join, without a server.
+   * the page. Or transports over a publish/subscribe service, or a list of both. Default: none, so
+   * that only tabs of this browser join, without a server.
    */
-  signaling?: string | URL | readonly (string | URL)[]
+  signaling?: string | URL | SignalingTransport | readonly (string | URL | SignalingTransport)[]
   /**
    * Makes the room private: only pages with this secret from `createSecret` can enter, and signaling
    * servers learn neither the room's name nor its content. Each secret is a room of its own. Default:
@@ -137,6 +139,7 @@ export interface Joining {
   /** Null for an open room. `checkJoin` leaves it null, since keys are derived asynchronously. */
   readonly keys: RoomKeys | null
   readonly urls: readonly string[]
+  readonly transports: readonly SignalingTransport[]
   readonly token: (() => string | Promise<string>) | null
   readonly links: 'auto' | 'webrtc'
   readonly iceServers: NonNullable<JoinOptions['iceServers']>
@@ -202,7 +205,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
   return {
     room,
     keys: null,
-    urls: parseSignalingUrls(given['signaling'] as JoinOptions['signaling']),
+    ...parseSignaling(given['signaling']),
     token: functionOf(given, 'token') as Joining['token'],
     links: oneOf(given, 'links', ['auto', 'webrtc']),
     iceServers: iceServersOf(given['iceServers']),

@@ -154,17 +154,30 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
   const fixed = ({ urls, token, links, iceServers, storage, state, channels, partition, ...more }: Joining) => {
     const declared = peer.storage === 'memory' ? null : state && [...state]
     const ice = [typeof iceServers === 'function' || iceServers, more.hasIceServers, more.serverRelay]
-    return JSON.stringify([urls, token !== null, links, ice, storage, declared, channels, partition])
+    return JSON.stringify([
+      urls,
+      more.transports.length,
+      token !== null,
+      links,
+      ice,
+      storage,
+      declared,
+      channels,
+      partition,
+    ])
   }
   // After `setRole` both the role of the first `join` and the present one fit.
   if (joining.learnerOnly !== first.learnerOnly && joining.learnerOnly !== peer.learnerOnly) return false
+  if (first.transports.some((transport, i) => transport !== joining.transports[i]) && peer.storage !== 'memory')
+    return false
   return fixed(first) === fixed(joining) && (first.create === joining.create || peer.members.length > 0)
 }
 
 /** Only options that the second `join` names can contradict the first. */
 function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOptions, 'state'>): void {
-  if (given.signaling !== undefined && first.urls.join() !== second.urls.join())
-    throw new OptionsMismatchError('signaling')
+  // Two calls may each make a transport of the same service, so only their number is compared.
+  const waysOf = ({ urls, transports }: Joining): string => [...urls, transports.length].join()
+  if (given.signaling !== undefined && waysOf(first) !== waysOf(second)) throw new OptionsMismatchError('signaling')
   if (given.links !== undefined && first.links !== second.links) throw new OptionsMismatchError('links')
   if (given.serverRelay !== undefined && first.serverRelay !== second.serverRelay)
     throw new OptionsMismatchError('serverRelay')

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { requirePlatform } from './platform.js'
 
-const needs = { links: 'auto', urls: [], storage: 'indexeddb' } as const
+const needs = { links: 'auto', urls: [], transports: [], storage: 'indexeddb' } as const
 
 /** The error that `requirePlatform` throws in a page with these globals. */
 function refusal(globals: Record<string, unknown>, more: Partial<Parameters<typeof requirePlatform>[0]> = {}): unknown {

@@ -11,7 +11,12 @@ const noPage =
   "In a unit test (Node, jsdom, happy-dom) install a page of 'comity/testing', or run the test in a browser; on a server, import it and join in the page"
 
 /** Throws an `UnsupportedError` that names what is missing. */
-export function requirePlatform({ links, urls, storage }: Pick<Joining, 'links' | 'urls' | 'storage'>): void {
+export function requirePlatform({
+  links,
+  urls,
+  transports,
+  storage,
+}: Pick<Joining, 'links' | 'urls' | 'transports' | 'storage'>): void {
   const isPage = typeof window !== 'undefined' && typeof window.isSecureContext === 'boolean'
   if (!isPage) throw new UnsupportedError('workers', noPage)
   if (!window.isSecureContext) {
@@ -23,7 +28,7 @@ export function requirePlatform({ links, urls, storage }: Pick<Joining, 'links' 
   const need = (isThere: boolean, missing: Missing, name: string) => {
     if (!isThere) throw new UnsupportedError(missing, `this browser has no ${name}: update it, or use another one`)
   }
-  const isNetworked = urls.length > 0 || links === 'webrtc'
+  const isNetworked = urls.length + transports.length > 0 || links === 'webrtc'
   need(typeof Worker !== 'undefined', 'workers', 'workers')
   need(Boolean(navigator.locks), 'web-locks', 'Web Locks')
   need(storage === 'memory' || typeof indexedDB !== 'undefined', 'indexeddb', 'IndexedDB')

@@ -4,6 +4,7 @@ import { createNodeRooms, type NodeRooms } from './rooms.js'
 export * from '../client/errors.js'
 export type { Room } from '../client/room.js'
 export { createSecret, roomAddress } from '../client/secret.js'
+export type { SignalingTransport } from '../signaling/transport/transport.js'
 export type { NodeForgetOptions, NodeJoinOptions } from './rooms.js'
 
 const rooms = createNodeRooms()

@@ -17,6 +17,7 @@ import type { Clock } from '../shared/instant.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
 import { SocketPool } from '../signaling/client/socket-pool.js'
+import { TransportChannel } from '../signaling/transport/channel.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
 import { installWebRtc, leaveThread, loadWebRtc, webRtcFault } from './webrtc.js'
@@ -81,15 +82,25 @@ export class NodePlatform implements PagePlatform {
   }
 
   async startWorker(joining: Joining): Promise<StartedWorker> {
-    const rtc = joining.urls.length > 0 ? await this.#loadWebRtc(joining) : null
+    const hasSignaling = joining.urls.length + joining.transports.length > 0
+    const rtc = hasSignaling ? await this.#loadWebRtc(joining) : null
     this.#place = await this.#openPlace(localNameOf(joining))
     const { keeper } = this.#settings
     const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`), Boolean(keeper))
     this.#worker = port
-    if (joining.urls.length === 0) return { port, links: null }
+    if (!hasSignaling) return { port, links: null }
     const seal = joining.keys && new SignalSeal(joining.keys.signalKey)
+    const Transports = joining.transports.length > 0 ? TransportChannel : null
     const open: OpenLinks = (present, claimed, connection, events) =>
-      new PageNetwork(present, claimed, port, connection, events, seal, { ...networkWith(rtc), ...keeper })
+      new PageNetwork(
+        present,
+        claimed,
+        port,
+        connection,
+        events,
+        { seal, Transports },
+        { ...networkWith(rtc), ...keeper },
+      )
     return { port, links: Promise.resolve(open) }
   }
 
@@ -129,11 +140,14 @@ export class NodePlatform implements PagePlatform {
     return () => clearInterval(alive)
   }
 
-  async #loadWebRtc({ serverRelay }: Joining): Promise<RtcClasses | null> {
+  async #loadWebRtc({ serverRelay, urls }: Joining): Promise<RtcClasses | null> {
     const { webrtc } = this.#settings
     const rtc = webrtc === false ? null : await loadWebRtc()
     const fault = webrtc === false ? undefined : webRtcFault()
-    if (rtc || (!webrtc && serverRelay)) {
+    // A transport relays nothing.
+    if (!rtc && webrtc === false && urls.length === 0)
+      throw new TypeError('options.webrtc: expected WebRTC or the URL of a server, since a transport relays nothing')
+    if (rtc || (!webrtc && serverRelay && urls.length > 0)) {
       if (fault) warnOnce(`this peer uses only the relay of its signaling server, since ${fault}`)
       return rtc
     }

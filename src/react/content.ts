@@ -14,6 +14,8 @@ export function contentOf(options: unknown, valueKey: string): string {
   ])
   return JSON.stringify(Object.fromEntries(plain), (_key, value: unknown) => {
     if (typeof value === 'function') return 'a function'
+    // A transport may hold a client of its service, whose state changes.
+    if (typeof (value as { publish?: unknown } | null)?.publish === 'function') return 'a transport'
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
     return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
   })

@@ -1662,6 +1662,14 @@ const founding: readonly RoomMutant[] = [
     replace: '!request.existing && now < 0',
     cites: ['N1'],
   },
+  {
+    file: 'signaling/transport/channel.ts',
+    tests: { files: ['src/signaling/transport/channel.test.ts'] },
+    name: 'a replayed message on a topic shows a peer',
+    find: "'to' in body && body.to === this.#life",
+    replace: "'to' in body",
+    cites: ['N7'],
+  },
 ]
 
 const beyondLocks: readonly RoomMutant[] = [

@@ -42,23 +42,27 @@ export const browserPlatform: PagePlatform = {
   notes: storedNotes,
   batons: (room) => new BrowserBatons(room),
 
-  async startWorker({ urls, links, worker, keys }) {
+  async startWorker({ urls, transports, links, worker, keys }) {
     // A chunk of its own, loaded while the worker starts. A room of tabs alone does not need it.
-    const loading = urls.length > 0 || links === 'webrtc' ? import('./network.js') : null
+    const loading = urls.length + transports.length > 0 || links === 'webrtc' ? import('./network.js') : null
     // Another one, which open rooms do not load, so that their import maps need no cipher.
     const sealing =
       loading && keys && import('../../network/signal-seal.js').then((m) => new m.SignalSeal(keys.signalKey))
+    const meeting = transports.length > 0 ? import('../../signaling/transport/channel.js') : null
     // A failed load is reported below.
-    sealing?.catch(() => {})
+    for (const extra of [sealing, meeting]) extra?.catch(() => {})
     loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
     const started = await startWorker(browserLocks, worker ?? undefined)
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
     if (!loading) return { port, links: null }
-    const opening = Promise.all([loading, sealing]).then(
-      ([{ PageNetwork }, seal]): OpenLinks => {
+    const opening = Promise.all([loading, sealing, meeting]).then(
+      ([{ PageNetwork }, seal, met]): OpenLinks => {
         return (joining, claimed, connection, events) =>
-          new PageNetwork(joining, claimed, port, connection, events, seal)
+          new PageNetwork(joining, claimed, port, connection, events, {
+            seal,
+            Transports: met?.TransportChannel ?? null,
+          })
       },
       (error: unknown) => {
         throw errorOf({ code: 'signaling', message: `the script that connects browsers could not be loaded: ${error}` })

@@ -11,6 +11,7 @@ import { handOver, loadSimplePeer } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client/client.js'
+import type { TransportChannel } from '../../signaling/transport/channel.js'
 import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
@@ -34,6 +35,12 @@ export interface PageNetworkEvents {
    * joined it (N1).
    */
   forgotten(): void
+}
+
+/** The parts that only some rooms load: a private one, and one with transports. */
+export interface NetworkExtras {
+  readonly seal: SignalSeal | null
+  readonly Transports: typeof TransportChannel | null
 }
 
 /** Begins what needs no identity, while the worker starts. */
@@ -81,7 +88,7 @@ export class PageNetwork {
     port: LinksPort,
     connection: RoomConnection,
     events: PageNetworkEvents,
-    seal: SignalSeal | null,
+    { seal, Transports }: NetworkExtras,
     platform: NetworkPlatform = browserNetwork,
   ) {
     this.#platform = platform
@@ -101,7 +108,7 @@ export class PageNetwork {
     this.#unreached = this.#createUnreached()
     this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
     this.#unlistenOnline = platform.whenOnline(() => this.#silence.online())
-    this.#signaling = joining.urls.length > 0 ? this.#createSignaling() : null
+    this.#signaling = joining.urls.length > 0 || Transports ? this.#createSignaling(Transports) : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
     this.#unlisten = connection.listen({
       signal: (from, text) => this.#receiveSignal(from, text),
@@ -263,11 +270,12 @@ export class PageNetwork {
     handOver(control, bulk, (handed) => this.#port.connect({ peerId, connectionId, ...handed }), transfer)
   }
 
-  #createSignaling(): SignalingClient {
-    const { urls, room, keys, token } = this.#joining
+  #createSignaling(Transports: NetworkExtras['Transports']): SignalingClient {
+    const { urls, transports, room, keys, token } = this.#joining
     const { peerId, browserId, incarnation } = this.#claimed
     return new SignalingClient({
       urls,
+      transports: Transports ? (settings) => new Transports(transports, this.#seal, settings) : undefined,
       room: keys?.address ?? room,
       peerId,
       browserId,

@@ -146,7 +146,7 @@ export class PagePeer implements SharedRoom {
   }
 
   get hasSignaling(): boolean {
-    return this.#joining.urls.length > 0
+    return this.#joining.urls.length + this.#joining.transports.length > 0
   }
 
   get peerId(): string {

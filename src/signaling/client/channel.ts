@@ -39,9 +39,19 @@ export interface ChannelIdentity {
   readonly relay?: RelayListener | undefined
 }
 
+/** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
+export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain'> &
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain'>>
+
+export interface ChannelSettings {
+  readonly identity: ChannelIdentity
+  readonly platform: ChannelPlatform
+  readonly listener: ChannelListener
+}
+
 export interface ChannelListener {
   /** The channel has entered the room: `peers` and `heldId` are valid. */
-  up(channel: Channel): void
+  up(channel: SignalingChannel): void
   /**
    * The channel is down. `lostPeers` are the peers that it saw, or null if it did not come up. It
    * dials again unless `stopped`.
@@ -52,8 +62,8 @@ export interface ChannelListener {
    * over.
    */
   registration(): void
-  peerEntered(channel: Channel, peer: { peerId: string; browserId: string }, isNew: boolean): void
-  peerLeft(channel: Channel, peerId: string): void
+  peerEntered(channel: SignalingChannel, peer: { peerId: string; browserId: string }, isNew: boolean): void
+  peerLeft(channel: SignalingChannel, peerId: string): void
   signal(from: string, data: string): void
   /** The server has slowed or refused packets for its quota of `max` bytes a second. */
   overQuota(message: string, max: number): void
@@ -106,10 +116,7 @@ export class Channel {
   /** Why the server last made a founding wait, if it said so. */
   #objection: string | undefined
 
-  constructor(
-    url: string,
-    options: { identity: ChannelIdentity; platform: ChannelPlatform; listener: ChannelListener },
-  ) {
+  constructor(url: string, options: ChannelSettings) {
     this.url = url
     this.#identity = options.identity
     this.#platform = options.platform

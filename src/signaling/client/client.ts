@@ -6,7 +6,7 @@
 import type { Failure } from '../../shared/failure.js'
 import type { RoutedPacket } from '../packet.js'
 import { dataBytesMax, type Ice, isSignalData, type SignalingPeer } from '../protocol.js'
-import { Channel, type ChannelListener } from './channel.js'
+import { Channel, type ChannelListener, type ChannelSettings, type SignalingChannel } from './channel.js'
 import type { RelayListener } from './channel-relay.js'
 import { decide, leading } from './majority.js'
 import { type ChannelPlatform, createPlatform } from './platform.js'
@@ -19,8 +19,10 @@ export type { WebSocketLike } from './platform.js'
  * Parts of the platform that are missing are the page's own, looked up when the client is created.
  */
 export interface SignalingClientOptions extends Partial<ChannelPlatform> {
-  /** From `parseSignalingUrls`; at least one. */
+  /** From `parseSignalingUrls`; at least one, unless there are transports. */
   urls: readonly string[]
+  /** Makes the channel of the room's transports. */
+  transports?: ((settings: ChannelSettings) => SignalingChannel) | undefined
   room: string
   peerId: string
   browserId: string
@@ -98,7 +100,9 @@ interface Registration {
 
 export class SignalingClient {
   readonly #platform: ChannelPlatform
-  readonly #channels: readonly Channel[]
+  readonly #channels: readonly SignalingChannel[]
+  /** The channels that decide a founding: the servers, or without one the transports (N7). */
+  readonly #referees: readonly SignalingChannel[]
   readonly #onEvent: (event: SignalingEvent) => void
   #state: 'idle' | 'open' | 'closed' = 'idle'
   /** Whether the last event was `up` rather than `down`. */
@@ -115,7 +119,8 @@ export class SignalingClient {
   #cancelAskAgain = () => {}
 
   constructor(options: SignalingClientOptions) {
-    if (options.urls.length === 0) throw new TypeError('urls: expected at least one signaling URL')
+    if (options.urls.length === 0 && !options.transports)
+      throw new TypeError('urls: expected at least one signaling URL')
     this.#onEvent = options.onEvent
     this.#platform = createPlatform(options)
     const listener: ChannelListener = {
@@ -137,7 +142,9 @@ export class SignalingClient {
       overQuota: (message, max) => this.#exceeded(message, { limit: 'relayBytes', value: max }),
     }
     const settings = { identity: options, platform: this.#platform, listener }
-    this.#channels = options.urls.map((url) => new Channel(url, settings))
+    const servers = options.urls.map((url) => new Channel(url, settings))
+    this.#channels = options.transports ? [...servers, options.transports(settings)] : servers
+    this.#referees = servers.length > 0 ? servers : this.#channels
   }
 
   /** Idempotent. A closed client stays closed. */
@@ -182,7 +189,11 @@ export class SignalingClient {
 
   /** Why a server does not let this peer found the room, if one has said so. */
   get objection(): string | undefined {
-    return this.#channels.find(({ objection }) => objection)?.objection
+    const referees = this.#referees
+    // Else a transport shows no member, and the page would wait for a server without a word.
+    const absent = this.#isUp && this.#registration?.existing === false && !referees.some(({ up }) => up)
+    if (absent) return this.#failure('signaling', 'expected a signaling server to confirm the founding').message
+    return referees.find(({ objection }) => objection)?.objection
   }
 
   /** The routes to each peer that a server relays to. */
@@ -190,7 +201,7 @@ export class SignalingClient {
     const routes = new Map<string, string[]>()
     for (const channel of this.#channels) {
       for (const peerId of channel.peers.keys()) {
-        const route = channel.routeTo(peerId)
+        const route = channel.routeTo?.(peerId)
         if (route) routes.set(peerId, [...(routes.get(peerId) ?? []), route])
       }
     }
@@ -199,7 +210,7 @@ export class SignalingClient {
 
   /** Sends a packet at once. It is dropped if its route is gone. */
   relay(packet: RoutedPacket): void {
-    for (const channel of this.#channels) channel.relay(packet)
+    for (const channel of this.#channels) channel.relay?.(packet)
   }
 
   /** Whether any server is reached. */
@@ -248,7 +259,7 @@ export class SignalingClient {
     if (roomId === null || this.#state !== 'open') return
     this.#cancelAskAgain = this.#platform.setTimer(() => {
       this.expect(roomId)
-      for (const channel of this.#channels) channel.lookAgain()
+      for (const channel of this.#channels) channel.lookAgain?.()
     }, askAgainMs)
     this.#lookForExpected()
   }
@@ -281,7 +292,7 @@ export class SignalingClient {
     this.#registration = null
   }
 
-  #onUp(channel: Channel): void {
+  #onUp(channel: SignalingChannel): void {
     this.#triesFirst = false
     this.#cancelFirstTimer()
     if (this.#isUp) {
@@ -291,7 +302,11 @@ export class SignalingClient {
     } else {
       this.#isUp = true
       const peers = [...channel.peers].map(([peerId, browserId]) => ({ peerId, browserId }))
-      this.#emit({ type: 'up', peers, roomId: decide(this.#heldIds()) })
+      this.#emit({
+        type: 'up',
+        peers,
+        roomId: this.#referees.includes(channel) ? decide(this.#heldIds()) : channel.heldId,
+      })
     }
     this.#pursueRegistration()
     this.#lookForExpected()
@@ -307,7 +322,7 @@ export class SignalingClient {
       this.#emit({ type: 'down' })
     }
     const stopped = this.#channels.filter((channel) => channel.stopped).length
-    if (stopped >= this.#channels.length / 2) this.#rejectRegistration(this.#authFailure())
+    if (stopped >= this.#referees.length / 2) this.#rejectRegistration(this.#authFailure())
     if (stopped === this.#channels.length) {
       this.#triesFirst = false
       this.#cancelFirstTimer()
@@ -357,15 +372,15 @@ export class SignalingClient {
     const candidate = existing ? registration.roomId : (leading(this.#heldIds()) ?? registration.roomId)
     const isFirstStep = !existing && leading(this.#heldIds()) === null
     if (isFirstStep && this.#channels.some((channel) => channel.registering)) return
-    const ready = this.#channels.filter((channel) => channel.canRegister(existing))
+    const ready = (existing ? this.#channels : this.#referees).filter((channel) => channel.canRegister(existing))
     for (const channel of isFirstStep ? ready.slice(0, 1) : ready) channel.register(candidate, existing)
   }
 
   #lookForExpected(): void {
     const expected = this.#expected
     if (expected === null) return
-    const without = this.#channels.filter(({ up, heldId }) => up && heldId !== expected)
-    if (without.length <= this.#channels.length / 2) return
+    const without = this.#referees.filter(({ up, heldId }) => up && heldId !== expected)
+    if (without.length <= this.#referees.length / 2) return
     this.expect(null)
     this.#emit({ type: 'forgotten' })
   }
@@ -378,10 +393,10 @@ export class SignalingClient {
   }
 
   #heldIds(): (string | null)[] {
-    return this.#channels.map((channel) => channel.heldId)
+    return this.#referees.map((channel) => channel.heldId)
   }
 
-  #isSeen(peerId: string, except?: Channel): boolean {
+  #isSeen(peerId: string, except?: SignalingChannel): boolean {
     return this.#channels.some((channel) => channel !== except && channel.peers.has(peerId))
   }
 
@@ -394,11 +409,13 @@ export class SignalingClient {
   }
 
   #failure(code: 'signaling' | 'room-auth', expected: string): Failure {
-    const servers = this.#channels.map(({ url, lastFailure, lastRefusal }) => ({
-      url,
-      reason: lastFailure,
-      refusal: lastRefusal,
-    }))
+    const servers = this.#channels
+      .filter(({ up }) => !up)
+      .map(({ url, lastFailure, lastRefusal }) => ({
+        url,
+        reason: lastFailure,
+        refusal: lastRefusal,
+      }))
     const got = servers.map(({ url, reason }) => `${url} ${reason}`).join('; ')
     return { code, message: `${expected}, got: ${got}`, details: { servers } }
   }

@@ -1,3 +1,5 @@
+import type { SignalingTransport } from '../transport/transport.js'
+
 /**
  * The most servers of one room. A majority of them has to agree (N1), and more servers would only
  * mean more connections.
@@ -15,6 +17,19 @@ export function parseSignalingUrls(input: string | URL | readonly (string | URL)
   const urls = new Set((Array.isArray(input) ? input : [input]).map(parseUrl))
   if (urls.size > urlsMax) throw new RangeError(`signaling: expected at most ${urlsMax} URLs, got ${urls.size}`)
   return [...urls]
+}
+
+/** The option `signaling`, as its URLs and its transports. Throws as `parseSignalingUrls`, and TypeError for half a transport. */
+export function parseSignaling(input: unknown): { urls: string[]; transports: SignalingTransport[] } {
+  const given: unknown[] = input === undefined ? [] : [input].flat()
+  const isTransport = (one: unknown): one is SignalingTransport => {
+    const kinds = [typeof (one as SignalingTransport)?.subscribe, typeof (one as SignalingTransport)?.publish]
+    if (kinds.includes('function') && kinds[0] !== kinds[1])
+      throw new TypeError('signaling: expected a transport with the functions subscribe and publish')
+    return kinds.includes('function')
+  }
+  const urls = parseSignalingUrls(given.filter((one) => !isTransport(one)) as string[])
+  return { urls, transports: [...new Set(given.filter(isTransport))] }
 }
 
 function parseUrl(input: unknown): string {

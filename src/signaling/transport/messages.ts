@@ -1,0 +1,81 @@
+/** The messages on a room's topic (N7). Those of a private room are sealed as a whole. */
+import { digest } from 'lib0/hash/sha256'
+import * as v from 'valibot'
+import { idSchema } from '../protocol.js'
+
+/** The longest message, characters. Public services take at least so many. */
+export const messageMax: number = 32 * 1024
+
+const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+
+const messageSchema = v.object({
+  comity: v.literal(1),
+  from: idSchema,
+  browserId: idSchema,
+  incarnation: natural,
+  /** Drawn for each channel. A message that names it as `to` is no replay from an earlier time. */
+  life: idSchema,
+  /** Counts the messages of that life, so that an older one changes nothing. */
+  number: natural,
+  /** The id of the room that the sender has, or that it wants to found. */
+  has: v.nullable(idSchema),
+  claims: v.nullable(idSchema),
+  body: v.variant('type', [
+    v.object({ type: v.literal('hello') }),
+    v.object({ type: v.literal('bye') }),
+    /** The answer to a stranger's hello. Its sender keeps nothing of that stranger. */
+    v.object({ type: v.literal('here'), to: idSchema }),
+    v.object({
+      type: v.literal('data'),
+      to: idSchema,
+      /** The sender's stream, and its text from `offset` on. */
+      stream: natural,
+      offset: natural,
+      text: v.string(),
+      /** The receiver's stream, and how much of it the sender has. */
+      acknowledges: v.nullable(v.tuple([natural, natural])),
+      /** The sender repeats this until it is acknowledged. */
+      isUrgent: v.boolean(),
+    }),
+  ]),
+})
+
+export type Message = v.InferOutput<typeof messageSchema>
+export type Body = Message['body']
+export type Data = Omit<Extract<Body, { type: 'data' }>, 'type' | 'to'>
+
+/** `SignalSeal` of a private room. */
+export interface Seal {
+  close(from: string, to: string, text: string): string
+  open(from: string, to: string, text: string): string | null
+}
+
+/** No peer has an empty id, so a sealed message cannot pass for a sealed signal. */
+const everyPeer = ''
+
+/** `room` is the name of an open room, or the address of a private one. */
+export function topicOf(room: string): string {
+  const hash = digest(new TextEncoder().encode(`comity topic ${room}`)).subarray(0, 16)
+  return `comity-${Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
+}
+
+/** JSON of only ASCII characters. */
+export function asciiJson(value: unknown): string {
+  return JSON.stringify(value).replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+export function writeMessage(message: Message, seal: Seal | null): string {
+  const text = asciiJson(message)
+  return seal ? seal.close(everyPeer, everyPeer, text) : text
+}
+
+/** Null for anything that is no message of this room. */
+export function readMessage(given: unknown, seal: Seal | null): Message | null {
+  if (typeof given !== 'string' || given.length > messageMax) return null
+  try {
+    const parsed = v.safeParse(messageSchema, JSON.parse((seal ? seal.open(everyPeer, everyPeer, given) : given) ?? ''))
+    return parsed.success ? parsed.output : null
+  } catch {
+    return null
+  }
+}

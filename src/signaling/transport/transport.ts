@@ -1,0 +1,12 @@
+/**
+ * Any publish/subscribe service, through which the peers of a room find each other. It may lose,
+ * repeat and reorder messages, hand a page its own, and deliver those of strangers. It reconnects by itself.
+ *
+ * A topic has only lower-case letters, digits and `-`. A message is ASCII, and has at most 32 KiB.
+ * A call that throws or rejects is tried again after a pause, and counts as an unreachable server.
+ */
+export interface SignalingTransport {
+  /** Resolves once the topic's messages arrive. The subscription ends with `signal`. */
+  subscribe(topic: string, receive: (message: string) => void, options: { signal: AbortSignal }): void | Promise<void>
+  publish(topic: string, message: string): void | Promise<void>
+}

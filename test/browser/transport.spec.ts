@@ -1,0 +1,78 @@
+/** Browsers that meet through a publish/subscribe service, which the test plays, and through no server. */
+import type { Browser } from '@playwright/test'
+import { newSecret } from '../../src/shared/secret.js'
+import { Bus } from '../../src/signaling/transport/test-bus.js'
+import { expect, openTab, type Tab, test, until } from './kit.js'
+
+declare global {
+  interface Window {
+    busSubscribe(topic: string): Promise<void>
+    busPublish(topic: string, message: string): Promise<void>
+  }
+}
+
+async function visit(browser: Browser, bus: Bus, ended: AbortSignal): Promise<Tab> {
+  const tab = await openTab(await browser.newContext())
+  const deliver = (detail: string) =>
+    void tab.page.evaluate((detail) => dispatchEvent(new CustomEvent('bus', { detail })), detail).catch(() => {})
+  let subscription = new AbortController()
+  ended.addEventListener('abort', () => subscription.abort())
+  await tab.page.exposeFunction('busPublish', (topic: string, message: string) => bus.publish(topic, message))
+  await tab.page.exposeFunction('busSubscribe', (topic: string) => {
+    subscription.abort()
+    subscription = new AbortController()
+    bus.subscribe(topic, deliver, subscription)
+  })
+  return tab
+}
+
+function join({ page }: Tab, options: { secret?: string }) {
+  return page.evaluate((options) => {
+    const signaling = {
+      subscribe(topic: string, receive: (message: string) => void, { signal }: { signal: AbortSignal }) {
+        addEventListener('bus', (event) => receive((event as CustomEvent<string>).detail), { signal })
+        return window.busSubscribe(topic)
+      },
+      publish: window.busPublish,
+    }
+    return window.kit.join('the minutes', { ...options, signaling } as never)
+  }, options)
+}
+
+for (const [kind, count] of [
+  ['an open', 5],
+  ['a private', 2],
+] as const) {
+  test(`[N7] ${count} browsers found ${kind} room over a transport that loses a fifth, and go on without it`, async ({
+    browser,
+  }) => {
+    test.slow()
+    const [bus, ended] = [new Bus({ loss: 0.2 }), new AbortController()]
+    const options = kind === 'a private' ? { secret: await newSecret('the minutes') } : {}
+    const tabs: Tab[] = []
+    for (let i = 0; i < count; i++) tabs.push(await visit(browser, bus, ended.signal))
+    for (const joined of await Promise.all(tabs.map((tab) => join(tab, options))))
+      expect(joined).toMatchObject({ ok: true })
+    const linked = ({ page }: Tab) =>
+      page.evaluate(() => window.kit.room.members.current.filter(({ link }) => link?.startsWith('webrtc')).length)
+    await until(
+      'all links',
+      async () => (await Promise.all(tabs.map(linked))).every((links) => links === count - 1),
+      90_000,
+    )
+
+    bus.isStopped = true
+    for (const [i, tab] of tabs.entries()) {
+      expect(await tab.acquire('turn')).toMatchObject({ ok: true })
+      expect(await tab.get('last')).toBe(i === 0 ? undefined : `a value of ${i - 1}`)
+      await tab.set('last', `a value of ${i}`)
+      await tab.release('turn')
+    }
+    const recording = bus.published
+      .map(({ topic, message }) => topic + (options.secret ? atob(message) : message))
+      .join()
+    expect(recording).not.toMatch(options.secret ? /minutes|fingerprint|candidate|a value/ : /minutes|a value/)
+    ended.abort()
+    for (const { page } of tabs) await page.context().close()
+  })
+}
