@@ -11,6 +11,7 @@ import { findChromium, noChromium } from './chromium.js'
 import { canInstallPackages, installPackages } from './debian.js'
 import { findFirefox } from './firefox.js'
 import { findHeadlessShell } from './headless-shell.js'
+import { noMosquitto, provideMosquitto } from './mosquitto.js'
 import { findRedis, noRedis, redisPackages } from './redis.js'
 import { root } from './tree.js'
 import { findWebKit, webkitPackages } from './webkit.js'
@@ -38,6 +39,10 @@ if (!isChromiumOnly && chosenPart() !== 'main') {
   const redis = process.env['REDIS_SERVER_PATH'] ? findRedis() : await provide(findRedis, redisPackages)
   if (redis) console.log(`${redis.version} at ${redis.path}`)
   else console.warn(noRedis)
+
+  const mosquitto = await provideMosquitto()
+  if (mosquitto) console.log(`mosquitto at ${mosquitto}`)
+  else console.warn(noMosquitto)
 }
 
 /** What `find` returns, after installing the packages if it found nothing. */

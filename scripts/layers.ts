@@ -160,6 +160,13 @@ export const layers: readonly Layer[] = [
     packages: [],
   },
   {
+    name: 'nostr',
+    files: ['nostr/**'],
+    may: ['signaling/client/dial-times.ts'],
+    mayTypes: ['signaling/client/platform.ts', 'signaling/transport/transport.ts'],
+    packages: ['@noble/curves', '@noble/hashes'],
+  },
+  {
     name: 'yjs',
     files: ['yjs/**'],
     may: ['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],

@@ -16,6 +16,9 @@ export const moreFiles: readonly string[] = [
   'test/browser/mixed.spec.ts',
   'test/browser/redis.spec.ts',
   'test/browser/webkit.spec.ts',
+  // These need mosquitto, or wait for the claims of foundings.
+  'src/nostr/nostr.test.ts',
+  'test/recipes/meeting.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted.test.ts',

@@ -59,6 +59,8 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
   async function join<P, S>(room: string, options: Omit<JoinOptions, 'state'> = {}): Promise<Room<P, S>> {
     let joining = checkJoin(room, options)
     const secret = secretIn(options)
+    if (secret === null && joining.transports.some(({ isPublic }) => isPublic))
+      throw new TypeError('options.secret: expected one from createSecret(), since strangers can read this transport')
     joining.signal?.throwIfAborted()
     platform.require(joining)
     if (secret === null) refuseDowngrade(room)

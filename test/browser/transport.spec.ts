@@ -1,5 +1,6 @@
 /** Browsers that meet through a publish/subscribe service, which the test plays, and through no server. */
 import type { Browser } from '@playwright/test'
+import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
 import { expect, openTab, type Tab, test, until } from './kit.js'
@@ -76,3 +77,28 @@ for (const [kind, count] of [
     for (const { page } of tabs) await page.context().close()
   })
 }
+
+test('two browsers share a lock through a Nostr relay, and the founder gets no warning', async ({ browser }) => {
+  const relay = await startRelay()
+  const secret = await newSecret('minutes')
+  const warnings: string[] = []
+  const enter = async (): Promise<Tab> => {
+    const tab = await openTab(await browser.newContext())
+    await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/nostr.ts' })
+    tab.page.on('console', (line) => line.text().includes('no-member') && warnings.push(line.text()))
+    const joined = await tab.page.evaluate(
+      ({ url, secret }) => window.kit.join('minutes', { secret, signaling: window.nostr({ relays: [url] }) } as never),
+      { url: relay.url, secret },
+    )
+    expect(joined).toMatchObject({ ok: true })
+    return tab
+  }
+  const [ann, bob] = [await enter(), await enter()]
+  await relay.close()
+  expect(await ann.acquire('turn')).toMatchObject({ ok: true })
+  const next = bob.acquire('turn')
+  await ann.set('move', 'e4')
+  await ann.release('turn')
+  expect([await next, await bob.get('move'), warnings]).toMatchObject([{ ok: true }, 'e4', []])
+  for (const { page } of [ann, bob]) await page.context().close()
+})

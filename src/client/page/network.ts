@@ -139,7 +139,7 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers' | 'objection'> {
+  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers' | 'objection' | 'isClaiming'> {
     const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     // A peer behind a silent connection counts as absent, until new attempts show that it is there.
@@ -147,7 +147,8 @@ export class PageNetwork {
     const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
-    return { shown, dialing, obstacle, keepers, objection: this.#signaling?.objection }
+    const { objection, isClaiming } = this.#signaling ?? {}
+    return { shown, dialing, obstacle, keepers, objection, isClaiming }
   }
 
   /**

@@ -40,6 +40,8 @@ export interface Surroundings {
   readonly keepers?: readonly string[]
   /** Why a signaling server does not let this page found the room. */
   readonly objection?: string | undefined
+  /** True while the page founds the room over a transport. */
+  readonly isClaiming?: boolean | undefined
 }
 
 export interface WaitWatchOptions {
@@ -173,10 +175,11 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [], objection }: Surroundings): Waiting {
+  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [], objection, isClaiming }: Surroundings): Waiting {
     if (objection) return { reason: 'no-member', missing: [], message: objection }
     const { status, clock } = this.#options.connection
-    if (!hasIdentity || (status?.phase === 'joining' && status.raftLeader)) return { reason: 'loading', missing: [] }
+    if (!hasIdentity || isClaiming || (status?.phase === 'joining' && status.raftLeader))
+      return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
     if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
     // A keeper is shown also for a room that it does not have.

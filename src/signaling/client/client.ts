@@ -187,6 +187,11 @@ export class SignalingClient {
     return this.#channels.flatMap((channel) => channel.iceServers)
   }
 
+  /** True while this peer waits for the claims of other founders, which ends by itself (N7). */
+  get isClaiming(): boolean {
+    return this.#channels.some((channel) => !(channel instanceof Channel) && channel.registering)
+  }
+
   /** Why a server does not let this peer found the room, if one has said so. */
   get objection(): string | undefined {
     const referees = this.#referees

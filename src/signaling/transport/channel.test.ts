@@ -110,6 +110,7 @@ describe('[N7] transports', () => {
     const [ann, bob] = [enter('ann', cut), enter('bob', bus)]
     await pass(1_000)
     ann.client.register('a', false).catch(() => {})
+    expect([ann.client.isClaiming, bob.client.isClaiming]).toEqual([true, false])
     const winner = bob.client.register('b', false)
     await pass(1_000)
     isCut = true

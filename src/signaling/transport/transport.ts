@@ -6,6 +6,8 @@
  * A call that throws or rejects is tried again after a pause, and counts as an unreachable server.
  */
 export interface SignalingTransport {
+  /** True if strangers can read the service. `join` then refuses a room without a `secret`. */
+  readonly isPublic?: boolean
   /** Resolves once the topic's messages arrive. The subscription ends with `signal`. */
   subscribe(topic: string, receive: (message: string) => void, options: { signal: AbortSignal }): void | Promise<void>
   publish(topic: string, message: string): void | Promise<void>

@@ -1,0 +1,9 @@
+import { nostr } from '../../../src/nostr/index.js'
+
+declare global {
+  interface Window {
+    nostr: typeof nostr
+  }
+}
+
+window.nostr = nostr
