@@ -6,6 +6,7 @@
  * $HOST: the address to listen on (default: this machine only).
  * $ORIGINS: public addresses of this server, separated by commas, as in `https://demo.example.org`. Other devices need one: browsers
  * keep WebCrypto and Web Locks from http pages, so https has to come from a tunnel or a reverse proxy in front of this server.
+ * --lan: serves https itself, on all addresses unless $HOST names one, for the devices of this network.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http'
@@ -13,6 +14,10 @@ import { createServer as createTcpServer, isIP, type Server as TcpServer } from 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { parseArgs } from 'node:util'
+import { addressesOf, describeAddresses } from '../src/command/serve/addresses.js'
+import { keptCertificate, keptCertificateFile, ownCertificateNotice } from '../src/command/serve/certificate.js'
+import { createHttps } from '../src/command/serve/https.js'
 import { createSignalingServer, type SignalingServer } from '../src/signaling/index.js'
 import { type BuiltFiles, buildDemo } from './build.js'
 
@@ -90,11 +95,11 @@ function answer(response: ServerResponse, status: number, body: unknown): void {
  * Whether the demo page itself asks: a page of another site must not stop anything. Browsers send the origin with every POST. The
  * host must be an address or `localhost`, since another site can let a name of its own point to this machine (DNS rebinding).
  */
-function isOwn({ headers }: IncomingMessage, origins: readonly string[]): boolean {
+function isOwn({ headers, socket }: IncomingMessage, origins: readonly string[]): boolean {
   const { host = '', origin } = headers
   // A tunnel or a reverse proxy may have changed the host, and never changes the origin.
   if (origin !== undefined && origins.includes(origin)) return true
-  const url = `http://${host}`
+  const url = `${'encrypted' in socket ? 'https' : 'http'}://${host}`
   if (!URL.canParse(url)) return false
   const { hostname } = new URL(url)
   const isSafeHost = hostname === 'localhost' || isIP(hostname.replace(/^\[|\]$/g, '')) !== 0
@@ -204,11 +209,14 @@ function readOrigins(): string[] {
 }
 
 async function main(): Promise<void> {
-  const host = process.env['HOST'] || undefined
+  const { lan } = parseArgs({ options: { lan: { type: 'boolean' } } }).values
+  const host = process.env['HOST'] || (lan ? '0.0.0.0' : undefined)
   const first = readPort()
   const origins = readOrigins()
   const files = await buildDemo()
-  const http = createServer()
+  const addresses = lan ? addressesOf(host) : []
+  const warn = (line: string): void => void process.stderr.write(`comity demo: ${line}\n`)
+  const http = lan ? createHttps(await keptCertificate(keptCertificateFile(), addresses, warn)) : createServer()
   // Its own, and gone with it: when the demo is started again, the browsers of before may be closed.
   const folder = await mkdtemp(join(tmpdir(), 'comity-demo-'))
   const signaling = new SignalingSwitch(http, host === undefined ? origins : null, join(folder, 'rooms.json'))
@@ -231,7 +239,9 @@ async function main(): Promise<void> {
   process.once('SIGTERM', stop)
   const name = host === undefined || host === '0.0.0.0' || host === '::' ? 'localhost' : host
   process.stdout.write(
-    `Comity demo: http://${isIP(name) === 6 ? `[${name}]` : name}:${port}/  (open it in two or three tabs)\n`,
+    lan
+      ? `Comity demo: ${await describeAddresses(addresses, port, process.stdout.isTTY)}${ownCertificateNotice}`
+      : `Comity demo: http://${isIP(name) === 6 ? `[${name}]` : name}:${port}/  (open it in two or three tabs)\n`,
   )
   for (const origin of origins) process.stdout.write(`on other devices: ${origin}/\n`)
 }

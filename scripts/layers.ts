@@ -205,7 +205,7 @@ export const layers: readonly Layer[] = [
       'shared/**',
     ],
     mayTypes: ['client/**'],
-    packages: ['node:'],
+    packages: ['node:', 'qr', 'selfsigned', 'send'],
   },
 ]
 

@@ -27,6 +27,9 @@ export const moreFiles: readonly string[] = [
   // The installed package with a keeper.
   'test/package/documents.test.ts',
   'test/package/peers.test.ts',
+  // `comity serve`.
+  'src/command/serve/serve.test.ts',
+  'test/package/serve.test.ts',
   // Demos and examples.
   'examples/hierarchy/hierarchy.test.ts',
   'src/command/demo/demo.test.ts',

@@ -13,6 +13,10 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'run a signaling server, which introduces browsers to each other',
     load: async () => (await import('./signal.js')).signal,
   },
+  serve: {
+    summary: 'serve an app and its signaling over https to the devices of this network',
+    load: async () => (await import('./serve/serve.js')).serve,
+  },
   keep: {
     summary: 'stay in rooms and store them, for pages that are not online together',
     load: async () => (await import('./keep.js')).keep,

@@ -6,7 +6,13 @@ import { tmpdir } from 'node:os'
 import process from 'node:process'
 import type { IceServer, RedisOptions, StunOptions } from '../signaling/public.js'
 import { defaultSignalingLimits, type SignalingLimits } from '../signaling/server/limits.js'
-import { createSignalingServer, type SignalingServerOptions, signalingPortDefault } from '../signaling/server/server.js'
+import {
+  type SignalingServer,
+  type SignalingServerOptions,
+  signalingPortDefault,
+  startServer,
+} from '../signaling/server/server.js'
+import type { Site } from '../signaling/server/site.js'
 import { requireToken } from '../signaling/server/token.js'
 import { prepareDefaultState } from './default-state.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
@@ -18,7 +24,7 @@ import { readFlags, UsageError } from './mistake.js'
  */
 const originsPrinted = 100
 
-const flags = {
+export const flags = {
   port: { type: 'string' },
   host: { type: 'string' },
   path: { type: 'string' },
@@ -37,15 +43,14 @@ const flags = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-const help = `comity signal [options]
+type Given = ReturnType<typeof readFlags<typeof flags>>
 
-Runs a signaling server: it introduces browsers to each other, relays between those
-that cannot connect, and holds no data unless it has --keep.
-Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
-
-  --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
+/** The lines of `--help` for `flags`. `pathDefault` says where the server takes connections without `--path`. */
+export const flagsHelp = (
+  pathDefault: string,
+): string => `  --port NUMBER        where it listens; 0 takes a free port      PORT, default ${signalingPortDefault}
   --host ADDRESS       of this machine                            HOST, default all
-  --path PATH          takes connections there alone              default every path
+  --path PATH          takes connections there alone              default ${pathDefault}
   --origin URL         lets in pages of this origin, which may be as in
                        https://*.example.org; repeatable          ORIGINS (a,b), default all
   --token-key-file FILE
@@ -76,6 +81,14 @@ ${Object.entries(defaultSignalingLimits)
   --help
 `
 
+const help = `comity signal [options]
+
+Runs a signaling server: it introduces browsers to each other, relays between those
+that cannot connect, and holds no data unless it has --keep.
+Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
+
+${flagsHelp('every path')}`
+
 /** Runs the server until the process gets SIGINT or SIGTERM. Resolves once it listens. */
 export async function signal(args: readonly string[]): Promise<void> {
   const given = readFlags('signal', args, flags)
@@ -83,16 +96,28 @@ export async function signal(args: readonly string[]): Promise<void> {
     process.stdout.write(help)
     return
   }
+  const warn = warnAs('signal')
+  const server = await runServer(await readServerOptions(given, warn), null)
+  process.stdout.write(`${server.url}\n`)
+}
+
+/** The server's options from the flags and the environment. Throws `UsageError`. */
+export async function readServerOptions(given: Given, warn: Warn): Promise<SignalingServerOptions> {
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  const { stateFile: namedFile, ...options } = readOptions(given, process.env)
+  const { stateFile: namedFile, ...options } = readOptions(given, process.env, warn)
   const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(options.port, warn)))
-  const server = await createSignalingServer({
+  return {
     ...options,
     ...(await readKeep(given, options, warn)),
     ...(stateFile ? { stateFile } : {}),
-    onRefusedOrigin: createReporter(),
-  }).catch((error: unknown) => {
+    onRefusedOrigin: createReporter(warn),
+  }
+}
+
+/** Starts a server that SIGINT and SIGTERM close. Throws `UsageError` for wrong options. */
+export async function runServer(options: SignalingServerOptions, site: Site | null): Promise<SignalingServer> {
+  const server = await startServer(options, site).catch((error: unknown) => {
     // The server refuses wrong options so.
     throw error instanceof TypeError || error instanceof RangeError ? new UsageError(error.message) : error
   })
@@ -104,12 +129,13 @@ export async function signal(args: readonly string[]): Promise<void> {
   }
   process.once('SIGINT', stop)
   process.once('SIGTERM', stop)
-  process.stdout.write(`${server.url}\n`)
+  return server
 }
 
 function readOptions(
   given: ReturnType<typeof readFlags<typeof flags>>,
   environment: NodeJS.ProcessEnv,
+  warn: Warn,
 ): SignalingServerOptions & { port: number } {
   const { PORT, HOST, ORIGINS, STATE_FILE, TRUST_PROXY, STUN, ICE_SERVERS, TURN_SECRET_FILE } = environment
   const host = given.host ?? HOST
@@ -119,7 +145,7 @@ function readOptions(
   const stun = given.stun ?? (STUN || undefined)
   const secretFile = given['turn-secret-file'] ?? (TURN_SECRET_FILE || undefined)
   const tokenKey = readTokenKey(given['token-key-file'], environment)
-  const redis = readRedis(given, environment)
+  const redis = readRedis(given, environment, warn)
   return {
     port,
     ...(redis && { redis }),
@@ -154,6 +180,7 @@ function readOptions(
 function readRedis(
   given: ReturnType<typeof readFlags<typeof flags>>,
   { COMITY_REDIS_URL, STATE_FILE }: NodeJS.ProcessEnv,
+  warn: Warn,
 ): RedisOptions | undefined {
   const url = given.redis ?? COMITY_REDIS_URL
   const prefix = given['redis-prefix']
@@ -204,7 +231,7 @@ function readLimit(text: string): [string, number] {
 }
 
 /** Prints one line for each refused origin, up to `originsPrinted`. */
-function createReporter(): (origin: string) => void {
+function createReporter(warn: Warn): (origin: string) => void {
   const told = new Set<string>()
   return (origin) => {
     if (told.has(origin) || told.size > originsPrinted) return
@@ -217,6 +244,9 @@ function createReporter(): (origin: string) => void {
   }
 }
 
-function warn(line: string): void {
-  process.stderr.write(`comity signal: ${line}\n`)
+type Warn = (line: string) => void
+
+/** Prints lines to stderr, each after the name of the command. */
+export function warnAs(command: string): Warn {
+  return (line) => process.stderr.write(`comity ${command}: ${line}\n`)
 }

@@ -23,6 +23,7 @@ import { completeLimits, type SignalingLimits } from './limits.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
+import { isFromThisMachine, type Site } from './site.js'
 
 export const signalingPortDefault = 4444
 
@@ -137,6 +138,11 @@ const gauges: readonly string[] = [
  * code `ERR_COMITY_REDIS` if it cannot use Redis.
  */
 export async function createSignalingServer(options: SignalingServerOptions = {}): Promise<SignalingServer> {
+  return startServer(options, null)
+}
+
+/** As `createSignalingServer`. With a `site`, the server listens with the site's https server, and closes it. */
+export async function startServer(options: SignalingServerOptions, site: Site | null): Promise<SignalingServer> {
   const { stateFile } = options
   if (options.redis !== undefined && stateFile !== undefined) {
     throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
@@ -152,7 +158,7 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
     process.emitWarning(`comity signaling: ${cause}, so pages reach it only through the relay and within its quotas`)
   }
   const ids = stateFile === undefined ? null : await readStateFile(stateFile)
-  const server = new WebSocketSignalingServer(options, ids)
+  const server = new WebSocketSignalingServer(options, ids, site)
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
@@ -181,7 +187,7 @@ class WebSocketSignalingServer implements SignalingServer {
   #url: string | undefined
 
   /** `ids` come from the state file; null without one. */
-  constructor(options: SignalingServerOptions, ids: RoomIds | null) {
+  constructor(options: SignalingServerOptions, ids: RoomIds | null, site: Site | null) {
     const { server, port = signalingPortDefault } = options
     // With port 0 the port is new, so no member of an earlier run knows it.
     const { settleMs = port === 0 && !server && !options.redis ? 0 : settleMsDefault } = options
@@ -191,7 +197,7 @@ class WebSocketSignalingServer implements SignalingServer {
     if (!(settleMs >= 0 && settleMs <= waitMsMax)) {
       throw new RangeError(`settleMs: expected 0 to ${waitMsMax}, got ${settleMs}`)
     }
-    this.#path = parsePath(options.path ?? (server ? '/signal' : undefined))
+    this.#path = parsePath(options.path ?? (server || site ? '/signal' : undefined))
     this.#allowsOrigin = allowOrigins(options.origins)
     this.#onRefusedOrigin = options.onRefusedOrigin ?? (() => {})
     this.#proxies = Number(options.trustProxy ?? 0)
@@ -205,7 +211,7 @@ class WebSocketSignalingServer implements SignalingServer {
     this.#port = port
     this.#host = options.host
     this.#attached = server !== undefined
-    this.#http = server ?? this.#createHttp()
+    this.#http = server ?? (site ? this.#shareWith(site) : this.#createHttp())
     const settings = {
       noServer: true,
       clientTracking: false,
@@ -328,6 +334,15 @@ class WebSocketSignalingServer implements SignalingServer {
   #createHttp(): Server {
     const http = createServer((request, response) => this.#onRequest(request, response))
     return http.on('connection', (socket) => this.#onSocket(socket))
+  }
+
+  #shareWith({ https, onRequest }: Site): HttpsServer {
+    return https.on('request', (request, response) => {
+      const path = pathOf(request)
+      const isOwn = path === this.#path || path === '/healthz' || (path === '/metrics' && isFromThisMachine(request))
+      if (isOwn) this.#onRequest(request, response)
+      else onRequest(request, response)
+    })
   }
 
   #onSocket(socket: Socket): void {

@@ -1,0 +1,64 @@
+/** Serves the files of one directory: nothing outside it, no link that leads out of it, and no dot files. */
+import { realpath, stat } from 'node:fs/promises'
+import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { loadPackage } from './packages.js'
+
+/** A path that ends with `/` means its `index.html`. Everything that is not served is a 404. */
+export async function serveFiles(directory: string): Promise<RequestListener> {
+  const { default: send } = await loadPackage('send')
+  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    if (request.method !== 'GET' && request.method !== 'HEAD') return end(response, 405, { allow: 'GET, HEAD' })
+    const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
+    const names = namesOf(path.endsWith('/') ? `${path}index.html` : path)
+    if (names === null) return end(response, 404)
+    const file = await realpath(join(directory, ...names)).catch(() => null)
+    const stats = file !== null && (await isServed(directory, file)) ? await stat(file).catch(() => null) : null
+    const encoded = `/${names.map(encodeURIComponent).join('/')}`
+    if (stats?.isDirectory() && !path.endsWith('/')) return end(response, 302, { location: `${encoded}/${query}` })
+    // Reading a pipe or a device might never end.
+    if (!stats?.isFile()) return end(response, 404)
+    // A browser asks each time whether its copy is current, so that a reload shows a new build.
+    response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
+    send(request, encoded, { root: directory, index: false }).pipe(response)
+  }
+  return (request, response) => {
+    request.resume()
+    answer(request, response).catch(() => response.destroy())
+  }
+}
+
+/** Whether `path`, with all links followed, is `directory` or lies in it, and not below a name with a dot. Neither has to exist. */
+export async function isServed(directory: string, path: string): Promise<boolean> {
+  // A build may replace the directory, so its real path is not remembered.
+  const way = relative(await realPathOf(resolve(directory)), await realPathOf(resolve(path)))
+  return !isAbsolute(way) && !way.split(sep).some((name) => name.startsWith('.'))
+}
+
+/** Follows the links in the part of an absolute path that exists. */
+async function realPathOf(path: string): Promise<string> {
+  try {
+    return await realpath(path)
+  } catch {
+    return dirname(path) === path ? path : join(await realPathOf(dirname(path)), basename(path))
+  }
+}
+
+/** The most names in a path. It bounds the work for one request, and no app nests its files so deep. */
+const depthMax = 64
+
+/** The decoded names of a URL's path. Null if one is malformed, begins with a dot, or hides a separator. */
+function namesOf(path: string): string[] | null {
+  if (!path.startsWith('/')) return null
+  try {
+    const names = path.split('/').filter(Boolean).map(decodeURIComponent)
+    return names.length > depthMax || names.some((name) => /^\.|[/\\\0]/.test(name)) ? null : names
+  } catch {
+    return null
+  }
+}
+
+function end(response: ServerResponse, status: number, headers: Record<string, string> = {}): void {
+  response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store', ...headers })
+  response.end(`${STATUS_CODES[status]}\n`)
+}

@@ -1,0 +1,72 @@
+/** The command `comity serve`: `comity signal`, an app's files and TLS on one port. Its first line on stdout is the app's URL. */
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import process from 'node:process'
+import { readArguments, UsageError } from '../mistake.js'
+import { flagsHelp, readServerOptions, runServer, flags as signalFlags, warnAs } from '../signal.js'
+import { addressesOf, describeAddresses } from './addresses.js'
+import { keptCertificate, keptCertificateFile, ownCertificateNotice, readCertificate } from './certificate.js'
+import { isServed, serveFiles } from './files.js'
+import { createHttps } from './https.js'
+import { requirePackages } from './packages.js'
+
+const flags = { cert: { type: 'string' }, key: { type: 'string' }, ...signalFlags } as const
+
+const help = `comity serve DIRECTORY [options]
+
+Serves the files of DIRECTORY and a signaling server at /signal, over https on one port.
+Prints the address and its QR code. Needs the packages send, selfsigned and qr.
+GET /healthz tells that it runs. GET /metrics answers only on loopback.
+
+  --cert FILE          a certificate in PEM, with its chain       default a self-signed one,
+  --key FILE           its private key in PEM                     kept for the next start
+${flagsHelp('/signal')}`
+
+/** Runs the server until the process gets SIGINT or SIGTERM. Resolves once it listens. */
+export async function serve(args: readonly string[]): Promise<void> {
+  const { values: given, positionals } = readArguments('serve', args, flags, true)
+  if (given.help) {
+    process.stdout.write(help)
+    return
+  }
+  const directory = readDirectory(positionals)
+  if ((given.cert === undefined) !== (given.key === undefined))
+    throw new UsageError('--cert and --key: expected both or neither')
+  const named = given.cert === undefined ? null : await readCertificate(given.cert, given.key ?? '')
+  await requirePackages(named ? ['send', 'qr'] : ['send', 'selfsigned', 'qr'])
+  const warn = warnAs('serve')
+  const options = await readServerOptions(given, warn)
+  await refuseToPublish(directory, {
+    'the private key': given.key ?? keptCertificateFile(),
+    'the state file': options.stateFile,
+    'the directory of --keep': given.keep,
+    'the file of --secrets': given.secrets,
+    'the key of tokens': given['token-key-file'],
+    'the TURN secret': given['turn-secret-file'] ?? process.env['TURN_SECRET_FILE'],
+  })
+  const addresses = addressesOf(options.host)
+  const https = createHttps(named ?? (await keptCertificate(keptCertificateFile(), addresses, warn)))
+  const server = await runServer(options, { https, onRequest: await serveFiles(directory) })
+  const port = Number(new URL(server.url).port || 443)
+  if (!existsSync(join(directory, 'index.html'))) warn(`${directory} has no index.html, so the address shows no page`)
+  const description = await describeAddresses(addresses, port, process.stdout.isTTY)
+  process.stdout.write(named ? description : description + ownCertificateNotice)
+}
+
+/** The absolute path of the one argument. */
+function readDirectory(positionals: readonly string[]): string {
+  const [directory] = positionals
+  if (!directory || positionals.length > 1)
+    throw new UsageError('expected one directory, as in comity serve dist. See comity serve --help')
+  if (!statSync(directory, { throwIfNoEntry: false })?.isDirectory())
+    throw new UsageError(`${JSON.stringify(directory)} is no directory: build the app, and name its output`)
+  return resolve(directory)
+}
+
+/** Throws `UsageError` if one of the server's own files would be served. `paths` has them by their description. */
+async function refuseToPublish(directory: string, paths: Readonly<Record<string, string | undefined>>): Promise<void> {
+  for (const [what, path] of Object.entries(paths)) {
+    if (path && (await isServed(directory, path)))
+      throw new UsageError(`every device could download ${what}: move ${JSON.stringify(path)} out of ${directory}`)
+  }
+}

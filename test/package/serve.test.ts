@@ -1,0 +1,84 @@
+/** A laptop as the server: `comity serve` of the installed package, and `npm start -- --lan`, with Chromium over https. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import process from 'node:process'
+import { createInterface } from 'node:readline'
+import { type Browser, chromium, expect as expectPage, type Page } from '@playwright/test'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { freePort } from '../../scripts/port.js'
+import { root } from '../../scripts/tree.js'
+import { pack } from '../tools/pack.js'
+import { ours, Project } from '../tools/project.js'
+
+/** Bound for what takes some ten seconds on a quiet machine, ms. */
+const busy = 300_000
+const patience = { timeout: 60_000 }
+
+const project = new Project()
+let browser: Browser
+beforeAll(async () => {
+  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+}, busy)
+afterAll(async () => {
+  await browser?.close()
+  await project.remove()
+})
+
+/** Runs a script of Node on loopback until the test ends. Resolves with the address that it prints. */
+async function start(cwd: string, ...args: readonly string[]): Promise<string> {
+  const own = { HOST: '127.0.0.1', PORT: String(await freePort()), XDG_STATE_HOME: join(project.folder, 'state') }
+  const env = { ...process.env, ...own }
+  const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const exited = once(child, 'exit')
+  onTestFinished(async () => {
+    child.kill('SIGTERM')
+    await exited
+  })
+  for await (const line of createInterface(child.stdout)) {
+    const url = /https:\S+/.exec(line)?.[0]
+    if (url) return url
+  }
+  throw new Error('the server has printed no address')
+}
+
+/** A browser of its own, whose user has accepted the certificate. */
+async function open(url: string): Promise<Page> {
+  const context = await browser.newContext({ ignoreHTTPSErrors: true })
+  onTestFinished(() => context.close())
+  const page = await context.newPage()
+  await page.goto(url)
+  return page
+}
+
+it(
+  'comity serve names the packages that it needs, and then two browsers share a lock',
+  async () => {
+    await project.install((await pack(project.folder)).tarball)
+    await project.run(ours('vite'), 'build')
+    const args = ['serve', 'dist', '--host', '127.0.0.1', '--state', '']
+    const { status, text } = await project.try(project.own('comity'), ...args)
+    expect(status).toBe(1)
+    expect(text).toContain('run `npm install --save-dev send selfsigned qr`\n')
+
+    await project.install('--save-dev', 'send', 'selfsigned', 'qr')
+    const url = `${await start(project.folder, project.own('comity'), ...args)}?pages=2&signaling=/signal`
+    for (const page of [await open(url), await open(url)]) await expectPage(page).toHaveTitle('tally 10', patience)
+  },
+  busy,
+)
+
+it(
+  'the demo with --lan takes two browsers into a room, and a page stops its signaling server',
+  async () => {
+    const first = await open(`${await start(root, 'scripts/run.mjs', 'demo/server.ts', '--lan')}document`)
+    await expectPage(first.getByTestId('status')).toHaveText('ready', patience)
+    const second = await open(first.url())
+    await expectPage(second.getByTestId('status')).toHaveText('ready', patience)
+    await expectPage(second.getByTestId(/^member-/)).toHaveCount(2, patience)
+    const stopped = await second.evaluate(async () => (await fetch('/signaling/stop', { method: 'POST' })).json())
+    expect(stopped).toEqual({ running: false })
+  },
+  busy,
+)
