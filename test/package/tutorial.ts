@@ -5,6 +5,7 @@ import { type Browser, type BrowserContext, expect as eager, type Page } from '@
 import { onTestFinished } from 'vitest'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
+import { startRelay } from '../../src/nostr/test-relay.js'
 import { ours, Project } from '../tools/project.js'
 
 /** The time-out, ms, allows for Vite's first start on a busy machine. */
@@ -13,11 +14,25 @@ const expect = eager.configure({ timeout: 60_000 })
 export async function followTutorial(tarball: string, browser: Browser): Promise<void> {
   const text = readFileSync(join(root, 'docs/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
   const blocks = [...text.matchAll(/^```\w+\n(.*?)\n```/gms)].map(([, block]) => block ?? '')
-  const [install, html = '', main = '', dev, signal = '', config = '', newJoin = '', build, ...more] = blocks
-  expect([install, dev, build, more]).toEqual([
+  const [
+    install,
+    html = '',
+    main = '',
+    dev,
+    signal = '',
+    config = '',
+    newJoin = '',
+    build,
+    serve,
+    nostrJoin = '',
+    ...more
+  ] = blocks
+  // `serve.test.ts` runs that command.
+  expect([install, dev, build, serve, more]).toEqual([
     'npm init -y\nnpm install ../comity/comity-*.tgz\nnpm install --save-dev vite',
     'npx vite',
     'npx vite build',
+    'npm install --save-dev send selfsigned qr\nnpx --no comity serve dist',
     [],
   ])
 
@@ -41,7 +56,18 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   project.write('vite.config.mjs', config.replace('4444', port))
   project.write('main.js', main.replace(/^const room = .*$/m, newJoin))
   await inTwoBrowsers(first, second, await project.viteDev(ours('vite')))
+  await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
+
+  const relay = await startRelay()
+  onTestFinished(relay.close)
+  const onLoopback = nostrJoin.replace('wss://relay.example.org', relay.url).replace(/\[\{ urls.*\}\]/, '[]')
+  expect(onLoopback).not.toContain('example.org')
+  project.write(
+    'main.js',
+    main.replace(/^const room = .*$/m, () => onLoopback),
+  )
   await project.run(ours('vite'), 'build')
+  await inTwoBrowsers(first, second, await project.serve('dist'))
 }
 
 async function inTwoTabs(context: BrowserContext, url: string): Promise<void> {
@@ -60,7 +86,7 @@ async function inTwoTabs(context: BrowserContext, url: string): Promise<void> {
 async function inTwoBrowsers(first: BrowserContext, second: BrowserContext, url: string): Promise<void> {
   const a = await open(first, url)
   await a.getByLabel('Note').fill('From the first browser')
-  const b = await open(second, url)
+  const b = await open(second, a.url())
   await expect(b.getByLabel('Note')).toHaveValue('From the first browser')
   await queueUp(a, b)
   await expect(b.getByRole('table', { name: 'Members' })).toContainText('webrtc')
