@@ -34,6 +34,7 @@ const coreNames = [
   'node',
   'keeper',
   'kept-documents',
+  'meeting',
   'crowd',
   'crowd-simulated',
 ] as const

@@ -22,6 +22,7 @@ import { benchIdle } from './idle.js'
 import { benchJoining } from './joining.js'
 import { benchKeeper } from './keeper.js'
 import { benchKeptDocuments } from './kept-documents.js'
+import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
 import { openPlace, type Place } from './place.js'
 import { writePlots } from './plot.js'
@@ -75,6 +76,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
+    if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
     if (browser) {
