@@ -153,6 +153,13 @@ export const layers: readonly Layer[] = [
   },
   { name: 'react', files: ['react/**'], may: ['client/**', 'shared/**'], mayTypes: [], packages: ['react'] },
   {
+    name: 'pairing',
+    files: ['pairing/**'],
+    may: ['client/arguments.ts', 'client/errors.ts', 'signaling/transport/**', 'shared/**'],
+    mayTypes: [],
+    packages: ['lib0'],
+  },
+  {
     name: 'testing',
     files: ['testing/**'],
     may: ['simulation/**', 'client/**', 'host/log/state-machine.ts', 'shared/**'],

@@ -14,6 +14,7 @@ export const moreFiles: readonly string[] = [
   'src/signaling/rooms/backend.test.ts',
   'src/signaling/redis/redis.test.ts',
   'test/browser/mixed.spec.ts',
+  'test/browser/pairing.spec.ts',
   'test/browser/redis.spec.ts',
   'test/browser/webkit.spec.ts',
   // These need mosquitto, or wait for the claims of foundings.

@@ -67,6 +67,7 @@ export class TransportChannel implements SignalingChannel {
       receive: (text: unknown) => this.#receive(text),
       hello: () => this.#write({ type: 'hello' }),
       changed: () => this.#subscriptionChanged(),
+      reached: () => this.#greet(),
     }
     this.#subscriptions = transports.map((transport) => new Subscription(transport, topic, platform, listener))
   }
@@ -103,7 +104,7 @@ export class TransportChannel implements SignalingChannel {
   register(roomId: string, existing: boolean): void {
     if (existing && this.#has === roomId) return
     this.#has = existing ? roomId : null
-    this.#claim = existing ? null : { roomId, until: this.#settings.platform.now() + claimFor }
+    this.#claim = existing ? null : { roomId, until: this.#settings.platform.now() + (this.#isAlone ? 0 : claimFor) }
     this.#sayHello()
     this.#review()
   }
@@ -119,8 +120,7 @@ export class TransportChannel implements SignalingChannel {
   kick(): void {
     this.connect()
     if (!this.up || this.#settings.platform.now() - this.#helloAt < helloAfter) return
-    this.#helloPause = helloAfter
-    this.#sayHello()
+    this.#greet()
   }
 
   probe(): void {
@@ -143,6 +143,11 @@ export class TransportChannel implements SignalingChannel {
     return [...this.#peers.values()].flatMap(({ last }) => last.has ?? []).sort()[0] ?? null
   }
 
+  /** No other page can answer, so a founder has nothing to wait for. */
+  get #isAlone(): boolean {
+    return this.#subscriptions.every(({ isAlone }) => isAlone)
+  }
+
   #subscriptionChanged(): void {
     const { platform, listener } = this.#settings
     if (!this.#subscriptions.some(({ up }) => up)) {
@@ -153,7 +158,7 @@ export class TransportChannel implements SignalingChannel {
       this.#state = 'looking'
       this.#helloPause = helloAfter
       this.#helloLater()
-      this.#cancelLook = platform.setTimer(() => this.#comeUp(), lookFor)
+      this.#cancelLook = platform.setTimer(() => this.#comeUp(), this.#isAlone ? 0 : lookFor)
       this.#review()
     }
   }
@@ -175,6 +180,12 @@ export class TransportChannel implements SignalingChannel {
     this.#peers.clear()
   }
 
+  /** Says hello now, and begins again with short pauses. */
+  #greet(): void {
+    this.#helloPause = helloAfter
+    this.#sayHello()
+  }
+
   #sayHello(): void {
     if (this.#state === 'down' || this.#state === 'closed') return
     this.#helloLater()
@@ -183,7 +194,7 @@ export class TransportChannel implements SignalingChannel {
 
   #helloLater(): void {
     const { platform } = this.#settings
-    const pause = this.#claim ? claimEvery : this.#helloPause
+    const pause = this.#claim ? this.#claimPause(this.#claim.until) : this.#helloPause
     if (!this.#claim) this.#helloPause = Math.min(helloAfterMax, 2 * pause)
     this.#helloAt = platform.now()
     this.#cancelHello()
@@ -193,6 +204,11 @@ export class TransportChannel implements SignalingChannel {
       this.#sayHello()
       this.#review()
     }, pause)
+  }
+
+  #claimPause(until: number): number {
+    const isDue = this.#isAlone && this.#peers.size === 0 && until <= this.#settings.platform.now()
+    return isDue ? 0 : claimEvery
   }
 
   /** The smallest claim wins. A loser goes on claiming until the winner has the room, or is gone. */

@@ -1,6 +1,7 @@
 /** One transport's subscription to a topic. It is up once it has published, and begins again after a failure. */
 import { backOffMs, dialLimitMs } from '../client/dial-times.js'
 import type { ChannelPlatform } from '../client/platform.js'
+import { directOf } from './direct.js'
 import type { SignalingTransport } from './transport.js'
 
 export interface SubscriptionListener {
@@ -9,6 +10,8 @@ export interface SubscriptionListener {
   hello(): string
   /** `up` has changed, or a try has failed. */
   changed(): void
+  /** The transport reaches more devices than before. */
+  reached(): void
 }
 
 /** So many failed calls of `publish` in a row end a subscription. Fewer count as lost messages, as under a rate limit. */
@@ -36,6 +39,11 @@ export class Subscription {
     this.#listener = listener
   }
 
+  /** True if the transport knows that no other device gets its messages. */
+  get isAlone(): boolean {
+    return directOf(this.#transport)?.isAlone() ?? false
+  }
+
   /** Tries now, unless a try is under way or has worked. */
   connect(): void {
     if (this.#try) return
@@ -52,6 +60,7 @@ export class Subscription {
       )
       if (signal.aborted) return
       this.#isSubscribed = true
+      directOf(this.#transport)?.onReach(() => this.#listener.reached(), signal)
       await this.#transport.publish(this.#topic, this.#listener.hello())
     }
     begin().then(

@@ -1,0 +1,41 @@
+import { RTCPeerConnection } from 'node-datachannel/polyfill'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { JoinOptions, Room } from '../../src/index.js'
+import { join as joinInNode } from '../../src/node/index.js'
+import { createPairing, type Pairing } from '../../src/pairing/index.js'
+import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+
+const page = 'docs/pairing.md'
+
+/** A code on one device's screen, for the other one's camera. */
+function screen() {
+  let show = (_code: string): void => {}
+  const code = new Promise<string>((resolve) => {
+    show = resolve
+  })
+  return { show, scan: () => code }
+}
+
+// The simulator has no WebRTC, so the two devices are peers of Node.
+it('pairs two devices, which then share a lock and a value', async () => {
+  vi.stubGlobal('RTCPeerConnection', RTCPeerConnection)
+  onTestFinished(() => void vi.unstubAllGlobals())
+  const join = (name: string, options: JoinOptions) => joinInNode(name, options as never)
+  const [first, second] = [screen(), screen()]
+  const run = (quote: string, given: object) =>
+    evaluate<{ room: Room; pairing: Pairing }>(
+      blockOf(page, quote),
+      { join, createPairing, ...given },
+      '{ room, pairing }',
+    )
+  const [a, b] = await Promise.all([
+    run('pairing.invite()', { show: first.show, scan: second.scan }),
+    run('pairing.answer(', { show: second.show, scan: first.scan }),
+  ])
+  for (const { pairing } of [a, b]) pairing.close()
+  await a.room.locks.request('turn', () => a.room.store.set('move', 'e4'))
+  expect(await b.room.locks.request('turn', () => b.room.store.get('move'))).toMatchObject({ value: 'e4' })
+  await Promise.all([a.room.leave(), b.room.leave()])
+}, 60_000)
+
+itRunsEveryBlock(page)
