@@ -10,10 +10,14 @@ const gatherFor = 3_000
 const lastsFor = 10 * 60_000
 /** A connection gets this long after the answer, ms. Browsers have tried all addresses by then. */
 const connectWithin = 20_000
+/** Firefox gets new candidates so often while its answer is on its way, ms. It gives up on one after about 11 s. */
+const remindEvery = 3_000
 
 export class Connection {
   /** `waiting` until the channel opens. */
   state: 'waiting' | 'open' | 'ended' = 'waiting'
+  /** True once the channel has opened, also after its end. */
+  hasOpened = false
   readonly #peer: RTCPeerConnection
   readonly #channel: RTCDataChannel
   readonly #flood: Flood
@@ -34,6 +38,7 @@ export class Connection {
       channel.onopen = () => {
         if (this.state !== 'waiting') return
         this.state = 'open'
+        this.hasOpened = true
         clearTimeout(this.#timer)
         flood.add(channel)
         resolve()
@@ -62,7 +67,9 @@ export class Connection {
     return this.#unlessEnded(async () => {
       // The inviter begins the DTLS handshake, once it has the answer. A handshake of this side would time out before.
       await this.#take({ type: 'offer', sdp: offer.replace('a=setup:actpass', 'a=setup:active') })
-      return this.#describe(await this.#peer.createAnswer())
+      const answer = await this.#describe(await this.#peer.createAnswer())
+      if (answer.includes('o=mozilla')) this.#keepChecking(answer, 0)
+      return answer
     })
   }
 
@@ -84,6 +91,17 @@ export class Connection {
     this.#flood.remove(this.#channel)
     this.#peer.close()
     this.#ended.abort(reason)
+  }
+
+  /**
+   * Firefox fails for good after 5 s without an address to check, and an inviting Firefox publishes
+   * its `.local` names only once it has the answer. So this side checks its own addresses, which never succeeds.
+   */
+  #keepChecking(answer: string, round: number): void {
+    if (this.state !== 'waiting') return
+    for (const [i, own] of (answer.match(/ 1 UDP .* typ host/g) ?? []).entries())
+      this.#peer.addIceCandidate({ sdpMLineIndex: 0, candidate: `candidate:own${round}x${i}${own}` }).catch(() => {})
+    setTimeout(() => this.#keepChecking(answer, round + 1), remindEvery)
   }
 
   async #take(description: RTCSessionDescriptionInit): Promise<void> {

@@ -83,14 +83,13 @@ export function createPairing(options?: PairingOptions): Pairing {
         throw new PairingError('direction', 'this page has made the invitation: the other device answers it')
       // A camera reads one code many times.
       if (before?.answer && before.connection.state === 'waiting') return before.answer
-      if (before) throw used()
+      if (before?.connection.hasOpened) throw used()
       const connection = connect()
       const answer = codeOf(connection, async () =>
         writeCode({ kind: 'answer', id, sdp: await connection.answer(sdp) }),
       )
+      known.delete(id)
       known.set(id, { connection, answer })
-      // Without an answer the invitation is not used up.
-      answer.catch(() => known.delete(id))
       return answer
     },
 

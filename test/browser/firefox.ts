@@ -31,6 +31,11 @@ export class FirefoxTab extends KitTab {
   }
 }
 
-export function launchFirefox(executablePath: string): Promise<Browser> {
-  return launch({ browser: 'firefox', executablePath, headless: true, extraPrefsFirefox: { ...firefoxPreferences } })
+export function launchFirefox(executablePath: string, preferences: Record<string, unknown> = {}): Promise<Browser> {
+  return launch({
+    browser: 'firefox',
+    executablePath,
+    headless: true,
+    extraPrefsFirefox: { ...firefoxPreferences, ...preferences },
+  })
 }

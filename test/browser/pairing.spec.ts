@@ -39,7 +39,9 @@ const test = base.extend<{ chromium: () => Promise<ChromiumTab>; fox: () => Prom
   },
   fox: async ({ baseURL }, use) => {
     test.skip(firefox === null, noFirefox)
-    const browser = await launchFirefox(firefox?.path ?? '')
+    // As a user has it. Without this, Firefox looks up none of the `.local` names in Chromium's codes.
+    const preferences = { 'media.peerconnection.ice.obfuscate_host_addresses': true }
+    const browser = await launchFirefox(firefox?.path ?? '', preferences)
     await use(async () => load(await FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)))
     await browser.close()
   },
@@ -113,6 +115,10 @@ test('Chromium and Firefox pair, and further devices pair with either and meet a
   await join(dan, { secret })
   await allLinked([ann, bob, cat, dan])
   await takeTurns([ann, bob, cat, dan])
+})
+
+test('Firefox waits for another Firefox for longer than its own 5 s', async ({ fox }) => {
+  await pair(await fox(), await fox(), 15_000)
 })
 
 test('a reloaded page says why it waits, and catches up after a new pairing', async ({ chromium }) => {
