@@ -111,6 +111,7 @@ describe('join', () => {
       room: 'r',
       keys: null,
       urls: [],
+      transports: [],
       token: null,
       links: 'auto',
       iceServers: [],
