@@ -16,9 +16,20 @@ function screen() {
   return { show, scan: () => code }
 }
 
+/**
+ * Unlike a browser, node-datachannel can fail while it takes an answer if the other side is checking
+ * its addresses already. So the answering side gets no addresses, and learns them from the inviter's checks.
+ */
+class CalmConnection extends RTCPeerConnection {
+  override setRemoteDescription({ type, sdp = '' }: RTCSessionDescriptionInit): Promise<void> {
+    const taken = type === 'offer' ? sdp.replace(/^a=(candidate|end-of-candidates).*\r?\n/gm, '') : sdp
+    return super.setRemoteDescription({ type, sdp: taken })
+  }
+}
+
 // The simulator has no WebRTC, so the two devices are peers of Node.
 it('pairs two devices, which then share a lock and a value', async () => {
-  vi.stubGlobal('RTCPeerConnection', RTCPeerConnection)
+  vi.stubGlobal('RTCPeerConnection', CalmConnection)
   onTestFinished(() => void vi.unstubAllGlobals())
   const join = (name: string, options: JoinOptions) => joinInNode(name, options as never)
   const [first, second] = [screen(), screen()]
