@@ -66,7 +66,7 @@ export const layers: readonly Layer[] = [
     name: 'host',
     files: ['host/**'],
     may: ['raft/**', 'machine/**', 'replica/**', 'shared/**', ...contracts],
-    mayTypes: [],
+    mayTypes: ['bridge/messages.ts'],
     packages: ['valibot'],
   },
   {
@@ -80,7 +80,7 @@ export const layers: readonly Layer[] = [
       'host/variables/variables.ts',
       'shared/**',
     ],
-    mayTypes: ['bridge/protocol.ts', 'raft/**', 'machine/**', 'host/**', ...contracts],
+    mayTypes: ['bridge/protocol.ts', 'bridge/messages.ts', 'raft/**', 'machine/**', 'host/**', ...contracts],
     packages: [],
   },
   {
@@ -140,7 +140,7 @@ export const layers: readonly Layer[] = [
     name: 'inspector',
     files: ['inspector/**'],
     may: ['client/**', 'shared/**', ...constants],
-    mayTypes: ['host/**'],
+    mayTypes: ['host/**', 'bridge/messages.ts'],
     packages: [],
   },
   {

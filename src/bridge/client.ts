@@ -2,7 +2,7 @@
  * Starts the worker of a page. The code for that is loaded together with the worker's code, since a
  * page needs neither before it joins.
  */
-import type { Reply } from '../host/page/protocol.js'
+import type { Reply } from './messages.js'
 import type { WorkerPort } from './port.js'
 
 export type { WorkerPort } from './port.js'

@@ -2,11 +2,11 @@
  * The page's port to one life in its worker: calls, notices, events, and the transfer of channels.
  */
 import { proxy, releaseProxy, wrap } from 'comlink'
-import type { HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
 import type { ServerPacket } from '../network/carried.js'
 import type { Failure } from '../shared/failure.js'
 import type { LifeEndpoint } from './life-endpoint.js'
+import type { HostEvent, Notice, Reply } from './messages.js'
 import type {
   BeginRequest,
   Claimed,

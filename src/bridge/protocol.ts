@@ -5,12 +5,12 @@
  */
 import type { Merges } from '../host/carry/records.js'
 import type { Shared } from '../host/history/losses.js'
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
 import type { RoomSettings } from '../machine/command.js'
 import type { ServerPacket, ServerRoutes } from '../network/carried.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from './messages.js'
 
 /**
  * The version of this protocol. Page and worker can come from different deployments if a file is

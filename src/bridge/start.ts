@@ -1,5 +1,5 @@
 /** Starts the worker that the rooms of a page share, and returns the page's port to a new life in it. */
-import type { Reply } from '../host/page/protocol.js'
+import type { Reply } from './messages.js'
 import { PageWorker } from './page-worker.js'
 import type { WorkerPort } from './port.js'
 import { bridgeVersion, type WorkerNews } from './protocol.js'

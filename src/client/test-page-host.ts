@@ -3,8 +3,9 @@
  * two queues between page and host. Events keep their order. An answer comes after the events that
  * were sent before it, and maybe later than events that were sent after it.
  */
+
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../bridge/messages.js'
 import type { HostPort } from '../bridge/protocol.js'
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import { PageRequests } from '../host/page/requests.js'
 import { OwnSession } from '../host/page/session.js'
 import { TestContext } from '../host/test-context.js'

@@ -2,8 +2,9 @@
  * The far side of a page for client tests: a host that answers as the test says, and a clock that
  * the test sets.
  */
+
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../bridge/messages.js'
 import type { HostPort } from '../bridge/protocol.js'
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { AnswerTo } from '../machine/answers.js'
 import type { Command } from '../machine/command.js'
 import type { Outcome } from '../machine/outcome.js'

@@ -1,4 +1,4 @@
-import type { Answers, Call, CallType } from '../host/page/protocol.js'
+import type { Answers, Call, CallType } from '../bridge/messages.js'
 import { whenAborted } from './aborted.js'
 import { NoQuorumError, OutcomeUnknownError } from './errors.js'
 import type { WaitOptions } from './locks/options.js'

@@ -4,6 +4,7 @@
  * those in its options. This class passes what arrives on to the parts of the host (`parts.ts`).
  */
 
+import type { Answers, Call, CallType, Notice, Reply } from '../bridge/messages.js'
 import type { MachineState } from '../machine/machine.js'
 import { hasSession } from '../machine/session/view.js'
 import type { Network } from '../network/link.js'
@@ -16,7 +17,6 @@ import { storageFailure } from '../shared/storage-fault.js'
 import type { Lineage } from '../storage/storage.js'
 import type { HostOptions } from './options.js'
 import type { HostCall } from './page/calls.js'
-import type { Answers, Call, CallType, Notice, Reply } from './page/protocol.js'
 import { HostParts } from './parts.js'
 import { neighboursForVariables } from './replica-neighbours.js'
 import { left } from './shutdown.js'

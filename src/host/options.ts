@@ -1,5 +1,6 @@
 /** What a host is given by its surroundings: the worker, or the simulation. */
 
+import type { HostEvent } from '../bridge/messages.js'
 import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import type { CarriedNetwork, FallbackNetwork } from '../network/carried.js'
@@ -11,7 +12,6 @@ import type { Lineage, Storage, StoredState } from '../storage/storage.js'
 import type { MergeRecords } from './carry/records.js'
 import type { Shared } from './history/losses.js'
 import type { SnapshotSizes } from './log/state-machine.js'
-import type { HostEvent } from './page/protocol.js'
 import type { Variables } from './variables/variables.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Peer, Self } from './wire/peers.js'

@@ -3,6 +3,7 @@
  * test. Everything else is a double.
  */
 
+import type { HostEvent } from '../bridge/messages.js'
 import type { Instruction } from '../machine/command.js'
 import { decodeInstruction } from '../machine/instruction.js'
 import type { MachineState } from '../machine/machine.js'
@@ -15,7 +16,6 @@ import type { Role } from '../raft/ready.js'
 import { encode } from '../shared/codec.js'
 import type { HostContext } from './context.js'
 import type { HistoryClaim } from './history/compare.js'
-import type { HostEvent } from './page/protocol.js'
 import { type Abilities, productAbilities } from './wire/abilities.js'
 import type { Item } from './wire/frame.js'
 import type { Peer, Peers, Self, Stranger } from './wire/peers.js'

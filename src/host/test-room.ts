@@ -1,5 +1,6 @@
 /** A room of hosts in one process, for tests. Time is real, disks and links are in memory. */
 
+import type { Answers, Call, CallType, HostEvent, Reply } from '../bridge/messages.js'
 import { defaultSettings } from '../machine/settings.js'
 import { machineVersion } from '../machine/version.js'
 import type { MemoryHub } from '../network/memory.js'
@@ -10,7 +11,6 @@ import type { IdentityStore, LockService } from '../tabs/browser.js'
 import { settleRoom } from '../tabs/identity.js'
 import type { Shared } from './history/losses.js'
 import { Host } from './host.js'
-import type { Answers, Call, CallType, HostEvent, Reply } from './page/protocol.js'
 
 export interface TestPeerOptions {
   /** The log is in memory and ends with the peer. */

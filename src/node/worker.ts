@@ -1,4 +1,6 @@
 /** A `TabPeer` in the thread of its page, behind the same port as in a browser. */
+
+import type { HostEvent, Notice, Reply } from '../bridge/messages.js'
 import type {
   BeginRequest,
   Claimed,
@@ -14,7 +16,6 @@ import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
 import type { LinksPort } from '../client/page/network-platform.js'
 import type { PeerPort } from '../client/page/platform.js'
 import { Host } from '../host/host.js'
-import type { HostEvent, Notice, Reply } from '../host/page/protocol.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
 import { productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'

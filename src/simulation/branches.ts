@@ -10,7 +10,7 @@ import type { Configuration, PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
 import type { Status } from '../raft/ready.js'
 import type { StoredState, WriteBatch } from '../storage/storage.js'
-import type { Coverage } from './coverage.js'
+import type { Coverage } from './doubles/coverage.js'
 
 export function coverFrame(coverage: Coverage, frame: Uint8Array): void {
   const decoded = decodeFrame(frame)

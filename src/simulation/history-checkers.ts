@@ -2,10 +2,10 @@ import type { Lineage } from '../storage/storage.js'
 import { LogChecker } from './checkers/log.js'
 import type { LogMatchingChecker } from './checkers/log-matching.js'
 import { RaftChecker } from './checkers/raft.js'
-import type { SimDisk } from './disk.js'
+import type { SimDisk } from './doubles/disk.js'
+import type { HostRecord } from './doubles/worker.js'
+import type { World } from './doubles/world.js'
 import { historyKey } from './history-key.js'
-import type { HostRecord } from './worker.js'
-import type { World } from './world.js'
 
 /**
  * The checkers of one history: what was committed in it, and whether its cores follow the rules.

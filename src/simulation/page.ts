@@ -1,15 +1,15 @@
+import type { MemberRecord, PageCondition } from '../bridge/messages.js'
 import { checkJoin } from '../client/options.js'
 import type { RoomConnection } from '../client/page/connection.js'
 import { PagePeer } from '../client/page/peer.js'
 import { RoomHandle } from '../client/room-handle.js'
-import type { MemberRecord, PageCondition } from '../host/page/protocol.js'
 import type { RoomSettings } from '../machine/command.js'
 import type { Value } from '../shared/value.js'
-import type { SimBrowser } from './browser.js'
-import { SimPlatform } from './platform.js'
+import type { SimBrowser } from './doubles/browser.js'
+import { SimPlatform } from './doubles/platform.js'
+import type { Thread } from './doubles/thread.js'
+import type { SimWorker } from './doubles/worker.js'
 import type { Simulation } from './simulation.js'
-import type { Thread } from './thread.js'
-import type { SimWorker } from './worker.js'
 
 /** A page that has joined the room: the product's `PagePeer`, on doubles of the browser. */
 export class SimPage {

@@ -1,10 +1,10 @@
 import { defaultLimits, defaultSettings, defaultTiming } from '../machine/settings.js'
-import { type Clamps, drawClamps } from './clamps.js'
-import { fairWeather } from './network.js'
-import { Prng } from './prng.js'
-import { drawRoomFaults, type RoomFaultWeights } from './room-faults.js'
+import { fairWeather } from './doubles/network.js'
+import { Prng } from './doubles/prng.js'
+import { type Clamps, drawClamps } from './faults/clamps.js'
+import { drawRoomFaults, type RoomFaultWeights } from './faults/room-faults.js'
 import type { SimulationOptions } from './simulation.js'
-import type { WorkloadOptions } from './workload.js'
+import type { WorkloadOptions } from './users/workload.js'
 
 /**
  * What a seed decides before its run begins. Each decision has a random stream of its own, so a new

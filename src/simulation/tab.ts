@@ -1,8 +1,8 @@
-import type { PageCondition } from '../host/page/protocol.js'
-import type { SimBrowser } from './browser.js'
+import type { PageCondition } from '../bridge/messages.js'
+import type { SimBrowser } from './doubles/browser.js'
+import type { Thread } from './doubles/thread.js'
 import { SimPage } from './page.js'
 import type { Simulation } from './simulation.js'
-import type { Thread } from './thread.js'
 
 /** One tab of a browser: its pages, one after another, and everything that can happen to them. */
 export class SimTab {

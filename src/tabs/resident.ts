@@ -1,5 +1,5 @@
+import type { Successor } from '../bridge/messages.js'
 import type { Host } from '../host/host.js'
-import type { Successor } from '../host/page/protocol.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Storage } from '../storage/storage.js'
 import type { Resident } from './adopt.js'

@@ -3,10 +3,10 @@
  * host. Uses no browser API: the worker and the simulator each give it a `TabPlatform`.
  */
 
+import type { Answers, Call, CallType, HostEvent, HostStatus, Notice, Reply, Successor } from '../bridge/messages.js'
 import type { BeginRequest, Claimed, ClaimRequest, RegistrarApi, WorkerApi } from '../bridge/protocol.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import type { Host } from '../host/host.js'
-import type { Answers, Call, CallType, HostEvent, HostStatus, Notice, Reply, Successor } from '../host/page/protocol.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
 import { Variables } from '../host/variables/variables.js'
 import type { Self } from '../host/wire/peers.js'

@@ -1,6 +1,6 @@
 /** The globals that rooms need and that Jest's jsdom lacks. */
 import { UnsupportedError } from '../client/errors.js'
-import { nodeModule } from '../simulation/macrotask.js'
+import { nodeModule } from '../simulation/doubles/macrotask.js'
 
 type Encoders = Pick<typeof globalThis, 'TextEncoder' | 'TextDecoder'>
 

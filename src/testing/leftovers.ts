@@ -1,7 +1,7 @@
 import type { Leftover } from '../client/variables/leftovers.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
-import { copyOf } from '../simulation/copy.js'
-import type { Thread } from '../simulation/thread.js'
+import { copyOf } from '../simulation/doubles/copy.js'
+import type { Thread } from '../simulation/doubles/thread.js'
 
 /** Stands for the `localStorage` in which a closing page leaves the variables that its worker has not saved. */
 export class MemoryLeftovers {

@@ -1,5 +1,5 @@
 /** Decides whether a room is at rest, for `settle`. Frozen pages do not count. */
-import type { HostRecord } from '../simulation/worker.js'
+import type { HostRecord } from '../simulation/doubles/worker.js'
 import type { Seat, TestRoom } from './room.js'
 
 /** Longer than the 5 s for which a learner waits until it may vote in a room of three voters (M4), ms. */

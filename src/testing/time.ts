@@ -1,6 +1,6 @@
 /** Runs a `World`: in step with real time, and ahead of it on request. */
-import { nodeModule, settled } from '../simulation/macrotask.js'
-import type { World } from '../simulation/world.js'
+import { nodeModule, settled } from '../simulation/doubles/macrotask.js'
+import type { World } from '../simulation/doubles/world.js'
 
 /** The real time between two steps, ms: the shortest that timers have. */
 const stepEvery = 1

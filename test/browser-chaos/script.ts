@@ -1,5 +1,5 @@
 /** The faults of a run and their order: a pure function of the seed. */
-import { Prng } from '../../src/simulation/prng.js'
+import { Prng } from '../../src/simulation/doubles/prng.js'
 
 export const tabKinds = ['close', 'reload', 'away', 'crash', 'freeze', 'block', 'offline', 'lossy', 'show'] as const
 export type TabKind = (typeof tabKinds)[number]

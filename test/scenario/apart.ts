@@ -1,6 +1,6 @@
 /** Helpers for scenarios in which a room splits into several histories that meet again (N2, N3). */
 import type { RoomReset } from '../../src/client/room.js'
-import type { SimBrowser } from '../../src/simulation/browser.js'
+import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { type Story, withLease } from './story.js'
 

@@ -1,6 +1,6 @@
 /** Peers that return, one after the other, to a room that has continued as a fork (N3). */
 import { expect, it } from 'vitest'
-import type { Station } from '../../src/simulation/network.js'
+import type { Station } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, accepted, allInOne, get, lease, lineageOf, resetsOf, set } from './apart.js'
 import { Story } from './story.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { isThorough } from '../thorough.js'
 import { Story } from './story.js'

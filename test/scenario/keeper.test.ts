@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { SimBrowser } from '../../src/simulation/browser.js'
+import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, withLease } from './story.js'
 

@@ -1,7 +1,7 @@
 /** Counts the messages in a row, and the writes, that a lock and a barrier take among three browsers. */
 
 import { expect, it } from 'vitest'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
 

@@ -1,6 +1,6 @@
 /** A room goes on writing while a newcomer gets its snapshot. */
 import { expect, it } from 'vitest'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import { Story, withLease } from './story.js'
 
 it('a newcomer catches up although the leader compacts its log several times during one snapshot', async () => {

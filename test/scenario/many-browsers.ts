@@ -3,7 +3,7 @@
  * costs. `growth.test.ts` and the benchmark use it. Times are virtual.
  */
 import { votersWanted } from '../../src/host/leader/voters.js'
-import { settled } from '../../src/simulation/macrotask.js'
+import { settled } from '../../src/simulation/doubles/macrotask.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { metricsOf, Story } from './story.js'

@@ -3,7 +3,7 @@
  * the other room (N2).
  */
 import { describe, expect, it } from 'vitest'
-import type { Station } from '../../src/simulation/network.js'
+import type { Station } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { allInOne, get, lease, lineageOf, lineagesOf, resetsOf, set } from './apart.js'
 import { Story, withLease } from './story.js'

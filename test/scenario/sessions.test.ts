@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import { Story, withLease } from './story.js'
 
 describe('a session', () => {

@@ -1,7 +1,7 @@
 /** Of three voters, the follower with the slower disk is needed only when the other one fails. */
 
 import { expect, it } from 'vitest'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from './story.js'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Progress } from '../../src/host/page/protocol.js'
+import type { Progress } from '../../src/bridge/messages.js'
 import { type Protocol, protocol } from '../../src/host/wire/versions.js'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { defaultTiming } from '../../src/machine/settings.js'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
 

@@ -2,15 +2,16 @@
  * Scenarios in virtual time: a test opens tabs and says what happens to them, and the simulated
  * room does the rest.
  */
+
+import type { HostMetrics } from '../../src/bridge/messages.js'
 import type { Lock } from '../../src/client/locks/lock.js'
 import type { LockOptions } from '../../src/client/locks/options.js'
-import type { HostMetrics } from '../../src/host/page/protocol.js'
 import { encodeFrame, type Frame, type Item, protocolVersion } from '../../src/host/wire/frame.js'
 import { defaultSettings, defaultTiming } from '../../src/machine/settings.js'
+import { Trace } from '../../src/simulation/doubles/trace.js'
+import type { HostRecord } from '../../src/simulation/doubles/worker.js'
 import { Simulation, type SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { Trace } from '../../src/simulation/trace.js'
-import type { HostRecord } from '../../src/simulation/worker.js'
 
 /** The state of a promise so far. */
 export interface Watched<T> {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { SignalingClient } from '../../src/signaling/client/client.js'
 import { TransportChannel } from '../../src/signaling/transport/channel.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
-import type { Thread } from '../../src/simulation/thread.js'
+import type { Thread } from '../../src/simulation/doubles/thread.js'
 import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 

@@ -5,7 +5,7 @@ import { type Dialect, protocol, protocolVersion } from '../../src/host/wire/ver
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { machineVersion, versionNeeded } from '../../src/machine/version.js'
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
-import type { SimBrowser } from '../../src/simulation/browser.js'
+import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { type Release, releases } from '../released/builds.js'
 import { Story, withLease } from './story.js'

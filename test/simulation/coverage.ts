@@ -3,12 +3,12 @@
  * come from `src/simulation/branches.ts`, the faults and the checkers. Features of the core that no
  * host uses (priorities, lease reads, recovery) are covered by `src/raft/chaos.test.ts`.
  */
-import { attentions } from '../../src/simulation/attention.js'
-import { allFaults } from '../../src/simulation/faults.js'
-import { keeperFaults } from '../../src/simulation/keeper.js'
-import { defects } from '../../src/simulation/minority.js'
-import { allRoomFaults } from '../../src/simulation/room-faults.js'
-import { schisms } from '../../src/simulation/schism.js'
+import { attentions } from '../../src/simulation/faults/attention.js'
+import { allFaults } from '../../src/simulation/faults/faults.js'
+import { keeperFaults } from '../../src/simulation/faults/keeper.js'
+import { defects } from '../../src/simulation/faults/minority.js'
+import { allRoomFaults } from '../../src/simulation/faults/room-faults.js'
+import { schisms } from '../../src/simulation/faults/schism.js'
 
 export const faults: readonly string[] = [
   ...[allFaults, allRoomFaults].flatMap((weights) => Object.keys(weights).map((kind) => `fault ${kind}`)),

@@ -5,7 +5,7 @@
 import { votersWanted } from '../../src/host/leader/voters.js'
 import { votersMax } from '../../src/machine/settings.js'
 import { leaveWithinMax } from '../../src/shared/life.js'
-import { fairWeather } from '../../src/simulation/network.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from '../scenario/story.js'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runNights } from '../../src/simulation/nights.js'
+import { runNights } from '../../src/simulation/nights/nights.js'
 import { isThorough } from '../thorough.js'
 
 /** A seed takes about a second of one core. */

@@ -3,9 +3,9 @@
  * service or the port between page and worker, so no file of the product changes.
  */
 
-import type { FaultWeights } from '../../src/simulation/faults.js'
+import type { FaultWeights } from '../../src/simulation/faults/faults.js'
 import type { Surgery } from '../../src/simulation/simulation.js'
-import type { WorkloadOptions } from '../../src/simulation/workload.js'
+import type { WorkloadOptions } from '../../src/simulation/users/workload.js'
 import {
   alwaysAccepting,
   bookUnguarded,

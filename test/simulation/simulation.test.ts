@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
-import { CoverageTable } from '../../src/simulation/coverage.js'
+import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
 import { runSeed } from '../../src/simulation/run.js'
-import { allPrimitives } from '../../src/simulation/workload.js'
+import { allPrimitives } from '../../src/simulation/users/workload.js'
 import { isThorough } from '../thorough.js'
 import { branches, faults } from './coverage.js'
 

@@ -4,8 +4,6 @@
  * cache. Then everything that was held is lost, and waiting requests are sent to the next host.
  */
 
-import type { HostPort } from '../../bridge/protocol.js'
-import type { Merges } from '../../host/carry/records.js'
 import type {
   Answers,
   Call,
@@ -19,7 +17,9 @@ import type {
   Reply,
   Reset,
   Successor,
-} from '../../host/page/protocol.js'
+} from '../../bridge/messages.js'
+import type { HostPort } from '../../bridge/protocol.js'
+import type { Merges } from '../../host/carry/records.js'
 import type { Command, RoomSettings } from '../../machine/command.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Clock } from '../../shared/instant.js'

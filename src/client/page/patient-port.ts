@@ -3,8 +3,9 @@
  * agreed on nothing with other peers, so its unanswered calls are sent to the next host, and the
  * page does not notice the change.
  */
+
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../../bridge/messages.js'
 import type { HostPort } from '../../bridge/protocol.js'
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../../host/page/protocol.js'
 
 interface Unanswered {
   readonly call: Call

@@ -2,8 +2,9 @@
  * What the pages of the room declare about themselves: their presence and their intents. Holds this
  * page's own declarations, which each new host is told, and those of the others.
  */
+
+import type { Declaration, HostEvent } from '../../bridge/messages.js'
 import type { HostPort } from '../../bridge/protocol.js'
-import type { Declaration, HostEvent } from '../../host/page/protocol.js'
 import type { Clock } from '../../shared/instant.js'
 import { isSameRecord } from '../unchanged.js'
 

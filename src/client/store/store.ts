@@ -1,4 +1,4 @@
-import type { StoreRecord } from '../../host/page/protocol.js'
+import type { StoreRecord } from '../../bridge/messages.js'
 import { decodeValue, type Storable, type Value } from '../../shared/value.js'
 import { checkSignal, checkWhenNoQuorum } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'

@@ -1,8 +1,8 @@
+import type { CounterLoss } from '../../bridge/messages.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Entry } from '../../raft/entry.js'
-import type { CounterLoss } from '../page/protocol.js'
 
 /**
  * The counters that may have been changed at `index` or later. The machine keeps no revision of

@@ -1,5 +1,5 @@
+import type { Reset, StoreLoss } from '../../bridge/messages.js'
 import type { Lineage } from '../../storage/storage.js'
-import type { Reset, StoreLoss } from '../page/protocol.js'
 import { sameLineage } from '../wire/frame.js'
 
 /** The losses of an ended history, as a `reset` event reports them. */

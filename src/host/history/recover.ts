@@ -7,12 +7,13 @@
  * wrote its last entry had all of that (Leader Completeness), and the entries before are the same
  * as that leader's (Log Matching). So no peer has to undo what it has applied.
  */
+
+import type { Founding, Reply } from '../../bridge/messages.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { EntryId, PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
-import type { Founding, Reply } from '../page/protocol.js'
 import type { Item } from '../wire/frame.js'
 
 /**

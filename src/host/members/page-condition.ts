@@ -2,9 +2,10 @@
  * How fit the page of each peer is to vote and lead (M4). All peers tell each other, so that the
  * next leader knows it too.
  */
+
+import type { PageCondition } from '../../bridge/messages.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
-import type { PageCondition } from '../page/protocol.js'
 import type { Item } from '../wire/frame.js'
 import type { Peer } from '../wire/peers.js'
 

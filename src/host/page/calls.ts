@@ -3,6 +3,7 @@
  * page shows of the room.
  */
 
+import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from '../../bridge/messages.js'
 import type { SessionId } from '../../machine/command.js'
 import { observeLock, queryLocks } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -31,7 +32,6 @@ import type { InventoryQuery } from '../inspection/records.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
 import { OwnLease } from './lease.js'
-import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from './protocol.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
 import { OwnSession, waitingMax } from './session.js'

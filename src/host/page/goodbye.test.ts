@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import type { HostEvent } from '../../bridge/messages.js'
 import { decode } from '../../shared/codec.js'
 import { TestContext } from '../test-context.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
-import type { HostEvent } from './protocol.js'
 
 class Page {
   readonly context = new TestContext()

@@ -3,12 +3,13 @@
  * voters leaves its vote to the other one with them (M2). Only the page keeps that vote, so once
  * the page has destroyed it, it cannot be used any more.
  */
+
+import type { Goodbye } from '../../bridge/messages.js'
 import type { Link } from '../../network/link.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
-import type { Goodbye } from './protocol.js'
 
 type GoodbyeItem = Extract<Item, { type: 'goodbye' }>
 type Vote = { readonly to: PeerId; readonly term: number }

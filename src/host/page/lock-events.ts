@@ -1,7 +1,7 @@
+import type { LockEventRecord } from '../../bridge/messages.js'
 import { heldUnder } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { LockEvent, LockView } from '../../machine/outcome.js'
-import type { LockEventRecord } from './protocol.js'
 
 interface Batch {
   readonly events: LockEventRecord[]

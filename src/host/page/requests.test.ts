@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest'
+import type { HostEvent } from '../../bridge/messages.js'
 import type { Applied } from '../../machine/outcome.js'
 import type { SemaphoreCommand } from '../../machine/semaphore/command.js'
 import { acquire as acquireLock, lock, permits, put } from '../../machine/test-script.js'
 import { TestContext } from '../test-context.js'
-import type { HostEvent } from './protocol.js'
 import { PageRequests } from './requests.js'
 import { OwnSession } from './session.js'
 

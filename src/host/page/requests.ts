@@ -2,13 +2,14 @@
  * The page's requests that may have to wait: the command that stands for each, and what the page
  * has been told about it.
  */
+
+import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../bridge/messages.js'
 import type { Command } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
 import { claimsOf, traitsOf } from '../../machine/registry.js'
 import type { Failure } from '../../shared/failure.js'
 import type { HostContext } from '../context.js'
-import type { Call, LockHandle, LockLoss, Notice, Reply } from './protocol.js'
 import { type OwnSession, unknownOutcome } from './session.js'
 
 interface Request {

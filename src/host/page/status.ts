@@ -1,4 +1,6 @@
 /** Tells the page about the room: its status, members and settings. */
+
+import type { HostStatus, MemberRecord } from '../../bridge/messages.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import { listSessions } from '../../machine/session/view.js'
 import { isVoter, votersOf } from '../../raft/configuration.js'
@@ -7,7 +9,6 @@ import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 import { foundAnewAfter } from '../history/recover.js'
-import type { HostStatus, MemberRecord } from './protocol.js'
 
 /**
  * The status becomes `no-quorum` after this long without a quorum, ms. The patience is longer over

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
+import type { ChangesRecord, WatchPosition } from '../../bridge/messages.js'
 import { decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { transaction } from '../../machine/test-script.js'
 import { TestContext } from '../test-context.js'
-import type { ChangesRecord, WatchPosition } from './protocol.js'
 import { StoreWatches } from './store-watches.js'
 
 let context: TestContext

@@ -5,13 +5,20 @@
  * page costs no memory but its position.
  */
 
+import type {
+  ChangeRecord,
+  ChangesRecord,
+  EntryRecord,
+  StoreRecord,
+  WatchId,
+  WatchPosition,
+} from '../../bridge/messages.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import { storeKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'
 import { listStore } from '../../machine/store/view.js'
 import { compareStrings } from '../../shared/codec.js'
 import type { HostContext } from '../context.js'
-import type { ChangeRecord, ChangesRecord, EntryRecord, StoreRecord, WatchId, WatchPosition } from './protocol.js'
 import { type Change, Changes, type ChangesBounds } from './store-changes.js'
 
 /** Most changes of one message, and most bytes of their values. One whole entry always fits. */

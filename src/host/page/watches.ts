@@ -1,3 +1,4 @@
+import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from '../../bridge/messages.js'
 import { observeLock } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'
@@ -5,7 +6,6 @@ import { changesView, viewOf } from '../../machine/registry.js'
 import { listStore, readStore } from '../../machine/store/view.js'
 import type { HostContext } from '../context.js'
 import { LockWatch } from './lock-events.js'
-import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from './protocol.js'
 
 /** What the page can observe, except for changes of the store (`StoreWatches`) and the inspector's watches. */
 type WatchTarget = Exclude<Extract<Notice, { type: 'watch' }>['what'], { type: 'changes' | 'log' | 'inventory' }>

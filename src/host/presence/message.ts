@@ -2,6 +2,8 @@
  * Messages of presence, as the bytes of `replica` items. The first byte is 16 or more. Lower ones
  * are messages of variables (`replica/message.ts`).
  */
+
+import type { Declaration } from '../../bridge/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import {
   assertEnd,
@@ -20,7 +22,6 @@ import {
   writeText,
   written,
 } from '../../shared/bytes.js'
-import type { Declaration } from '../page/protocol.js'
 import { readPeerId } from '../wire/ids.js'
 
 /** One life of a page. */

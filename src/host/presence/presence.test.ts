@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import type { Declaration } from '../../bridge/messages.js'
 import { decodeMessage, encodeMessage } from '../../replica/message.js'
-import type { Declaration } from '../page/protocol.js'
 import { Mesh, Node, type Row, row } from '../test-presence.js'
 import { encodePresence, isOfPresence } from './message.js'
 

@@ -5,10 +5,11 @@
  * neighbour passes the declarations on, and says when it no longer hears the page. They are never
  * passed on a second time.
  */
+
+import type { Declaration, HostEvent } from '../../bridge/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'
-import type { Declaration, HostEvent } from '../page/protocol.js'
 import { decodePresence, encodePresence, type PageLife, type PresenceMessage } from './message.js'
 
 /** Direct links to peers that support presence. */

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { SignalSeal } from '../../network/signal-seal.js'
-import { Prng } from '../../simulation/prng.js'
+import { Prng } from '../../simulation/doubles/prng.js'
 import { SignalingClient, type SignalingEvent } from '../client/client.js'
 import { parseSignaling } from '../client/urls.js'
 import { dataBytesMax } from '../protocol.js'

@@ -1,6 +1,6 @@
 import type { Command } from '../../machine/command.js'
 import { encodeValue, type Value } from '../../shared/value.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { Caller, PassesFence, Step } from './steps.js'
 
 type Propose = Extract<Command, { type: 'ballot.propose' }>

@@ -2,7 +2,7 @@ import type { Instruction, SessionId } from '../../machine/command.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
 import type { FenceCheck } from '../../machine/store/command.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 
 interface Party {
   readonly name: string

@@ -1,9 +1,9 @@
 import type { Lock } from '../../client/locks/lock.js'
 import type { LockScope } from '../../machine/lock/command.js'
+import type { HostRecord } from '../doubles/worker.js'
+import type { World } from '../doubles/world.js'
 import { historyKey } from '../history-key.js'
 import type { SimPage } from '../page.js'
-import type { HostRecord } from '../worker.js'
-import type { World } from '../world.js'
 import type { LogChecker } from './log.js'
 import { excludes } from './territory.js'
 

@@ -1,6 +1,6 @@
 import type { Slot } from '../../client/calendar-slots.js'
 import { decodeValue } from '../../shared/value.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { ChangeBooks } from './changes.js'
 
 /** The bookings from the entry with this index on, by key. */

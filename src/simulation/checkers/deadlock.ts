@@ -1,7 +1,7 @@
 import type { MachineState } from '../../machine/machine.js'
 import { registered } from '../../machine/registry.js'
 import type { Wait } from '../../machine/waiting/graph.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 
 /**
  * Checks that no deadlock exists. Each waiting request must be served after all pages that wait for

@@ -1,6 +1,6 @@
 import type { SessionId } from '../../machine/command.js'
 import type { FenceCheck } from '../../machine/store/command.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { Caller, Step } from './steps.js'
 
 interface Candidate extends Caller {

@@ -1,4 +1,4 @@
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 
 /** A resource outside the room that refuses tokens older than the newest one it has seen (T1). */
 export class FenceRegister {

@@ -1,6 +1,6 @@
 import type { LockMode } from '../../machine/lock/command.js'
 import { decodeValue, type Value } from '../../shared/value.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { TrueChange } from './changes.js'
 import type { LockChecker } from './locks.js'
 

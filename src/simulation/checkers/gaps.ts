@@ -1,4 +1,4 @@
-import type { HostRecord } from '../worker.js'
+import type { HostRecord } from '../doubles/worker.js'
 
 /**
  * `since`: the host has applied each entry after this index itself. Earlier ones came in a

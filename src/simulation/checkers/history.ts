@@ -1,4 +1,4 @@
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { LogChecker } from './log.js'
 
 /** An operation that has begun. It must see everything that was acknowledged before. */

@@ -1,7 +1,7 @@
 import type { HoldState } from '../../client/holds/hold.js'
 import type { FenceCheck } from '../../machine/store/command.js'
+import type { World } from '../doubles/world.js'
 import type { SimPage } from '../page.js'
-import type { World } from '../world.js'
 
 type Hold = FenceCheck & { readonly state: HoldState }
 

@@ -1,8 +1,8 @@
 import type { Entry } from '../../raft/entry.js'
 import type { Status } from '../../raft/ready.js'
+import type { HostRecord } from '../doubles/worker.js'
+import type { World } from '../doubles/world.js'
 import { historyKey } from '../history-key.js'
-import type { HostRecord } from '../worker.js'
-import type { World } from '../world.js'
 import { hashOf } from './log.js'
 
 /**

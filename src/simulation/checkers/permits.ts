@@ -1,7 +1,7 @@
 import type { Permit } from '../../client/semaphore/permit.js'
+import type { World } from '../doubles/world.js'
 import { historyKey } from '../history-key.js'
 import type { SimPage } from '../page.js'
-import type { World } from '../world.js'
 
 interface Holding {
   readonly page: SimPage

@@ -1,7 +1,7 @@
 import type { SessionId } from '../../machine/command.js'
 import type { Outcome } from '../../machine/outcome.js'
 import type { FenceCheck } from '../../machine/store/command.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { Kept, TrueChange } from './changes.js'
 import type { Caller, Step } from './steps.js'
 

@@ -1,9 +1,9 @@
 import type { Status } from '../../raft/ready.js'
 import { lifeOf } from '../../shared/life.js'
 import { type Change, coverChange } from '../branches.js'
-import type { SimDisk } from '../disk.js'
-import type { HostRecord } from '../worker.js'
-import type { World } from '../world.js'
+import type { SimDisk } from '../doubles/disk.js'
+import type { HostRecord } from '../doubles/worker.js'
+import type { World } from '../doubles/world.js'
 import type { LogChecker } from './log.js'
 import type { LogMatchingChecker } from './log-matching.js'
 

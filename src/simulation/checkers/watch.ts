@@ -1,7 +1,7 @@
 import type { Change, DeleteChange, ResyncChange, SetChange } from '../../client/store/watch.js'
 import { compareStrings } from '../../shared/codec.js'
 import { encodeValue, type Value } from '../../shared/value.js'
-import type { World } from '../world.js'
+import type { World } from '../doubles/world.js'
 import type { ChangeBooks, Kept, TrueChange } from './changes.js'
 
 type KeyChange = SetChange | DeleteChange

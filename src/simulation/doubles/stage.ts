@@ -1,0 +1,68 @@
+/** What the pages and workers of one room run on. `Simulation` adds checkers to it; `comity/testing` has none. */
+import type { HostPort } from '../../bridge/protocol.js'
+import type { PagePeer } from '../../client/page/peer.js'
+import type { SnapshotSizes } from '../../host/log/state-machine.js'
+import type { Abilities } from '../../host/wire/abilities.js'
+import type { Self } from '../../host/wire/peers.js'
+import type { MachineState } from '../../machine/machine.js'
+import type { Network } from '../../network/link.js'
+import type { Entry } from '../../raft/entry.js'
+import type { Clock } from '../../shared/instant.js'
+import type { Storage } from '../../storage/storage.js'
+import type { LockService } from '../../tabs/browser.js'
+import type { SimBrowser } from './browser.js'
+import type { SimMesh } from './mesh.js'
+import type { Ether } from './network.js'
+import type { SimRegistrar } from './registrar.js'
+import type { Thread } from './thread.js'
+import type { HostRecord } from './worker.js'
+import type { World } from './world.js'
+
+/**
+ * Changes to the real code or its doubles: bugs, to prove that the checkers find them, and other
+ * versions. Empty in normal runs.
+ */
+export interface Surgery {
+  readonly storage?: (storage: Storage) => Storage
+  readonly hostClock?: (clock: Clock) => Clock
+  readonly pageClock?: (clock: Clock) => Clock
+  readonly locks?: (locks: LockService) => LockService
+  /** What code of another version can do. */
+  readonly abilities?: (self: Self) => Partial<Abilities>
+  readonly network?: (network: Network, self: Self) => Network
+  readonly port?: (port: HostPort, clock: Clock) => HostPort
+}
+
+export interface StageOptions {
+  /** How often the last frame of a closing page is lost, from 0 to 1. */
+  readonly goodbyeLost: number
+  readonly snapshotSizes: SnapshotSizes
+  /** A room without a request for this long, ms, is idle (M6). Null for the real time. */
+  readonly idleAfter: number | null
+  readonly surgery: Surgery
+}
+
+/** A loaded page, as other pages see it. */
+export interface OpenPage {
+  readonly peer: PagePeer
+  readonly thread: Thread
+  readonly browser: SimBrowser
+  /** Whether its worker runs, and its room has not ended. */
+  readonly isWell: boolean
+}
+
+export interface Stage {
+  readonly world: World
+  readonly ether: Ether
+  readonly registrar: SimRegistrar | null
+  /** Absent if all pairs of browsers are linked. */
+  readonly mesh?: SimMesh | undefined
+  readonly options: StageOptions
+  /** The open pages that signals and goodbyes of this browser reach. */
+  pagesReachedBy(browser: SimBrowser): readonly OpenPage[]
+  createThread(name: string, browser: SimBrowser): Thread
+  hostStarted(record: HostRecord): void
+  applied(record: HostRecord, entry: Entry, machine: MachineState): void
+  /** Called for each message between a page and its worker, with its label in the trace. */
+  bridged?(label: string): void
+}

@@ -1,0 +1,119 @@
+/** What the pages of a week of nights write. Each value is written once, so the checker can follow it. */
+import { ComityError } from '../../client/errors.js'
+import { transactionOpsMax } from '../../machine/store/limits.js'
+import { deletionsMax } from '../../machine/store/origins.js'
+import { type LastingChecker, ownPrefix, sumCounter } from '../checkers/lasting.js'
+import type { Prng } from '../doubles/prng.js'
+import type { World } from '../doubles/world.js'
+import type { SimPage } from '../page.js'
+
+/** Most additions to the counter. Each adds its own bit of a safe integer. */
+const bitsMax = 50
+/** The keys of one flood: more than a machine remembers deletions. */
+const floodKeys = deletionsMax + 76
+const floodPrefix = 'flood '
+const kinds = ['own', 'own', 'set', 'set', 'fenced', 'fenced', 'delete', 'drop', 'move', 'transact', 'count'] as const
+
+export class NightWrites {
+  /** Set when the week is over. Pages then write no more. */
+  isOver = false
+  readonly #world: World
+  readonly #checker: LastingChecker
+  readonly #prng: Prng
+  #writes = 0
+  #bits = 0
+
+  constructor(world: World, checker: LastingChecker, prng: Prng) {
+    this.#world = world
+    this.#checker = checker
+    this.#prng = prng
+  }
+
+  /** A few writes, with pauses. */
+  async work(page: SimPage): Promise<void> {
+    for (let count = this.#prng.integer(0, 4); count > 0 && !this.isOver; count--) {
+      await this.write(page, this.#prng.pick(kinds))
+      await page.thread.sleep(this.#prng.between(0, 400))
+    }
+  }
+
+  /** One write of that kind. An error that the docs do not name is a violation. */
+  write(page: SimPage, kind: (typeof kinds)[number] | 'flood'): Promise<void> {
+    return this.#write(page, kind).catch((error: unknown) => {
+      const isExpected =
+        error instanceof ComityError && ['outcome-unknown', 'lock-lost', 'stale-fence'].includes(error.code)
+      if (!isExpected) this.#world.convict('uncaught', `${page.thread.name}: ${String(error)}`)
+    })
+  }
+
+  async #write(page: SimPage, kind: (typeof kinds)[number] | 'flood'): Promise<void> {
+    const { room, thread } = page
+    const { store, locks } = room
+    const checker = this.#checker
+    const value = `${thread.name}#${++this.#writes}`
+    const key = `key ${this.#prng.integer(1, 6)}`
+    switch (kind) {
+      case 'own':
+        return checker.follow([ownPrefix + value], value, store.set(ownPrefix + value, value))
+      case 'set':
+        return checker.follow([key], value, store.set(key, value))
+      case 'fenced':
+        return locks.request(key, async (fence) => {
+          checker.granted(key, fence.token)
+          await checker.follow([key], value, store.set(key, value, { fence }))
+          await thread.sleep(this.#prng.pick([0, 0, 3_000]))
+        })
+      case 'delete':
+        return checker.follow([key], null, store.delete(key))
+      case 'drop':
+      case 'move': {
+        const own = await store.entries(ownPrefix)
+        if (own.length === 0) return
+        const old = this.#prng.pick(own).key
+        if (kind === 'drop') return checker.follow([old], null, store.delete(old))
+        const moved = store.transact({ then: [{ delete: old }, { set: key, value }] })
+        return void (await Promise.all([checker.follow([old], null, moved), checker.follow([key], value, moved)]))
+      }
+      case 'transact': {
+        const keys = ['left', 'right']
+        if (this.#prng.chance(0.25))
+          return checker.follow(keys, null, store.transact({ then: keys.map((one) => ({ delete: one })) }))
+        return checker.follow(keys, value, store.transact({ then: keys.map((set) => ({ set, value })) }))
+      }
+      case 'count': {
+        if (this.#bits >= bitsMax) return
+        const bit = 2 ** this.#bits++
+        await room.counter(sumCounter).add(bit)
+        return checker.added(bit)
+      }
+      case 'flood':
+        return this.#flood(page, value)
+    }
+  }
+
+  /**
+   * Deletes a few ordinary keys, and then so many others that the machine forgets the first ones: those
+   * of an earlier flood, or new ones. Or it only writes the keys of a flood.
+   */
+  async #flood({ room: { store } }: SimPage, value: string): Promise<void> {
+    const checker = this.#checker
+    const inTransactions = async (keys: readonly string[], text: string | null): Promise<void> => {
+      for (let at = 0; at < keys.length; at += transactionOpsMax) {
+        const part = keys.slice(at, at + transactionOpsMax)
+        const then = part.map((key) => (text === null ? { delete: key } : { set: key, value: text }))
+        await checker.follow(part, text, store.transact({ then }))
+      }
+    }
+    const present = (await store.entries('')).map(({ key }) => key)
+    let keys = present.filter((key) => key.startsWith(floodPrefix))
+    checker.flooded()
+    if (keys.length < floodKeys) {
+      keys = Array.from({ length: floodKeys }, (_, i) => floodPrefix + i)
+      await inTransactions(keys, value)
+      if (this.#prng.chance(0.3)) return
+    }
+    for (const key of present.filter((one) => /^(key|own) /.test(one) && this.#prng.chance(0.6)))
+      await checker.follow([key], null, store.delete(key))
+    await inTransactions(keys, null)
+  }
+}

@@ -1,0 +1,320 @@
+/**
+ * A week of people who are seldom online together. Browsers open the room, write, lose their
+ * network, close and crash, also in the middle of a founding or a merge. Newcomers arrive, and a
+ * keeper comes and goes. At the end all meet, and `checkers/lasting.ts` looks for each acknowledged
+ * write and deletion.
+ */
+import type { Room } from '../../client/room.js'
+import type { Unmerged } from '../../client/unmerged.js'
+import type { Host } from '../../host/host.js'
+import { defaultSettings } from '../../machine/settings.js'
+import { LastingChecker } from '../checkers/lasting.js'
+import type { SimBrowser } from '../doubles/browser.js'
+import { Prng } from '../doubles/prng.js'
+import { Trace } from '../doubles/trace.js'
+import { Violation } from '../doubles/world.js'
+import { historyKey } from '../history-key.js'
+import { Simulation } from '../simulation.js'
+import type { SimTab } from '../tab.js'
+import { NightKeeper } from './night-keeper.js'
+import { NightWrites } from './night-writes.js'
+
+export interface NightsResult {
+  readonly violation: string | null
+  readonly tail: readonly string[]
+  readonly virtualMs: number
+  /** The number of acknowledged writes. */
+  readonly updates: number
+  readonly histories: number
+  readonly unmerged: number
+}
+
+/** The room's lease, ms. It is short, so that `'continue'` acts often within a short run. */
+const lease = 2_000
+/** Longest time until all browsers are in one history, ms: several merges, one after the other. */
+const meetWithin = 120_000
+/** The room counts as merged when it has been one for this long, ms. Stray logs are reopened sooner. */
+const quietFor = 7_000
+/** After a keeper's disk was lost, a person calls `recover()` when the room has been stuck this long, ms. */
+const recoverAfter = 30_000
+/** The length of a night, ms: longer than the signaling server remembers a room. */
+const nightLasts = 60_000
+/** Most error of a wall clock, ms. Two clocks differ by less than a night, so tokens have to rise over it (T1). */
+const skew = 20_000
+/** Most browsers before the last morning. More make a run slower, and add no new kind of meeting. */
+const peopleMax = 4
+/** The share of weeks with floods of deletions. Such a week takes several times as long. */
+const floodedShare = 0.15
+/** Most rounds of dismissals: a keeper's records of two floods, 256 at a time, and a reserve. */
+const dismissalsMax = 40
+
+export interface NightsOptions {
+  /** The room gets a keeper, at once or later. Default: in every third week. */
+  readonly keeper?: boolean
+  /** Is called with each line of the run. */
+  readonly print?: (line: string) => void
+}
+
+/** One run, which its seed decides. */
+export async function runNights(seed: string | number, { keeper, print }: NightsOptions = {}): Promise<NightsResult> {
+  const hasKeeper = keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3)
+  const week = new Week(`nights ${seed}`, hasKeeper, new Trace(print ?? null))
+  const { world, checkers } = week.sim
+  let unmerged = 0
+  try {
+    await week.live()
+    unmerged = await week.meet()
+  } catch (error) {
+    if (!(error instanceof Violation)) world.convict('harness', String((error as Error).stack))
+  }
+  return {
+    violation: world.violation?.message ?? null,
+    tail: world.trace.tail,
+    virtualMs: world.now,
+    updates: week.checker.acknowledged,
+    histories: checkers.all.length,
+    unmerged,
+  }
+}
+
+class Week {
+  readonly sim: Simulation
+  readonly checker: LastingChecker
+  readonly #prng: Prng
+  readonly #writes: NightWrites
+  readonly #keeper: NightKeeper | null
+  /** The browsers that have opened the room, or may do so at the next step. */
+  readonly #people: SimBrowser[] = []
+  readonly #offline = new Set<SimBrowser>()
+  /** The share of browsers with `partition: 'continue'`. */
+  readonly #continuing: number
+  /** How many more floods of deletions this week may have. */
+  #floods: number
+  /** Pages that become ready write nothing. */
+  #isQuiet = false
+
+  constructor(seed: string, hasKeeper: boolean, trace: Trace) {
+    const prng = new Prng(`plan of ${seed}`)
+    this.#prng = prng
+    this.#floods = prng.chance(floodedShare) ? 2 : 0
+    const settings = {
+      ...defaultSettings,
+      timing: { ...defaultSettings.timing, lease, heartbeat: 150, electionMin: 300, electionMax: 600 },
+      limits: { ...defaultSettings.limits, snapshotEvery: prng.pick([this.#floods > 0 ? 50 : 10, 1_000]) },
+    }
+    const snapshotSizes = { tailEntries: 4, chunkBytes: 64 * 1024 }
+    const sim = new Simulation(
+      seed,
+      { settings, snapshotSizes, registrar: true, goodbyeLost: 0.1, idleAfter: 1_000 },
+      trace,
+    )
+    this.sim = sim
+    this.checker = new LastingChecker(sim)
+    this.#writes = new NightWrites(sim.world, this.checker, prng)
+    this.#continuing = prng.pick(this.#floods > 0 ? [0.5, 1, 1] : [0, 0, 0, 0.5, 1, 1])
+    const createMachine = (): SimBrowser => this.#connect(sim.createKeeper({ wallOffset: prng.between(-skew, skew) }))
+    this.#keeper = hasKeeper ? new NightKeeper(sim, prng, createMachine) : null
+    for (let count = prng.pick([2, 2, 3]); count > 0; count--) this.#addPerson()
+    sim.onpage = (page, tab) => {
+      if (tab.browser.isKeeper) return
+      page.room.addEventListener('reset', () => this.#disturbMerge(tab))
+      page.room.ready.then(
+        () => (this.#isQuiet ? undefined : this.#writes.work(page)),
+        () => {},
+      )
+    }
+  }
+
+  async live(): Promise<void> {
+    const prng = this.#prng
+    if (prng.chance(0.4)) this.#keeper?.start()
+    if (prng.chance(0.3)) await this.#dieWhileFounding()
+    for (let steps = prng.integer(8, 18); steps > 0; steps--) {
+      const browser = this.#people.length < peopleMax && prng.chance(0.08) ? this.#addPerson() : prng.pick(this.#people)
+      const tabs = this.#open.filter((tab) => tab.browser === browser)
+      if (tabs.length === 0) {
+        if (prng.chance(0.6)) await this.#night()
+        const tab = this.sim.openTab(browser)
+        if (prng.chance(0.1)) await this.#crashSoon(tab, 300)
+      } else if (tabs.length < 2 && prng.chance(0.3)) this.sim.openTab(browser)
+      else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
+      else this.#end(prng.pick(tabs))
+      for (const { page } of this.#open) if (prng.chance(0.5)) void this.#writes.work(page)
+      if (prng.chance(0.15)) await this.#keeper?.change()
+      await this.sim.world.run(prng.pick([500, 2_000, 5_000, 5_000, 10_000]))
+      if (this.#floods > 0 && steps < 8 && prng.chance(0.5)) await this.#flood()
+    }
+  }
+
+  /** All browsers open the room on one morning, some of them late. Resolves with the number of unmerged writes. */
+  async meet(): Promise<number> {
+    const { sim } = this
+    const prng = this.#prng
+    this.#writes.isOver = true
+    await this.#night()
+    sim.registrar?.comeUp(false)
+    for (const browser of this.#people) this.#setOnline(browser, true)
+    if (prng.chance(0.2)) this.#addPerson()
+    const keeper = this.#keeper?.start()
+    const rooms: Room[] = []
+    for (const browser of prng.shuffled(this.#people)) {
+      rooms.push(sim.openTab(browser).page.room)
+      await sim.world.run(prng.pick([0, 0, 0, 8_000]))
+    }
+    const lists = rooms.map(({ unmerged }) => unmerged)
+    const hasMerged = await this.#merge(rooms, keeper?.page.room)
+    const { leader } = sim
+    if (!hasMerged || !leader) {
+      const hosts = sim.hosts.map(
+        ({ self, host }) => `${self.peerId} in ${historyOf(host)} with ${host.status.configuration.voters}`,
+      )
+      sim.world.convict('liveness', `no common room: ${rooms.map(({ status }) => status)}; ${hosts.join('; ')}`)
+      return 0
+    }
+    // A keeper shows only a part of its records at a time, so the pages dismiss until nothing follows.
+    const listed: Unmerged[] = []
+    for (let round = 0; round < dismissalsMax && lists.some(({ current }) => current.length > 0); round++) {
+      listed.push(...lists.flatMap(({ current }) => current))
+      for (const room of rooms) void room.dismiss(room.unmerged.current.map(({ id }) => id))
+      await sim.world.run(1_000)
+    }
+    this.checker.check(leader.host.machine, listed)
+    this.checker.checkDismissed()
+    return listed.length
+  }
+
+  /** Resolves with true once all are ready in one history. Only a lost disk makes a person call `recover()`. */
+  async #merge(rooms: readonly Room[], keeper: Room | undefined): Promise<boolean> {
+    const { sim } = this
+    const all = keeper ? [...rooms, keeper] : rooms
+    let oneSince = sim.world.now
+    const isMerged = (): boolean => {
+      const isOne =
+        all.every(({ status }) => status === 'ready') &&
+        new Set(sim.hosts.map(({ host }) => historyOf(host))).size === 1
+      if (!isOne) oneSince = sim.world.now
+      return sim.world.now - oneSince >= quietFor
+    }
+    for (let waited = 0; waited < meetWithin; waited += recoverAfter) {
+      if (await sim.world.run(recoverAfter, isMerged)) return true
+      const waiting = this.#keeper?.wasWiped && rooms.find(({ status }) => status !== 'ready')
+      if (waiting) waiting.recover({ acceptDataLoss: true }).catch(() => {})
+    }
+    return false
+  }
+
+  /** The open tabs of people. */
+  get #open(): SimTab[] {
+    return this.sim.tabs.filter(({ isOpen, browser }) => isOpen && !browser.isKeeper)
+  }
+
+  #addPerson(): SimBrowser {
+    const prng = this.#prng
+    const browser = this.#connect(this.sim.createBrowser({ wallOffset: prng.between(-skew, skew) }))
+    browser.joinOptions = {
+      partition: prng.chance(this.#continuing) ? 'continue' : 'pause',
+      until: prng.pick(['ready', 'local']),
+    }
+    this.#people.push(browser)
+    return browser
+  }
+
+  /** A new device reaches no browser that is offline. */
+  #connect(device: SimBrowser): SimBrowser {
+    for (const { id } of this.#offline) this.sim.ether.estrange(device.id, id)
+    return device
+  }
+
+  /** Two browsers found the room. One dies meanwhile or during the first write, and the next day a newcomer comes first. */
+  async #dieWhileFounding(): Promise<void> {
+    const prng = this.#prng
+    this.#isQuiet = true
+    const founders = this.#people.slice(0, 2).map((browser) => this.sim.openTab(browser))
+    const victim = prng.pick(founders)
+    if (prng.chance(0.3)) await this.#crashSoon(victim, 1_000)
+    else {
+      await this.sim.world.run(5_000)
+      const leading = founders.find(({ page }) => page.peerId === this.sim.leader?.self.peerId)
+      void this.#writes.write((leading ?? victim).page, 'own')
+      await this.#crashSoon(victim, 6)
+    }
+    await this.#night()
+    this.#isQuiet = false
+    for (const browser of [this.#addPerson(), prng.pick(founders).browser]) {
+      this.sim.openTab(browser)
+      await this.sim.world.run(5_000)
+    }
+  }
+
+  /** The tab's device loses its power within this long, ms. Its last frames do not arrive. */
+  async #crashSoon(tab: SimTab, within: number): Promise<void> {
+    const wasOnline = !this.#offline.has(tab.browser)
+    await this.sim.world.run(this.#prng.between(0, within))
+    this.#setOnline(tab.browser, false)
+    tab.crash()
+    this.#setOnline(tab.browser, wasOnline)
+  }
+
+  /** A page deletes many keys, mostly while it is offline and the others write on. */
+  async #flood(): Promise<void> {
+    const prng = this.#prng
+    const { world } = this.sim
+    const ready = this.#open.filter(({ page }) => page.room.status === 'ready')
+    if (ready.length === 0) return
+    this.#floods -= 1
+    const tab = prng.pick(ready)
+    if (prng.chance(0.8)) this.#setOnline(tab.browser, false)
+    void this.#writes.write(tab.page, 'flood')
+    for (const other of ready) if (other !== tab) void this.#writes.work(other.page)
+    await world.run(10_000)
+    if (prng.chance(0.3)) return
+    this.#setOnline(tab.browser, true)
+    await world.run(5_000)
+  }
+
+  /** All tabs end. The signaling server forgets a room that no keeper has open, and on some mornings it is down. */
+  async #night(): Promise<void> {
+    const { world, registrar } = this.sim
+    for (const tab of this.#prng.shuffled(this.#open)) {
+      this.#end(tab)
+      await world.run(this.#prng.pick([0, 20, 1_000]))
+    }
+    // A page that reloads in the middle of a merge may have come back meanwhile.
+    for (const tab of this.#open) tab.close()
+    await world.run(nightLasts)
+    this.checker.nightPassed()
+    if (!this.#keeper?.hasRoom) registrar?.forget()
+    if (this.#prng.chance(0.1)) registrar?.goDown()
+    else registrar?.comeUp(false)
+  }
+
+  #end(tab: SimTab): void {
+    if (!tab.isOpen) return
+    if (this.#prng.chance(0.6)) tab.close()
+    else tab.crash()
+  }
+
+  #setOnline(browser: SimBrowser, isOnline: boolean): void {
+    const { ether, browsers, world } = this.sim
+    world.note(`browser ${browser.id} is ${isOnline ? 'online' : 'offline'}`)
+    if (isOnline) this.#offline.delete(browser)
+    else this.#offline.add(browser)
+    for (const other of browsers.filter((one) => one !== browser)) {
+      if (isOnline && !this.#offline.has(other)) ether.reconcile(browser.id, other.id)
+      else ether.estrange(browser.id, other.id)
+    }
+  }
+
+  #disturbMerge(tab: SimTab): void {
+    if (this.#writes.isOver || this.#prng.chance(0.7)) return
+    this.sim.world.after(this.#prng.between(0, 700), 'a merge is disturbed', () => {
+      if (!tab.isOpen) return
+      if (this.#prng.chance(0.5)) tab.reload()
+      else this.#end(this.#prng.pick(this.#open))
+    })
+  }
+}
+
+function historyOf({ lineage }: Host): string {
+  return lineage ? historyKey(lineage) : ''
+}
