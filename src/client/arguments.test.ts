@@ -119,6 +119,7 @@ describe('join', () => {
       serverRelay: true,
       storage: 'indexeddb',
       learnerOnly: false,
+      user: null,
       state: null,
       until: 'ready',
       whenNoQuorum: 'wait',

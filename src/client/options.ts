@@ -1,6 +1,7 @@
 import type { Limits, RoomSettings, Timing } from '../machine/command.js'
 import { defaultLimits, defaultTiming, durationMax, limitMax, votersMax } from '../machine/settings.js'
 import { type RoomKeys, roomNameMax } from '../shared/secret.js'
+import { userMax } from '../shared/user.js'
 import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
 import { parseSignaling } from '../signaling/client/urls.js'
 import type { SignalingTransport } from '../signaling/transport/transport.js'
@@ -54,6 +55,12 @@ export interface JoinOptions<P = Value> {
   storage?: 'indexeddb' | 'memory'
   /** `voter` (the default) can become a voter. `learner` does not. `room.setRole()` changes this later. */
   role?: 'voter' | 'learner'
+  /**
+   * Names the person at this page, such as the id of an account: 1 to 128 code units. Pages with one
+   * `user` count once where `count: 'users'` is given. It is a claim that the room does not check.
+   * Default: the id of this browser, which its tabs share.
+   */
+  user?: string | undefined
   /**
    * Data about this peer that the others see in `members`, such as a user's name. Ignored while the
    * page has another handle on the room; use `presence` for what changes.
@@ -148,6 +155,8 @@ export interface Joining {
   readonly serverRelay: boolean
   readonly storage: 'indexeddb' | 'memory'
   readonly learnerOnly: boolean
+  /** Null stands for the browser's id. */
+  readonly user: string | null
   readonly state: Uint8Array | null
   readonly until: 'ready' | 'local'
   readonly whenNoQuorum: 'wait' | 'reject'
@@ -174,6 +183,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   serverRelay: true,
   storage: true,
   role: true,
+  user: true,
   state: true,
   until: true,
   whenNoQuorum: true,
@@ -213,6 +223,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     serverRelay: oneOf(given, 'serverRelay', [true, false]),
     storage: oneOf(given, 'storage', ['indexeddb', 'memory']),
     learnerOnly: oneOf(given, 'role', ['voter', 'learner']) === 'learner',
+    user: given['user'] === undefined ? null : checkName(given['user'], 'options.user', userMax),
     state: stateOf(given['state']),
     until: oneOf(given, 'until', ['ready', 'local']),
     whenNoQuorum: oneOf(given, 'whenNoQuorum', ['wait', 'reject']),
@@ -230,12 +241,19 @@ export function checkJoin(room: unknown, options: unknown): Joining {
 
 /** Throws a `TypeError` or a `RangeError` unless this can be the name of a room. */
 export function checkRoomName(room: unknown): asserts room is string {
-  if (typeof room !== 'string')
-    throw new TypeError(`room: expected a string, got ${room === null ? 'null' : typeof room}`)
-  if (room.length === 0 || room.length > roomNameMax) {
-    throw new RangeError(`room: expected 1 to ${roomNameMax} code units, got ${room.length}`)
+  checkName(room, 'room', roomNameMax)
+}
+
+/** Accepts well-formed text of 1 to `max` code units. */
+function checkName(name: unknown, argument: string, max: number): string {
+  if (typeof name !== 'string')
+    throw new TypeError(`${argument}: expected a string, got ${name === null ? 'null' : typeof name}`)
+  if (name.length === 0 || name.length > max) {
+    throw new RangeError(`${argument}: expected 1 to ${max} code units, got ${name.length}`)
   }
-  if (/\p{Surrogate}/u.test(room)) throw new TypeError('room: expected well-formed Unicode, got a lone surrogate')
+  if (/\p{Surrogate}/u.test(name))
+    throw new TypeError(`${argument}: expected well-formed Unicode, got a lone surrogate`)
+  return name
 }
 
 /** The room's name in the browser's databases, locks and channels (K5). */

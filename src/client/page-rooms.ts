@@ -166,6 +166,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       declared,
       channels,
       partition,
+      more.user,
     ])
   }
   // After `setRole` both the role of the first `join` and the present one fit.
@@ -185,6 +186,7 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
     throw new OptionsMismatchError('serverRelay')
   if (given.storage !== undefined && first.storage !== second.storage) throw new OptionsMismatchError('storage')
   if (given.role !== undefined && first.learnerOnly !== second.learnerOnly) throw new OptionsMismatchError('role')
+  if (given.user !== undefined && first.user !== second.user) throw new OptionsMismatchError('user')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
   if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
 }

@@ -39,6 +39,7 @@ import { openVariable, type Variable, type VariableOptions } from './variables/v
 export interface SharedRoom extends RolePeer {
   readonly name: string
   readonly peerId: string
+  readonly user: string
   /** True if the browser has promised to keep the storage. */
   readonly isPersisted: boolean
   /** True while the page is frozen or in the back/forward cache. */
@@ -133,6 +134,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   get peerId(): string {
     return this.#shared.peerId
+  }
+
+  get user(): string {
+    return this.#shared.user
   }
 
   get status(): RoomStatus {

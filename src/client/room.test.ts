@@ -26,6 +26,7 @@ const open = (whenNoQuorum: 'wait' | 'reject' = 'wait'): Room<null> => {
   const shared = {
     name: 'r',
     peerId: 'ann',
+    user: 'ann',
     storage: 'indexeddb',
     isPersisted: false,
     hasSecret: false,

@@ -167,6 +167,8 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * of a closed one.
    */
   readonly peerId: string
+  /** The person at this page: the option `user` of `join`, or else the id of this browser. */
+  readonly user: string
   readonly status: RoomStatus
   /** The voters that this peer cannot reach while `status` is `no-quorum`, else empty. */
   readonly missing: readonly string[]

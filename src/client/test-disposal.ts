@@ -27,6 +27,7 @@ export async function endBlocks(): Promise<unknown[]> {
   const shared = {
     name: 'r',
     peerId: 'ann',
+    user: 'ann',
     storage: 'indexeddb',
     isPersisted: false,
     hasSecret: false,

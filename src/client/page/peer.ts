@@ -153,6 +153,10 @@ export class PagePeer implements SharedRoom {
     return this.#claimed?.peerId ?? ''
   }
 
+  get user(): string {
+    return this.#joining.user ?? this.#claimed?.browserId ?? ''
+  }
+
   get storage(): 'indexeddb' | 'memory' {
     return this.#claimed?.storage ?? 'indexeddb'
   }
