@@ -1,7 +1,7 @@
 /**
  * Builds `dist/`: the sources one to one as ES modules with their types and source maps, and the worker as one file and as text. Fails
- * when the page's bundle holds what belongs to the worker, or when page or worker outgrow their budget; with `--unchecked`,
- * for an installation from git, it looks at neither.
+ * when the page's bundle holds what belongs to the worker, or when the bytes until the first lock outgrow their budget;
+ * with `--unchecked`, for an installation from git, it looks at neither.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
+import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
 import { root } from './tree.js'
@@ -17,11 +18,10 @@ import { bundleWorker } from './worker-bundle.js'
 const dist = join(root, 'dist')
 
 /**
- * The largest sizes after gzip, bytes: what the bundles have, and a few KB of room. The worker
- * and the network come by `import()` during `join`. The primitives are all in the entry, because an
- * open page may be offline, or its server may have replaced the chunks.
+ * The most that an app with one lock may download until it holds that lock, bytes after gzip. On a slow
+ * phone line (1.6 Mbit/s), 200,000 bytes take one second.
  */
-const budgets = { 'page entry': 53 * 1024, worker: 151 * 1024 }
+const budgets: FirstLockBytes = { 'among tabs': 215_000, 'with signaling': 265_000 }
 
 interface Size {
   readonly name: string
@@ -39,9 +39,11 @@ if (!process.argv.includes('--unchecked')) await checkSizes(worker)
 async function checkSizes(worker: string): Promise<void> {
   const sizes = [...(await pageSizes()), sizeOf('worker', worker)]
   for (const { name, raw, gzipped } of sizes) console.log(`${name.padEnd(14)} ${kb(raw)}  ${kb(gzipped)} gzipped`)
-  for (const { name, gzipped } of sizes) {
-    const budget = Object.hasOwn(budgets, name) ? budgets[name as keyof typeof budgets] : Number.POSITIVE_INFINITY
-    if (gzipped > budget) fail(`${name}: ${kb(gzipped)} gzipped is over its budget of ${kb(budget)}`)
+  const bytes = await firstLockBytes()
+  for (const where of ['among tabs', 'with signaling'] as const) {
+    const [has, may] = [bytes[where], budgets[where]].map((count) => count.toLocaleString('en'))
+    console.log(`until the first lock ${where}: ${has} of ${may} bytes gzipped`)
+    if (bytes[where] > budgets[where]) fail(`the bytes until the first lock ${where} are over their budget`)
   }
 }
 

@@ -1,0 +1,62 @@
+/** Weighs what an app with one lock downloads until it holds that lock, as Vite builds it from `dist/`. */
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { build, normalizePath, type Rolldown } from 'vite'
+import { root } from './tree.js'
+
+/** The modules that an open room does not wait for. Any other `import()` counts, so that a new one is not missed. */
+const notAwaited = ['network/signal-seal.js', 'signaling/transport/channel.js']
+/** The module that only a room with signaling loads. */
+const network = 'client/page/network.js'
+
+const appId = '\0one-lock'
+const app = `
+import { join } from ${JSON.stringify(normalizePath(join(root, 'dist/index.js')))}
+const room = await join('room', { signaling: location.hash.slice(1) || [] })
+await room.locks.request('lock', () => console.log('held'))
+`
+
+/** Bytes after gzip. */
+export interface FirstLockBytes {
+  readonly 'among tabs': number
+  readonly 'with signaling': number
+}
+
+export async function firstLockBytes(): Promise<FirstLockBytes> {
+  const { output } = (await build({
+    root,
+    configFile: false,
+    logLevel: 'error',
+    plugins: [
+      {
+        name: 'one-lock',
+        resolveId: (id) => (id === 'one-lock' ? appId : null),
+        load: (id) => (id === appId ? app : null),
+      },
+    ],
+    build: { write: false, rolldownOptions: { input: 'one-lock' } },
+  })) as Rolldown.RolldownOutput
+  const chunks = output.filter((file) => file.type === 'chunk')
+  return {
+    'among tabs': weigh(loaded(chunks, [...notAwaited, network])),
+    'with signaling': weigh(loaded(chunks, notAwaited)),
+  }
+}
+
+/** The entry and all chunks that it reaches without an `import()` of one of the `skipped` modules. */
+function loaded(chunks: readonly Rolldown.OutputChunk[], skipped: readonly string[]): Rolldown.OutputChunk[] {
+  const isSkipped = ({ moduleIds }: Rolldown.OutputChunk): boolean =>
+    moduleIds.some((id) => skipped.some((module) => id.endsWith(`/dist/${module}`)))
+  const reached = new Set(chunks.filter(({ isEntry }) => isEntry))
+  for (const { imports, dynamicImports } of reached) {
+    for (const chunk of chunks) {
+      const { fileName } = chunk
+      if (imports.includes(fileName) || (dynamicImports.includes(fileName) && !isSkipped(chunk))) reached.add(chunk)
+    }
+  }
+  return [...reached]
+}
+
+function weigh(chunks: readonly Rolldown.OutputChunk[]): number {
+  return chunks.reduce((sum, { code }) => sum + gzipSync(code, { level: 9 }).length, 0)
+}
