@@ -35,6 +35,8 @@ const coreNames = [
   'keeper',
   'kept-documents',
   'meeting',
+  'download',
+  'cold-start',
   'crowd',
   'crowd-simulated',
 ] as const

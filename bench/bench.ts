@@ -13,9 +13,11 @@ import { isBefore } from '../test/released/builds.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
 import { beside } from './beside.js'
 import { benchChannel } from './channel.js'
+import { benchColdStart } from './cold-start.js'
 import { benchContention } from './contention.js'
 import { benchCrowd } from './crowd.js'
 import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
+import { benchDownload } from './download.js'
 import { benchFailover } from './failover.js'
 import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
@@ -54,7 +56,8 @@ const cache = join(root, 'node_modules/.cache/comity')
 
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
-  const browser = args.places.length > 0 ? ensureChromium() : null
+  const loadsApps = args.cores.includes('download') || args.cores.includes('cold-start')
+  const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bench-'))
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -77,9 +80,11 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds))
+    if (args.cores.includes('download')) add(await benchDownload(folder))
+    if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
-    if (browser) {
+    if (browser && args.places.length > 0) {
       // Without `exit`, plain browsers and their profiles would outlive an interrupted run.
       for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130))
       site = await openSite(join(folder, 'site'))

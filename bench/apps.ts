@@ -1,0 +1,114 @@
+/** The small apps of `apps/`: each is built by Vite from the package, served gzipped, and visited with an empty cache. */
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join, relative } from 'node:path'
+import process from 'node:process'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import type { Browser } from '@playwright/test'
+import { build, normalizePath } from 'vite'
+import { root } from '../scripts/tree.js'
+import type { LineOptions } from './slow-line.js'
+import { clock, within } from './waiting.js'
+
+/** A slow mobile connection, as Lighthouse defines it. */
+export const phoneLine: LineOptions = { bitsPerSecond: 1_600_000, roundTrip: 150 }
+
+/** The longest wait for an app's goal, ms: ten times what the slowest takes on a quiet machine. */
+const goalWithin = 40_000
+
+/** A file that the server has sent. */
+export interface Served {
+  readonly path: string
+  /** Gzipped, without headers. */
+  readonly bytes: number
+  /** When the request came, by `clock()`. */
+  readonly at: number
+}
+
+export interface App {
+  readonly url: string
+  /** Grows with each request. */
+  readonly served: readonly Served[]
+  close(): void
+}
+
+/** What `apps/visit.ts` reads from the page's address. */
+export interface Query {
+  readonly room: string
+  readonly server?: string
+  readonly shares?: string
+}
+
+/** A page that has reached its goal, and is still open. */
+export interface Visit {
+  readonly result: unknown
+  /** The beginning of the navigation, on the scale of `clock()`. */
+  readonly origin: number
+  /** From then until the goal, ms. */
+  readonly after: number
+  close(): Promise<void>
+}
+
+let built: Promise<unknown> | undefined
+
+/** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. */
+export async function openApp(folder: string, name: string): Promise<App> {
+  built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: root })
+  await built
+  const project = join(folder, `app-${name}`)
+  const script = normalizePath(relative(project, join(root, `bench/apps/${name}.ts`)))
+  mkdirSync(project, { recursive: true })
+  const page = `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,"><script type="module" src="${script}"></script>`
+  writeFileSync(join(project, 'index.html'), page)
+  const alias = { comity: join(root, 'dist/index.js') }
+  await build({ root: project, configFile: false, logLevel: 'error', resolve: { alias } })
+  return serve(join(project, 'dist'))
+}
+
+async function serve(dist: string): Promise<App> {
+  const gzipped = (file: string): Buffer => gzipSync(readFileSync(join(dist, file)), { level: 9 })
+  const files = new Map([['/', gzipped('index.html')]])
+  for (const file of readdirSync(join(dist, 'assets'))) files.set(`/assets/${file}`, gzipped(`assets/${file}`))
+  const served: Served[] = []
+  const server = createServer((request, response) => {
+    const [path = ''] = (request.url ?? '').split('?')
+    const body = files.get(path)
+    if (!body) return void response.writeHead(404).end()
+    served.push({ path, bytes: body.length, at: clock() })
+    response.writeHead(200, {
+      'content-type': path === '/' ? 'text/html' : 'text/javascript',
+      'content-encoding': 'gzip',
+      'content-length': body.length,
+      'cache-control': 'max-age=3600',
+    })
+    response.end(body)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    served,
+    close: () => server.close().closeAllConnections(),
+  }
+}
+
+/** Opens the app with empty cache and storage. Rejects if the page throws, or does not reach its goal. */
+export async function visit(browser: Browser, url: string, query: Query): Promise<Visit> {
+  const context = await browser.newContext()
+  try {
+    const page = await context.newPage()
+    const reported = new Promise<Omit<Visit, 'close'>>((resolve, reject) => {
+      page.on('console', (message) => message.text().startsWith('{"result"') && resolve(JSON.parse(message.text())))
+      page.on('pageerror', reject)
+    })
+    const opened = page.goto(`${url}?${new URLSearchParams({ ...query })}`, { waitUntil: 'commit' })
+    const [report] = await within(goalWithin, `the app in room ${query.room}`, Promise.all([reported, opened]))
+    return { ...report, close: () => context.close() }
+  } catch (error) {
+    await context.close()
+    throw error
+  }
+}

@@ -1,0 +1,22 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, it, onTestFinished } from 'vitest'
+import { SlowLine } from './slow-line.js'
+
+it('delivers the answers of two servers whole, and no sooner than their shared line allows', async () => {
+  const body = Buffer.from(Array.from({ length: 20_000 }, (_, index) => index % 251))
+  const line = new SlowLine({ bitsPerSecond: 1_600_000, roundTrip: 150 })
+  onTestFinished(() => line.close())
+  const open = async (): Promise<string> => {
+    const server = createServer((_request, response) => response.end(body))
+    onTestFinished(() => void server.close())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return line.to(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  }
+  const urls = [await open(), await open()]
+  const began = performance.now()
+  const answers = await Promise.all(urls.map(async (url) => Buffer.from(await (await fetch(url)).arrayBuffer())))
+  expect(performance.now() - began).toBeGreaterThanOrEqual(line.timeOf(0) + line.timeOf(2 * body.length) - 5)
+  expect(answers.map((answer) => answer.equals(body))).toEqual([true, true])
+})

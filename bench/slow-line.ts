@@ -1,0 +1,96 @@
+/**
+ * A slow line between a browser and servers on loopback. It carries TCP, so it also slows WebSockets and what a worker
+ * fetches, which the browser's own throttle would miss.
+ */
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { clock, sleep } from './waiting.js'
+
+/** The bytes that one connection sends before the next has its turn: the payload of a packet. */
+const packetBytes = 1_460
+
+export interface LineOptions {
+  /** In each direction, shared by all connections. */
+  readonly bitsPerSecond: number
+  /** ms. A connection opens without a round trip, as a further request of HTTP/2 does. */
+  readonly roundTrip: number
+}
+
+/** One direction of the line. */
+interface Direction {
+  /** When it has sent all packets that it has taken, by `clock()`. */
+  freeAt: number
+}
+
+export class SlowLine {
+  readonly #options: LineOptions
+  readonly #up: Direction = { freeAt: 0 }
+  readonly #down: Direction = { freeAt: 0 }
+  readonly #servers: Server[] = []
+  readonly #sockets = new Set<Socket>()
+
+  constructor(options: LineOptions) {
+    this.#options = options
+  }
+
+  /** The time from the sending of so many bytes until their arrival, on a line that carries nothing else, ms. */
+  timeOf(bytes: number): number {
+    return this.#sendingTime(bytes) + this.#options.roundTrip / 2
+  }
+
+  /** Resolves with an address that leads over this line to `url`, a server on 127.0.0.1. */
+  async to(url: string): Promise<string> {
+    const address = new URL(url)
+    const port = Number(address.port)
+    const server = createServer({ noDelay: true }, (near) => {
+      const far = connect({ host: '127.0.0.1', port, noDelay: true })
+      this.#carry(near, far, this.#up)
+      this.#carry(far, near, this.#down)
+    })
+    this.#servers.push(server)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    address.port = String((server.address() as AddressInfo).port)
+    return address.href
+  }
+
+  close(): void {
+    for (const server of this.#servers) server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #sendingTime(bytes: number): number {
+    return (bytes * 8_000) / this.#options.bitsPerSecond
+  }
+
+  #carry(from: Socket, to: Socket, direction: Direction): void {
+    let sent = Promise.resolve()
+    let delivered = Promise.resolve()
+    const deliver = (at: number, act: () => void): void => {
+      delivered = delivered.then(() => reach(at)).then(act)
+    }
+    const send = async (bytes: Buffer, cameAt: number): Promise<void> => {
+      for (let offset = 0; offset < bytes.length && !to.destroyed; offset += packetBytes) {
+        const packet = bytes.subarray(offset, offset + packetBytes)
+        // Not from the present time: the line catches up after a late timer.
+        direction.freeAt = Math.max(direction.freeAt, cameAt) + this.#sendingTime(packet.length)
+        deliver(direction.freeAt + this.#options.roundTrip / 2, () => to.write(packet))
+        await reach(direction.freeAt)
+      }
+    }
+    this.#sockets.add(from)
+    from.on('data', (bytes: Buffer) => {
+      const cameAt = clock()
+      sent = sent.then(() => send(bytes, cameAt))
+    })
+    // `close` follows.
+    from.on('error', () => {})
+    from.on('close', () => {
+      this.#sockets.delete(from)
+      void sent.then(() => deliver(clock() + this.#options.roundTrip / 2, () => to.end()))
+    })
+  }
+}
+
+async function reach(time: number): Promise<void> {
+  if (time > clock()) await sleep(time - clock())
+}
