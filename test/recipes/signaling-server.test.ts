@@ -7,7 +7,7 @@ import { IceServers } from '../../src/client/page/ice-servers.js'
 import { createToken, requireToken } from '../../src/signaling/index.js'
 import type { SignalingServer, SignalingServerOptions } from '../../src/signaling/server/server.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
-import { blockOf, evaluate, failing, failure, itRunsEveryBlock } from './harness.js'
+import { blockOf, evaluate, failing, itRunsEveryBlock } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/signaling-server.md', quote)
 
