@@ -18,7 +18,7 @@ export interface ImportResult {
 }
 
 /** Largest export, bytes: above that of a store and variables at all their limits. Larger data is not sent to the worker. */
-const exportBytesMax = 48 * 1024 * 1024
+export const exportBytesMax = 48 * 1024 * 1024
 
 export async function exportRoom(
   scope: Scope,

@@ -1,5 +1,6 @@
 /** Keeps docs/reference.md true to the code. A new error, setting, metric or export of the core needs a row there. */
 import { expect, it } from 'vitest'
+import { exportBytesMax } from '../../src/client/backup.js'
 import { checkJoin } from '../../src/client/options.js'
 import { intentsMax } from '../../src/client/presence/page-intents.js'
 import { stateBytesMax } from '../../src/client/presence/presence.js'
@@ -157,6 +158,7 @@ it('has the values of the fixed limits', () => {
     messageBytes: channel.messageBytesMax,
     unsettledMessages: channel.unsettledMax,
     unsettledBytes: channel.unsettledBytesMax,
+    exportBytes: exportBytesMax,
     presenceBytes: stateBytesMax,
     intents: intentsMax,
     storeKey: storeKeyMax,
@@ -178,6 +180,12 @@ it('has every key of metrics()', async () => {
   const metrics = await story.settle(tab.page.room.metrics())
   expect(namesOf('`metrics()`')).toEqual(Object.keys(metrics).sort())
   expect(namesOf('Refusals')).toEqual(Object.keys(metrics.refused).sort())
+})
+
+it('has every field of a member', async () => {
+  const [tab] = (await new RecipeStory('members').open(1)) as [SimTab]
+  const fields = new Set([...Object.keys(tab.page.room.members.current[0] ?? {}), 'keeper', 'state'])
+  expect(namesOf('Members')).toEqual([...fields].sort())
 })
 
 it('has a fence that refuses a former holder, also after a restart', async () => {
