@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../scripts/tree.js'
+import { titledFiles } from './mutations/titles.js'
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const found = (file: string, pattern: RegExp) => [...read(file).matchAll(pattern)].map((match) => match[1] ?? '')
@@ -47,6 +48,13 @@ it('docs/protocol.md has every rule that the sources cite', () => {
   const cited = sources.flatMap((file) => found(file, /[[(]([A-Z]\d{1,2})[\]),]/g).map((rule) => ({ file, rule })))
   expect(cited).not.toEqual([])
   expect(cited.filter(({ rule }) => !rules.includes(rule))).toEqual([])
+})
+
+it('docs/protocol.md has every rule that the title of a test cites', () => {
+  const rules = found('docs/protocol.md', /^### (\w+):/gm)
+  const cited = [...titledFiles()].filter(([id]) => /^[A-Z]/.test(id))
+  expect(cited).not.toEqual([])
+  expect(cited.filter(([rule]) => !rules.includes(rule))).toEqual([])
 })
 
 it('no file runs `comity` by a command that could fetch a package of that name', () => {

@@ -63,7 +63,7 @@ test.describe('a room on one profile', () => {
     expect(identities).toEqual(tabs.map(({ peerId }) => peerId).sort())
   })
 
-  test('[S43] a stored log with a hole is refused, and not repaired', async ({ context }) => {
+  test('a stored log with a hole is refused, and not repaired', async ({ context }) => {
     const tab = await enter(context, 'torn')
     for (const value of ['a', 'b', 'c']) expect((await tab.set('key', value)).ok).toBe(true)
     await tab.close()

@@ -98,7 +98,7 @@ test('[F2] two tabs that open at once are two incarnations', async ({ context })
   expect(written.filter((outcome) => outcome === 'written')).toHaveLength(1)
 })
 
-test('[S39] what was answered is there after the page is reloaded, closed or crashed', async ({ context }) => {
+test('what was answered is there after the page is reloaded, closed or crashed', async ({ context }) => {
   let page = await openPage(context)
   await page.evaluate(() => window.storagePage.open('lasting', 'one'))
   await page.evaluate(() => window.storagePage.append('one', 1, 100))

@@ -364,7 +364,7 @@ export const storageCases: readonly StorageCase[] = [
     },
   },
   {
-    title: '[S40] a write that fails halfway leaves nothing behind: all or nothing',
+    title: 'a write that fails halfway leaves nothing behind: all or nothing',
     needsFault: true,
     async run(disk) {
       const storage = await disk.open('first')
@@ -385,7 +385,7 @@ export const storageCases: readonly StorageCase[] = [
     },
   },
   {
-    title: '[S42] after a write that failed none succeeds, nor one that was on its way behind it',
+    title: 'after a write that failed none succeeds, nor one that was on its way behind it',
     needsFault: true,
     async run(disk) {
       const storage = await disk.open('first')

@@ -36,7 +36,7 @@ describe('a run', () => {
   })
 })
 
-describe(`[S66][S67] random rooms under faults, then without (${availableParallelism()} cores here)`, () => {
+describe(`random rooms under faults, then without (${availableParallelism()} cores here)`, () => {
   const table = new CoverageTable()
   let runs = 0
 
