@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { configDefaults, defineConfig } from 'vitest/config'
+import { simplePeerInVite } from './scripts/simple-peer-bundle.js'
 import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
 import { chosenPart, filesOutside } from './test/parts.js'
@@ -30,7 +31,7 @@ function findMocking(): string[] {
 const mocking = findMocking()
 
 export default defineConfig({
-  plugins: [comityWorkerSource()],
+  plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
     // Vitest leaves a core to itself; it needs little of it, and simulations are long.
     maxWorkers: '100%',

@@ -12,6 +12,7 @@ import { build, type Metafile } from 'esbuild'
 import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
+import { writeSimplePeer } from './simple-peer-bundle.js'
 import { root } from './tree.js'
 import { bundleWorker } from './worker-bundle.js'
 
@@ -34,6 +35,7 @@ compile()
 referToDisposables()
 writeBytesForOlderCompilers()
 const worker = await writeWorker()
+await writeSimplePeer(dist)
 if (!process.argv.includes('--unchecked')) await checkSizes(worker)
 
 async function checkSizes(worker: string): Promise<void> {

@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join, resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
+import { simplePeerInEsbuild } from './simple-peer-bundle.js'
 import { root } from './tree.js'
 import { bundleWorker } from './worker-bundle.js'
 
@@ -42,7 +43,7 @@ export async function buildSite(folder: string, entryPoints: readonly string[], 
     platform: 'browser',
     target: 'es2022',
     logLevel: 'error',
-    plugins: [dist === undefined ? workerSource : builtLibrary(dist)],
+    plugins: [dist === undefined ? workerSource : builtLibrary(dist), simplePeerInEsbuild],
   })
 }
 

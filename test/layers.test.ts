@@ -65,7 +65,7 @@ describe('the layer table', () => {
     ['client/join.ts', "import { lockNameMax } from '../machine/lock/command.js'"],
     ['client/join.ts', "const { default: source } = await import('../bridge/worker-source.js')"],
     ['bridge/worker.ts', "import { IndexedDbStorage } from '../storage/indexeddb.js'"],
-    ['network/webrtc.ts', "const module = await import('simple-peer/simplepeer.min.js')"],
+    ['network/webrtc.ts', "const module = await import('simple-peer/index.js')"],
     ['signaling/server/server.ts', "import { createServer } from 'node:http'"],
     ['raft/raft.test.ts', "import { Host } from '../host/host.js'"],
     ['raft/test-cluster.ts', "import { fc } from 'fast-check'"],

@@ -45,13 +45,12 @@ it('every example of the documentation compiles', async () => {
   const src = relative(folder, join(root, 'src'))
   const paths = { comity: [`${src}/index.ts`], 'comity/*': [`${src}/*/index.ts`] }
   const compilerOptions = { noEmit: true, jsx: 'react-jsx', noUnusedLocals: false, noUnusedParameters: false, paths }
-  const declarations = `${src}/network/simple-peer.d.ts`
   writeFileSync(
     join(folder, 'tsconfig.json'),
     JSON.stringify({
       extends: relative(folder, join(root, 'tsconfig.json')),
       compilerOptions,
-      include: ['*.ts', '*.tsx', declarations],
+      include: ['*.ts', '*.tsx'],
     }),
   )
   for (const [i, snippet] of snippets.entries())

@@ -7,7 +7,7 @@ import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { Signal } from './mesh-signal.js'
 import type { Timers } from './timers.js'
-import { loadSimplePeer, type RtcClasses, WebRtcPeer } from './webrtc.js'
+import { type RtcClasses, WebRtcPeer } from './webrtc.js'
 
 /**
  * An attempt without any progress for this long is given up, ms. The other page may be busy: with
@@ -31,7 +31,7 @@ export const stableMs = 5_000
  * for a connection.
  */
 const freshMs = 1_500
-/** The most signals that may wait until simple-peer is loaded. */
+/** The most signals that may wait until the ICE servers are known. */
 const pendingMax = 64
 /**
  * How long a connection stays open after the worker was told of its end, ms. The worker may still
@@ -83,8 +83,8 @@ export class MeshConnection {
     this.connectionId = options.connectionId
     this.#timer = this.#waitForProgress()
     this.#freshTimer = this.#startFreshTime()
-    Promise.all([loadSimplePeer(), options.iceServers()]).then(
-      ([SimplePeer, iceServers]) => this.#open(SimplePeer, iceServers),
+    Promise.resolve(options.iceServers()).then(
+      (iceServers) => this.#open(iceServers),
       (error: unknown) => this.#giveUp(error),
     )
   }
@@ -162,13 +162,13 @@ export class MeshConnection {
     this.#peer?.close()
   }
 
-  #open(SimplePeer: ConstructorParameters<typeof WebRtcPeer>[0], given: RTCIceServer[]): void {
+  #open(given: RTCIceServer[]): void {
     if (this.#state === 'closed') return
     const { isInitiator, findings, events } = this.#options
     const iceServers = this.#options.rtc?.usable?.(given) ?? given
     findings.noteServers(iceServers)
     try {
-      this.#peer = new WebRtcPeer(SimplePeer, {
+      this.#peer = new WebRtcPeer({
         rtc: this.#options.rtc,
         isInitiator,
         iceServers,

@@ -79,7 +79,11 @@ class FakeSimplePeer implements SimplePeerInstance {
   }
 }
 
-vi.mock('simple-peer/simplepeer.min.js', () => ({ default: FakeSimplePeer }))
+vi.mock('./simple-peer.js', () => ({
+  get SimplePeer() {
+    return FakeSimplePeer
+  },
+}))
 
 interface World {
   mesh: MeshManager
@@ -134,12 +138,11 @@ async function dialed(): Promise<World> {
 const advance = (ms: number) => vi.advanceTimersByTimeAsync(ms)
 const count = () => FakeSimplePeer.all.length
 
-beforeEach(async () => {
+beforeEach(() => {
   vi.useFakeTimers()
   FakeSimplePeer.all = []
   for (const name of ['RTCPeerConnection', 'RTCSessionDescription', 'RTCIceCandidate'])
     vi.stubGlobal(name, FakePeerConnection)
-  await import('simple-peer/simplepeer.min.js')
 })
 
 afterEach(() => {
@@ -257,7 +260,7 @@ describe('mesh', () => {
     expect(count()).toBe(2)
   })
 
-  it('keeps signals that come while simple-peer is being loaded', async () => {
+  it('keeps signals that come before the ICE servers are known', async () => {
     const world = meshOf('b')
     world.mesh.addPeer('a')
     const id = newConnectionId()

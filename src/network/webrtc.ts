@@ -8,6 +8,7 @@ import { isBreak } from './channel-error.js'
 import type { Signal } from './mesh-signal.js'
 import { parseSignal } from './mesh-signal.js'
 import { relay } from './relay.js'
+import { SimplePeer } from './simple-peer.js'
 
 /**
  * The stream ids of the negotiated channels, the same on both sides. Negotiated channels can be
@@ -39,42 +40,6 @@ export interface RtcClasses {
   readonly RTCIceCandidate: typeof RTCIceCandidate
   /** The servers that it can use, if that is not all. Must not throw. */
   readonly usable?: (servers: RTCIceServer[]) => RTCIceServer[]
-}
-
-let loading: Promise<SimplePeerClass> | undefined
-
-/**
- * Loads the 28 KB of simple-peer for a room that reaches other browsers. After a failed
- * load, the next call tries again.
- */
-export function loadSimplePeer(): Promise<SimplePeerClass> {
-  loading ??= importSimplePeer().catch((error: unknown) => {
-    loading = undefined
-    throw error
-  })
-  return loading
-}
-
-async function importSimplePeer(): Promise<SimplePeerClass> {
-  const module = await import('simple-peer/simplepeer.min.js').catch((error: unknown) => {
-    throw new Error(`the code for WebRTC (simple-peer) could not be loaded: ${error}`, { cause: error })
-  })
-  return simplePeerIn(module)
-}
-
-/**
- * simple-peer's class in the module that a bundler made of its UMD file: the default export, or the
- * module itself (Parcel). Loaded as a bare module script it has neither, and sets a global.
- */
-export function simplePeerIn(module: unknown): SimplePeerClass {
-  const { default: exported } = module as { default?: unknown }
-  const found = [exported, module, Reflect.get(globalThis, 'SimplePeer')].find(isSimplePeer)
-  if (!found) throw new TypeError('simple-peer/simplepeer.min.js exports no class and sets no global SimplePeer')
-  return found
-}
-
-function isSimplePeer(value: unknown): value is SimplePeerClass {
-  return typeof value === 'function' && 'WEBRTC_SUPPORT' in value
 }
 
 export interface WebRtcPeerOptions {
@@ -109,7 +74,7 @@ export class WebRtcPeer {
   #endedBy: 'remote' | 'lost' = 'remote'
   #isClosed = false
 
-  constructor(SimplePeer: SimplePeerClass, options: WebRtcPeerOptions) {
+  constructor(options: WebRtcPeerOptions) {
     this.#options = options
     const rtc = options.rtc ?? globalThis
     this.#peer = new SimplePeer({

@@ -1,5 +1,6 @@
 /** The library as one classic script, for pages that can load no modules: from files, and in frames without an origin. */
 import { build, type Plugin, transform } from 'esbuild'
+import { simplePeerInEsbuild } from '../../scripts/simple-peer-bundle.js'
 import { root } from '../../scripts/tree.js'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 
@@ -30,7 +31,7 @@ export async function bundleClassicScript(): Promise<string> {
     target,
     logLevel: 'error',
     logOverride: { 'empty-import-meta': 'silent' },
-    plugins: [worker],
+    plugins: [worker, simplePeerInEsbuild],
   })
   return outputFiles[0]?.text ?? ''
 }

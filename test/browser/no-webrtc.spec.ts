@@ -1,11 +1,15 @@
 import { expect, openTab, test } from './kit.js'
 
-test('a page that cannot load the code for WebRTC hears why by an error event', async ({ meet }) => {
+test('a page whose browser refuses WebRTC hears why by an error event', async ({ meet }) => {
   const meadow = await meet('one browser', { links: 'webrtc' })
   const { page: first } = await meadow.open()
   const { page } = await openTab(first.context())
-  await page.route('**/*simplepeer*', (route) => route.abort())
   const error = await page.evaluate(async (name) => {
+    window.RTCPeerConnection = new Proxy(RTCPeerConnection, {
+      construct() {
+        throw new DOMException('WebRTC is turned off', 'NotSupportedError')
+      },
+    })
     const room = await window.kit.comity.join(name, { links: 'webrtc', until: 'local' })
     return new Promise((resolve) => {
       room.addEventListener('error', ({ detail }) => resolve({ ...detail, message: detail.message }), { once: true })
@@ -14,7 +18,7 @@ test('a page that cannot load the code for WebRTC hears why by an error event', 
   expect(error).toMatchObject({
     code: 'unsupported',
     missing: 'webrtc',
-    message: expect.stringContaining('simple-peer'),
+    message: expect.stringContaining('WebRTC is turned off'),
   })
 })
 

@@ -72,9 +72,15 @@ describe('the tarball', () => {
     expect(typesVersions['*']).toEqual(Object.fromEntries(entries.map(([path, file]) => [path.slice(2), [file.types]])))
   })
 
-  it('has the licence texts of the packages in the worker', () => {
+  it('has the licence texts of the bundled packages', () => {
     const shipped = consumer.read('node_modules/comity/dist/THIRD-PARTY-LICENSES.txt')
-    for (const file of ['@noble/ciphers/LICENSE', 'comlink/LICENSE', 'idb/LICENSE', 'valibot/LICENSE.md'])
+    for (const file of [
+      '@noble/ciphers/LICENSE',
+      'comlink/LICENSE',
+      'idb/LICENSE',
+      'valibot/LICENSE.md',
+      'simple-peer/LICENSE',
+    ])
       expect(shipped).toContain(readFileSync(join(root, 'node_modules', file), 'utf8').trim())
   })
 
@@ -104,7 +110,7 @@ describe('the tarball', () => {
   })
 
   it('has a source map for each script, with its sources and without a path of this machine', () => {
-    const scripts = files.filter((file) => file.endsWith('.js') && file !== 'dist/bridge/worker-source.js')
+    const scripts = files.filter((file) => file.endsWith('.js') && !/\/(worker-source|simple-peer)\.js$/.test(file))
     for (const script of scripts) {
       const { sources, sourcesContent } = JSON.parse(consumer.read(`node_modules/comity/${script}.map`))
       for (const source of sources) expect(source, script).toMatch(/^(\.\.\/)+(src|node_modules)\//)

@@ -58,7 +58,6 @@ export default function Page() {
 const importMap = {
   comity: './node_modules/comity/dist/index.js',
   comlink: './node_modules/comlink/dist/esm/comlink.mjs',
-  'simple-peer/': './node_modules/simple-peer/',
   valibot: './node_modules/valibot/dist/index.mjs',
 }
 
@@ -85,9 +84,9 @@ export const tools = {
     },
   },
   rollup: {
-    packages: ['rollup@4.71.1', '@rollup/plugin-node-resolve@16.1.0', '@rollup/plugin-commonjs@29.1.2'],
+    packages: ['rollup@4.71.1', '@rollup/plugin-node-resolve@16.1.0'],
     async check(project, share) {
-      const plugins = ['--plugin', 'node-resolve={browser: true}', '--plugin', 'commonjs']
+      const plugins = ['--plugin', 'node-resolve']
       await project.run(project.own('rollup'), 'main.js', '--dir', 'dist', ...plugins)
       project.write('dist/index.html', project.read('index.html'))
       await share(await project.serve('dist'))

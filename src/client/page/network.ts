@@ -8,7 +8,7 @@ import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
 import { goodbyeText, parseGoodbye } from '../../network/mesh-signal.js'
 import type { SignalSeal } from '../../network/signal-seal.js'
-import { handOver, loadSimplePeer } from '../../network/webrtc.js'
+import { handOver } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client/client.js'
@@ -47,8 +47,6 @@ export interface NetworkExtras {
 /** Begins what needs no identity, while the worker starts. */
 export function prepareNetwork(urls: readonly string[]): void {
   for (const url of urls) prepareSocket(url)
-  // If this fails, the first connection tries again and reports the error.
-  loadSimplePeer().catch(() => {})
 }
 
 export class PageNetwork {

@@ -1,0 +1,89 @@
+/**
+ * `src/network/simple-peer.ts` as one module that imports nothing: simple-peer's own `index.js`, with small stand-ins for
+ * its polyfills of Node. The build writes it to `dist/`; the plugins give the same code to the tests and the demo.
+ */
+import { appendFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { type Plugin as BundlePlugin, build } from 'esbuild'
+import { normalizePath, type Plugin } from 'vite'
+import { licensesOf } from './licenses.js'
+import { root } from './tree.js'
+
+const source = normalizePath(join(root, 'src/network/simple-peer.ts'))
+
+/** The exports of each replaced package, as an expression in which `own` is `simple-peer-stand-ins.ts`. */
+const standIns: Readonly<Record<string, string>> = {
+  buffer: 'own',
+  debug: 'own.debug',
+  'err-code': 'own.withCode',
+  // `webrtc.ts` always passes its own classes.
+  'get-browser-rtc': '() => null',
+  'queue-microtask': 'own.later',
+  randombytes: 'own.randomBytes',
+  'readable-stream': 'own',
+}
+
+const withStandIns: BundlePlugin = {
+  name: 'stand-ins',
+  setup({ onLoad, onResolve }) {
+    const filter = new RegExp(`^(${Object.keys(standIns).join('|')})$`)
+    onResolve({ filter }, ({ path }) => ({ path, namespace: 'stand-in' }))
+    onLoad({ filter, namespace: 'stand-in' }, ({ path }) => ({
+      contents: `import * as own from './simple-peer-stand-ins.ts'\nmodule.exports = ${standIns[path]}`,
+      resolveDir: join(root, 'src/network'),
+    }))
+  },
+}
+
+export interface SimplePeerBundle {
+  readonly code: string
+  /** The bundled files, as absolute paths with `/`. */
+  readonly inputs: readonly string[]
+}
+
+/** Not minified, so that a stack trace shows simple-peer's own lines without a source map. */
+export async function bundleSimplePeer(): Promise<SimplePeerBundle> {
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: [source],
+    bundle: true,
+    write: false,
+    metafile: true,
+    platform: 'browser',
+    format: 'esm',
+    target: 'es2022',
+    // A linked `node_modules` lies anywhere on the machine, and the bundle names its inputs.
+    preserveSymlinks: true,
+    legalComments: 'none',
+    logLevel: 'error',
+    plugins: [withStandIns],
+  })
+  const code = outputFiles[0]?.text
+  if (code === undefined) throw new Error('esbuild gave no output for simple-peer')
+  return { code, inputs: Object.keys(metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
+}
+
+/** Writes the bundle over the compiler's output in `dist`, and adds its licences to those of the worker. */
+export async function writeSimplePeer(dist: string): Promise<void> {
+  const { code, inputs } = await bundleSimplePeer()
+  const notice = '/*! simple-peer by Feross Aboukhadijeh, MIT licence: comity/dist/THIRD-PARTY-LICENSES.txt */\n'
+  writeFileSync(join(dist, 'network/simple-peer.js'), notice + code)
+  rmSync(join(dist, 'network/simple-peer.js.map'))
+  const heading = '\nnetwork/simple-peer.js contains code of the packages below.\n\n'
+  appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
+}
+
+export const simplePeerInEsbuild: BundlePlugin = {
+  name: 'comity-simple-peer',
+  setup({ onLoad }) {
+    onLoad({ filter: /simple-peer\.ts$/ }, async ({ path }) =>
+      normalizePath(path) === source ? { contents: (await bundleSimplePeer()).code, loader: 'js' } : null,
+    )
+  },
+}
+
+export const simplePeerInVite: Plugin = {
+  name: 'comity-simple-peer',
+  enforce: 'pre',
+  load: async (id) => (id.split('?')[0] === source ? (await bundleSimplePeer()).code : null),
+}
