@@ -12,7 +12,7 @@ it('each call works or waits without a majority as its row says, and succeeds wh
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
   story.cutOff(a, [b, c])
   await story.until(() => a.page.room.status === 'no-quorum')
-  const rows = tableOf(page, 'A primitive').map(([, call, withoutMajority]) => {
+  const rows = tableOf(page, 'Find the call').map(([, call, withoutMajority]) => {
     const text = `await ${codeIn(call)[0]}`
     return { text, withoutMajority, started: story.start(a, { at: page, text, extension: 'ts' }) }
   })

@@ -3,20 +3,35 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const page = 'docs/elections.md'
-const leading = blockOf(page, 'election.lead(')
+const leading = blockOf(page, 'hardwareConcurrency')
+
+it('the first page hosts until it reloads, and the next one shows each host', async () => {
+  const { story, a, b } = await threeTabs('no scores')
+  const block = blockOf(page, 'election.observe()')
+  const [first, second, show] = [vi.fn(), vi.fn(), vi.fn()]
+  story.start(a, block, { host: first, show() {} })
+  await story.until(() => first.mock.calls.length > 0)
+  story.start(b, block, { host: second, show })
+  await story.pass(500)
+  expect(second).not.toHaveBeenCalled()
+  expect(show).toHaveBeenLastCalledWith(story.peerOf(a))
+  await story.reload(a)
+  await story.pass(500)
+  expect(second.mock.calls).toMatchObject([[{ aborted: false }]])
+  expect(show).toHaveBeenLastCalledWith(story.peerOf(b))
+})
 
 it('one page hosts at a time, through a handover, a cut, a reload and leave()', async () => {
   const story = new RecipeStory('hosts', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const hosts = new Set<SimTab>()
   let most = 0
-  const show = vi.fn()
   const start = (tab: SimTab, hardwareConcurrency: number) => {
     const host = (signal: AbortSignal) => {
       most = Math.max(most, hosts.add(tab).size)
       signal.addEventListener('abort', () => hosts.delete(tab))
     }
-    return story.start(tab, leading, { host, show, navigator: { hardwareConcurrency } })
+    return story.start(tab, leading, { host, navigator: { hardwareConcurrency } })
   }
   const hosted = (tab: SimTab) => story.until(() => hosts.has(tab), 20_000)
   start(a, 4)
@@ -36,14 +51,13 @@ it('one page hosts at a time, through a handover, a cut, a reload and leave()', 
   await hosted(a)
   await story.pass(500)
   expect(most).toBe(1)
-  expect(show).toHaveBeenLastCalledWith(story.peerOf(a))
 })
 
 it('a page whose callback fails lets another lead, and stands again after growing pauses', async () => {
   const { story, a, b } = await threeTabs('failing host')
   const [host, other] = [vi.fn(failing(2)), vi.fn()]
-  story.start(a, leading, { host, show() {}, navigator: { hardwareConcurrency: 8 } })
-  story.start(b, leading, { host: other, show() {}, navigator: { hardwareConcurrency: 1 } })
+  story.start(a, leading, { host, navigator: { hardwareConcurrency: 8 } })
+  story.start(b, leading, { host: other, navigator: { hardwareConcurrency: 1 } })
   await story.pass(2_800)
   expect(host).toHaveBeenCalledTimes(2)
   expect(other.mock.lastCall?.[0].aborted).toBe(false)

@@ -12,6 +12,7 @@ async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
 }
 
 describe.each([
+  { quote: 'const saved', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'steal: true', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'maxHold', callback: 'write', holds: ['report'] },
   { quote: 'priority: 10', callback: 'print', holds: ['printer'] },
@@ -33,15 +34,29 @@ describe.each([
   })
 })
 
-it('joins, and gives the result of the callback', async () => {
-  const { story, a } = await threeTabs('plain')
-  const locks = await story.run(a, block('const { locks } = room'), {}, 'locks')
-  const edit = vi.fn(() => 'edited')
-  expect(await story.run(a, block('steal: true'), { locks, edit, read: nothing }, '[text, held]')).toEqual([
-    'edited',
-    [],
-  ])
-  expect(edit).toHaveBeenCalledTimes(4)
+it('joins, saves under the lock, and gives the result of the callback', async () => {
+  const { story, a, b } = await threeTabs('plain')
+  expect(await story.run(a, block('const saved'), { edit: () => 'edited' }, 'saved')).toBe('edited')
+  expect(await story.settle(b.page.room.store.get('paragraph-3'))).toMatchObject({ value: 'edited' })
+})
+
+it('a callback that has lost its lock hears that, and saves nothing', async () => {
+  const { story, a, b } = await threeTabs('late')
+  const edit = vi.fn((signal: AbortSignal) => new Promise((resolve) => (signal.onabort = () => resolve('late'))))
+  const started = story.start(a, block('const saved'), { edit })
+  await story.until(() => edit.mock.calls.length > 0)
+  await story.acquire(b, 'paragraph-3', { steal: true })
+  await expect(story.end(started)).rejects.toMatchObject({ name: 'AbortError' })
+  await story.pass(500)
+  expect(edit).toHaveResolvedWith('late')
+  expect(await story.settle(b.page.room.store.get('paragraph-3'))).toBeUndefined()
+})
+
+it('each variant of a request runs its callback, and leaves nothing held', async () => {
+  const { story, a } = await threeTabs('variants')
+  const edit = vi.fn()
+  expect(await story.run(a, block('steal: true'), { edit, read: nothing }, 'held')).toEqual([])
+  expect(edit).toHaveBeenCalledTimes(3)
 })
 
 it.each(['stolen', 'left'])('a handle stops the editing for the reason %s', async (reason) => {

@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { createNetwork } from '../../src/testing/index.js'
+import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/room.md', quote)
 
@@ -9,6 +10,20 @@ it('joins with valid options, as the same peer after a reload', async () => {
   const { peerId } = a.page
   a.reload()
   expect(await story.run(a, block('other members see it'), {}, '[room.status, room.peerId]')).toEqual(['ready', peerId])
+})
+
+it('shows the state of each member, until its page closes', async () => {
+  await using network = createNetwork()
+  const [ann, ben] = [network.page(), network.page()]
+  const room = await ann.join('r', { state: 'Ann' })
+  await ben.join('r', { state: 'Ben' })
+  let people: string[] = []
+  await evaluate(block('showPeople'), { room, showPeople: (states: string[]) => (people = states.sort()) })
+  await network.settle()
+  expect(people).toEqual(['Ann', 'Ben'])
+  ben.close()
+  await network.settle()
+  expect(people).toEqual(['Ann'])
 })
 
 it('loads the stored title after a reload, and goes on after a failing subscriber', async () => {
