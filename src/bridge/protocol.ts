@@ -61,6 +61,8 @@ export interface BeginRequest {
   readonly learnerOnly: boolean
   /** The `state` given to `join`, encoded. */
   readonly state: Uint8Array | null
+  /** The `user` given to `join`. */
+  readonly user?: string | null | undefined
   /** The settings of the room if this peer founds it. */
   readonly settings: RoomSettings
   /** The highest token of histories that this page was in and that have ended, or 0 (T1). */

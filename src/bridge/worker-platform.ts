@@ -1,6 +1,6 @@
 /** The storage, locks, clock and links of one life in a real worker, for its `TabPeer`. */
 import { Host } from '../host/host.js'
-import { productAbilities } from '../host/wire/abilities.js'
+import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import type { Network } from '../network/link.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import { randomText } from '../storage/identities.js'
@@ -56,7 +56,7 @@ export function workerPlatform(
       return host
     },
     peerGone: (life) => links.peerGone(life),
-    machineVersion: () => productAbilities.canApply,
+    machineVersion: () => foundingVersion(productAbilities),
     randomText,
     post,
     report: (error) => {

@@ -29,6 +29,7 @@ function memberMaker<P>(): (record: OwnRecord) => Member<P> {
   return memoize((record) => ({
     ...record,
     ...(isKeeperId(record.browserId) && { keeper: true }),
+    user: record.user,
     state: stateOf(record.state),
   }))
 }

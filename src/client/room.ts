@@ -42,6 +42,8 @@ export interface Member<P = Value> {
   readonly self: boolean
   /** The same for all tabs of one browser. */
   readonly browserId: string
+  /** The `room.user` of its page. Undefined until it is connected to the room, and during a reload. */
+  readonly user: string | undefined
   /** True for a keeper: a process that has the room while no browser does. Absent for other members. */
   readonly keeper?: true
   /**

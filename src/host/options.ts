@@ -56,6 +56,8 @@ export interface HostOptions {
   readonly inMemory?: boolean
   /** The page's initial state, encoded. */
   readonly state: Uint8Array | null
+  /** The `user` given to `join`. */
+  readonly user?: string | null | undefined
   /** The stores of ended histories that this peer carries into the room (N4). */
   readonly merges?: MergeRecords
   /** The page has chosen `partition: 'continue'`, so its writes go on into a fork (N6). */

@@ -149,6 +149,7 @@ export class HostParts {
     const { log, turns, raft, stateMachine, clusterClock, writeQueue, peers, refusals, context } = this
     this.page = new PageSide(this.context, {
       state: options.state,
+      user: options.user,
       tokenFloor: options.tokenFloor,
       metrics: () => readMetrics({ raft, stateMachine, context, peers, refusals, writeQueue, turns }),
       recover: (reply, founds) => this.history.recovery.begin(reply, founds),

@@ -127,6 +127,8 @@ export type Instruction =
       readonly attempt: number
       /** A random id that a browser keeps, by which tabs of one browser are told from others. */
       readonly browserId: string
+      /** The `user` that the page gave to `join`. Below version 5 an `open` with it has no effect. */
+      readonly user?: string
       /** The state that the peer declares at first, encoded, or null. */
       readonly state: Uint8Array | null
       /**

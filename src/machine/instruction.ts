@@ -35,6 +35,7 @@ const schema: v.GenericSchema<unknown, Instruction> = byLiteral(
       incarnation,
       attempt: natural,
       browserId: label,
+      user: v.exactOptional(id),
       state: v.nullable(v.pipe(bytes, v.maxLength(valueBytesMax))),
       tokenFloor: v.pipe(natural, v.maxValue(tokenBaseMax)),
     }),

@@ -10,7 +10,7 @@ import { close, expire, numbered, open } from './session/apply.js'
 import type { Context, MachineState } from './state.js'
 import { beginOrigins, originsSince } from './store/origins.js'
 import { raiseTokenBase, tokensMargin, tokensPerSecond } from './token-base.js'
-import { machineVersion, NewerMachineError } from './version.js'
+import { machineVersion, NewerMachineError, versionAsked } from './version.js'
 
 export { createMachine } from './create.js'
 export { decodeMachine, encodeMachine } from './snapshot.js'
@@ -84,6 +84,8 @@ function applyInstruction(context: Context, instruction: Instruction): Omit<Appl
       endHistory(context.state, instruction)
       return {}
     case 'open': {
+      // Older code cannot decode an `open` with a user, and ignores it (F5).
+      if (versionAsked(instruction) > context.state.version) return {}
       raiseTokens(context, instruction.tokenFloor)
       const opened = open(context, instruction)
       return opened ? { opened } : {}

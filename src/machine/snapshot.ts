@@ -14,6 +14,7 @@ const sessionSchema = v.strictObject({
   incarnation,
   attempt: natural,
   browserId: label,
+  user: v.exactOptional(id),
   state: v.nullable(bytes),
   lastNumber: natural,
   answered: natural,

@@ -50,6 +50,8 @@ export interface Session {
   readonly incarnation: Incarnation
   readonly attempt: number
   readonly browserId: string
+  /** Absent if the page named no user. Read it with `userOf`. */
+  readonly user?: string
   /** The peer's declared state, encoded, or null. */
   readonly state: Uint8Array | null
   /** The number of the last command that was applied. */
@@ -105,4 +107,10 @@ export function limitExceeded(
   message: string,
 ): Extract<Outcome, { type: 'failed' }> {
   return { type: 'failed', failure: { code: 'limit-exceeded', message, details: { limit, value } } }
+}
+
+/** The user of a session: the one that its page named, or else its browser. Empty once the session has ended. */
+export function userOf({ sessions }: Pick<MachineState, 'sessions'>, session: SessionId): string {
+  const found = sessions.get(session)
+  return found?.user ?? found?.browserId ?? ''
 }

@@ -8,17 +8,29 @@
  * the room is not there yet. Bytes that are neither a known instruction nor marked with a later
  * version are ignored by every peer.
  */
-import type { Command } from './command.js'
+import type { Command, Instruction } from './command.js'
 import { traitsOf } from './registry.js'
 
 /** The highest version that this code can apply. */
-export const machineVersion = 4
+export const machineVersion = 5
+
+/**
+ * The version that a room gets without a command that needs it. It is that of the previous release,
+ * so its pages can join until the room uses something newer.
+ */
+export const baseVersion = 4
 
 /** The machine version that a command needs. */
 export function versionNeeded(command: Command): number {
   // This field is newer than its command.
   if (command.type === 'lock.release' && command.name !== undefined) return 2
   return traitsOf(command).since
+}
+
+/** The machine version without which an instruction of a peer is refused or ignored. */
+export function versionAsked(instruction: Instruction | null): number {
+  if (instruction?.type === 'open' && instruction.user !== undefined) return 5
+  return (instruction?.type === 'numbered' && instruction.needs) || 1
 }
 
 /**

@@ -17,7 +17,7 @@ import type { LinksPort } from '../client/page/network-platform.js'
 import type { PeerPort } from '../client/page/platform.js'
 import { Host } from '../host/host.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
-import { productAbilities } from '../host/wire/abilities.js'
+import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import type { Failure } from '../shared/failure.js'
@@ -72,7 +72,7 @@ export class NodeWorker implements PeerPort, LinksPort {
       openVariables: () => place.variables,
       createHost: (wiring, room, { linkKey }) => this.#createHost(wiring, room, linkKey),
       peerGone: () => {},
-      machineVersion: () => productAbilities.canApply,
+      machineVersion: () => foundingVersion(productAbilities),
       randomText,
       post: (message) => post(message.comity === 'packet' ? message : structuredClone(message)),
       report: this.#report,

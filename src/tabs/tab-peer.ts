@@ -212,6 +212,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       settings: request.settings,
       inMemory: tab.storage === 'memory',
       state: request.state,
+      user: request.user,
       continues: request.continues,
       ...(this.#merges && { merges: this.#merges }),
       ...(this.#variables && { variables: this.#variables }),

@@ -1,7 +1,7 @@
 /** Tabs with code of other versions, beside those of today: what an update that is rolled out looks like. */
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
-import { machineVersion } from '../../src/machine/version.js'
+import { baseVersion } from '../../src/machine/version.js'
 import { releaseNames, releases } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
@@ -68,10 +68,10 @@ async function shareVariable(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    test('tabs of 0.3.0 and of today share a room, whose machine rises when the older one leaves', async ({ meet }) => {
+    test('tabs of 0.3.0 and of today share a room, also after the older one has left', async ({ meet }) => {
       const meadow = await meet(meeting)
       const tabs = [await meadow.open((tab) => loadBuild(tab, '0.3.0')), await meadow.open(), await meadow.open()]
-      for (const version of [releases['0.3.0'].machineVersion, machineVersion]) {
+      for (const version of [releases['0.3.0'].machineVersion, baseVersion]) {
         for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
         await work(tabs)
         await shareVariable(tabs)
@@ -80,15 +80,11 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
     })
 
     test(
-      'a tab of 0.3.0 joins a room that was founded today, or is refused if its machine is too old',
+      'a tab of 0.3.0 joins a room that was founded today',
       unless(meeting === 'three browsers'),
       async ({ meet }) => {
         const meadow = await meet(meeting)
-        const founder = await meadow.open()
-        const joining = meadow.open((tab) => loadBuild(tab, '0.3.0'))
-        if (releases['0.3.0'].machineVersion >= machineVersion) return work([founder, await joining])
-        await expect(joining).rejects.toThrow('join: IncompatiblePeerError')
-        await work([founder])
+        await work([await meadow.open(), await meadow.open((tab) => loadBuild(tab, '0.3.0'))])
       },
     )
 
@@ -122,7 +118,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         const meadow = await meet(meeting)
         const tabs = [await meadow.open(), await meadow.open((tab) => install(tab, newer)), await meadow.open()]
         await work(tabs)
-        for (const tab of tabs) expect(await machineOf(tab)).toBe(machineVersion)
+        for (const tab of tabs) expect(await machineOf(tab)).toBe(baseVersion)
       },
     )
   })
@@ -156,7 +152,7 @@ for (const release of releaseNames) {
     })
     expect(rest).toEqual({ visits: 4, title: hasVariables ? 'a title' : '' })
     expect(token).toBeGreaterThan(before)
-    await expect.poll(() => machineOf(tab)).toBe(machineVersion)
+    await expect.poll(() => machineOf(tab)).toBe(baseVersion)
   })
 }
 

@@ -245,8 +245,15 @@ const frames: readonly RoomMutant[] = [
   {
     ...versions,
     name: 'the machine is raised as soon as its leader can',
-    find: 'const canAll = Math.min(abilities.canApply, ...others',
-    replace: 'const canAll = Math.max(abilities.canApply, ...others',
+    find: 'const canAll = Math.min(own, ...others',
+    replace: 'const canAll = Math.max(own, ...others',
+    cites: ['F5'],
+  },
+  {
+    ...versions,
+    name: 'the machine is raised for a command although a member is too old',
+    find: '.every((canApply = version) => canApply >= version)',
+    replace: '.some((canApply = version) => canApply >= version)',
     cites: ['F5'],
   },
 ]

@@ -3,7 +3,7 @@ import type { Abilities } from '../../src/host/wire/abilities.js'
 import type { Self } from '../../src/host/wire/peers.js'
 import { type Dialect, protocol, protocolVersion } from '../../src/host/wire/versions.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
-import { machineVersion, versionNeeded } from '../../src/machine/version.js'
+import { baseVersion, machineVersion, versionNeeded } from '../../src/machine/version.js'
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -215,11 +215,7 @@ describe('[F1] earlier releases', () => {
       }
       for (const tab of tabs) if (tab.page.room.status === 'failed') tab.reload()
       await story.until(() => tabs.every(({ page }) => page.room.status === 'ready'), 4 * lease, 'all are back')
-      await story.until(
-        () => story.sim.leader?.host.machine.version === machineVersion,
-        4 * lease,
-        'the machine raised',
-      )
+      await story.until(() => story.sim.leader?.host.machine.version === baseVersion, 4 * lease, 'the machine raised')
       for (const tab of tabs) expect(await story.settle(tab.page.room.counter('pages').add(0))).toBe(3)
     })
   })
@@ -248,13 +244,12 @@ const swapNeedsNext: Partial<Abilities> = {
 describe('[F5] the version of the machine', () => {
   const versionOf = ({ sim }: Story) => sim.leader?.host.machine.version
 
-  it('stays where every member can follow, and rises when the last older one has left', async () => {
+  it('stays where every member can follow, and rises for a command when the last older one has left', async () => {
     const codes = new Codes()
     const story = new Story('mixed', codes.options)
     const tabs = await codes.open(story, {}, swapNeedsNext, swapNeedsNext, swapNeedsNext)
     const [old, other] = tabs
     if (!old || !other) throw new Error('four tabs')
-    expect(versionOf(story)).toBe(machineVersion)
     const early = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1))
     await story.until(() => early.at !== null)
     expect(early.error).toMatchObject({ code: 'incompatible-peer' })
@@ -262,8 +257,11 @@ describe('[F5] the version of the machine', () => {
     // A member that is away still counts: it may return with its old code.
     old.crash()
     await story.pass(lease / 2)
-    expect(versionOf(story)).toBe(machineVersion)
-    await story.until(() => versionOf(story) === next, 4 * lease, 'the machine raised')
+    const meanwhile = story.watch(other.page.room.store.compareAndSet('k', { revision: 0 }, 1))
+    await story.until(() => meanwhile.at !== null)
+    expect(meanwhile.error).toMatchObject({ code: 'incompatible-peer' })
+    await story.until(() => other.page.room.members.current.length === 3, 4 * lease, 'the older one removed')
+    expect(versionOf(story)).toBe(baseVersion)
     const { revision = 0 } = (await story.settle(other.page.room.store.get('k'))) ?? {}
     expect(await story.settle(other.page.room.store.compareAndSet('k', { revision }, 2))).toBe(true)
     expect((await story.settle(other.page.room.metrics())).machineVersion).toBe(next)
@@ -285,15 +283,38 @@ describe('[F5] the version of the machine', () => {
   it('rises while an updated member is there, after each has reloaded', async () => {
     const codes = new Codes()
     const story = new Story('updated', codes.options)
-    const tabs = await codes.open(story, {}, {}, {})
+    const older = { canApply: baseVersion - 1 }
+    const tabs = await codes.open(story, older, older, older)
     for (const tab of tabs) {
-      expect(versionOf(story)).toBe(machineVersion)
-      codes.install(tab.browser, { canApply: next })
+      expect(versionOf(story)).toBe(older.canApply)
+      codes.install(tab.browser, {})
       tab.reload()
       await story.until(() => tab.page.room.status === 'ready', 15_000, `${tab.name} ready`)
     }
-    await story.until(() => versionOf(story) === next, 2 * lease, 'the machine raised')
+    await story.until(() => versionOf(story) === baseVersion, 2 * lease, 'the machine raised')
     await lockEach(story, tabs)
+  })
+
+  it('admits a page of 0.3.0 until a page names its user, and refuses that user beside such a page', async () => {
+    const codes = new Codes()
+    const story = new Story('on demand', codes.options)
+    const [first, second, old] = await codes.open(story, {}, {}, codeOf('0.3.0'))
+    if (!first || !second || !old) throw new Error('three tabs')
+    const browser = story.sim.createBrowser()
+    browser.joinOptions = { user: 'ada' }
+    const named = story.sim.openTab(browser)
+    await story.until(() => named.page.room.status === 'failed', 10_000, 'a typed end')
+    expect(named.page.room.error).toMatchObject({
+      name: 'IncompatiblePeerError',
+      message: expect.stringMatching(/^options.user needs .* earlier release/),
+    })
+    await lockEach(story, [first, second, old])
+    old.close()
+    await story.until(() => first.page.room.members.current.length === 2, 4 * lease, 'the older one removed')
+    expect(versionOf(story)).toBe(baseVersion)
+    named.reload()
+    await story.until(() => first.page.room.members.current.some(({ user }) => user === 'ada'), 10_000, 'ada')
+    expect(versionOf(story)).toBe(machineVersion)
   })
 
   it.each([
@@ -305,9 +326,9 @@ describe('[F5] the version of the machine', () => {
       const codes = new Codes()
       const base = { ...codes.options, ...withLease(lease, every), surgery: codes.options.surgery }
       const story = new Story(`downgrade ${every}`, base)
-      const [tab] = await codes.open(story, { canApply: next })
+      const [tab] = await codes.open(story, swapNeedsNext)
       if (!tab) throw new Error('a tab')
-      await story.until(() => versionOf(story) === next)
+      await story.settle(tab.page.room.store.compareAndSet('k', { revision: 0 }, 'first'))
       for (let i = 0; i < 8; i++) await story.settle(tab.page.room.store.set('k', i))
       await story.pass(1_000)
       tab.close()
@@ -333,7 +354,7 @@ describe('[F5] the version of the machine', () => {
     story.say(liar, leader, [{ type: 'submit', instructions: [raise, Uint8Array.of(1, 2, 3)] }])
     await story.pass(1_000)
     const after = await story.settle(leader.page.room.metrics())
-    expect([after.machineVersion, after.refused.instruction - refused.instruction]).toEqual([machineVersion, 2])
+    expect([after.machineVersion, after.refused.instruction - refused.instruction]).toEqual([baseVersion, 2])
     await lockEach(story, tabs)
   })
 })

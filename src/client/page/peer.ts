@@ -347,12 +347,13 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker find or found the room. */
   async #begin(life: PageLife, port: PeerPort): Promise<void> {
-    const { learnerOnly, state, settings, links, create, keys } = this.#joining
+    const { learnerOnly, state, user, settings, links, create, keys } = this.#joining
     const request = {
       links,
       linkKey: keys?.linkKey ?? null,
       learnerOnly,
       state,
+      user,
       settings,
       create,
       continues: this.partition === 'continue',

@@ -3,6 +3,7 @@
  * and leaves when its own history has ended (N1 to N3). `Recovery` and `HistoryMerge` decide; this
  * class carries out what follows.
  */
+
 import type { RoomSettings } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -11,6 +12,7 @@ import { noEntry, type PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
+import { foundingVersion } from '../wire/abilities.js'
 import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import type { HistoryClaim } from './compare.js'
@@ -231,7 +233,7 @@ export class OwnHistory {
     // C1: the new room has its own time.
     actions.timeBegins()
     raft.propose(0, [encodeInstruction({ type: 'found', roomId: lineage.roomId, tokenBase, settings })])
-    const { canApply: version } = this.#context.abilities
+    const version = foundingVersion(this.#context.abilities)
     if (version > 1) raft.propose(0, [encodeInstruction({ type: 'raise', version })])
   }
 

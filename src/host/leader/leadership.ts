@@ -2,11 +2,13 @@
  * What only the leader does besides replicating: it lets time pass in the log, ends silent
  * sessions, and decides which peers vote.
  */
+
 import { peersAtBarriers } from '../../machine/barrier/view.js'
 import type { Instruction } from '../../machine/command.js'
 import { nextDeadline } from '../../machine/deadlines.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
+import { versionAsked } from '../../machine/version.js'
 import { isPairWith, membersOf } from '../../raft/configuration.js'
 import type { Configuration, Entry, PeerId } from '../../raft/entry.js'
 import type { Status } from '../../raft/ready.js'
@@ -167,6 +169,8 @@ export class Leadership {
     for (const { instruction } of read) {
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
+      const version = versionAsked(instruction)
+      if (version > machine.version && this.#upgrade.allows(version, this.#members)) this.#raise(version)
     }
     this.#tokens.before(read)
     const bytes = read.map((one) => one.bytes)
@@ -253,12 +257,21 @@ export class Leadership {
 
   /** Raises the machine's version once all members support it (F5). */
   #raiseVersion(): void {
-    const { raft, self, peers } = this.#context
-    const members = [...membersOf(raft.configuration), ...this.#candidates.asking]
+    const { self, peers } = this.#context
+    const members = this.#members
     // M7: keepers alone would lock out an app whose pages are all of an earlier release.
     const isKeeper = (peerId: PeerId) => isKeeperId((peerId === self.peerId ? self : peers.peer(peerId))?.browserId)
     const version = members.every(isKeeper) ? null : this.#upgrade.next(members)
-    if (version !== null && this.propose([encodeInstruction({ type: 'raise', version })])) this.#upgrade.raised(version)
+    if (version !== null) this.#raise(version)
+  }
+
+  #raise(version: number): void {
+    if (this.propose([encodeInstruction({ type: 'raise', version })])) this.#upgrade.raised(version)
+  }
+
+  /** The members, and the peers that have asked to become one. */
+  get #members(): PeerId[] {
+    return [...membersOf(this.#context.raft.configuration), ...this.#candidates.asking]
   }
 
   #reviewVoters(): void {

@@ -42,6 +42,8 @@ import { lockRecord, Watches } from './watches.js'
 export interface PageSideOptions {
   /** The page's initial state (`join`), encoded. */
   readonly state: Uint8Array | null
+  /** The `user` given to `join`. */
+  readonly user?: string | null | undefined
   readonly tokenFloor: number
   readonly metrics: () => Omit<HostMetrics, 'session' | 'pendingCommands'>
   readonly recover: (reply: (reply: Reply<null>) => void, founds?: Founding) => void
@@ -82,6 +84,7 @@ export class PageSide {
     this.#session = new OwnSession(context, {
       pendingMax: () => (context.machine.settings ?? defaultSettings).limits.pendingProposals,
       state: options.state,
+      user: options.user,
       tokenFloor: options.tokenFloor,
       opening: options.opening,
       opened: () => this.#lease.sessionOpened(),

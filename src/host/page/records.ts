@@ -192,6 +192,8 @@ export interface Progress {
 export interface MemberRecord {
   readonly peerId: PeerId
   readonly browserId: string
+  /** Undefined while the peer has no session. */
+  readonly user?: string | undefined
   readonly role: 'voter' | 'learner'
   readonly connected: boolean
   /** The kind of link to the peer. Null if there is none, and for this peer itself. */

@@ -487,7 +487,7 @@ describe('[F5] a command of a later version than the room has', () => {
 
   it('is refused by this host, and the session goes on', () => {
     const needs = context.abilities.versionNeeded
-    context.abilities = { ...context.abilities, versionNeeded: (command) => (command === add ? 9 : needs(command)) }
+    context.abilities = { ...context.abilities, versionNeeded: (command) => (command === add ? 4 : needs(command)) }
     opened()
     session.submit(add, { settle })
     session.submit(set('a'), { settle })

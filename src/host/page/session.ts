@@ -9,10 +9,12 @@ import type { Applied, Outcome } from '../../machine/outcome.js'
 import { traitsOf } from '../../machine/registry.js'
 import { type SessionView, storedAnswer } from '../../machine/session/view.js'
 import { floorFor } from '../../machine/token-base.js'
+import { baseVersion, versionAsked } from '../../machine/version.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
+import { HostFailure } from '../failure.js'
 import { sameIncarnation } from '../wire/frame.js'
 import { partBytesMin } from '../wire/part-sender.js'
 import { closeVersion } from '../wire/versions.js'
@@ -94,6 +96,8 @@ export interface OwnSessionOptions {
   readonly pendingMax: () => number
   /** The page's initial state (`join`), encoded. */
   readonly state: Uint8Array | null
+  /** The `user` given to `join`. */
+  readonly user?: string | null | undefined
   /** The highest fencing token that this browser knows from earlier histories (T1). */
   readonly tokenFloor: number
   /** Called before each request to open a session. */
@@ -309,6 +313,9 @@ export class OwnSession {
 
   #begin(session: SessionId): void {
     if (this.#id === session) return
+    const { machine } = this.#context
+    if (this.#options.user && !machine.sessions.get(session)?.user)
+      throw new HostFailure(tooOld('options.user', { needs: 5, version: machine.version }))
     this.#id = session
     this.#lastNumber = 0
     this.#answered = 0
@@ -353,7 +360,9 @@ export class OwnSession {
     this.#sent.shift()
     this.#unsent = Math.max(0, this.#unsent - 1)
     this.#answered = number
-    first.settle(outcome)
+    // The machine's own text is replicated state, and cannot say what to do.
+    const details = outcome.type === 'failed' && outcome.failure.code === 'incompatible-peer' && outcome.failure.details
+    first.settle(details ? tooOld(first.command.type, details) : outcome)
     this.#send(false)
   }
 
@@ -370,7 +379,7 @@ export class OwnSession {
     if (this.#id === null) {
       if (!again) return
       this.#options.opening?.()
-      this.#transmit([this.#openInstruction()])
+      this.#transmit(this.#openInstructions().map(encodeInstruction))
       return
     }
     let bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
@@ -402,16 +411,15 @@ export class OwnSession {
   }
 
   /**
-   * Refuses a command that needs a later version of the machine than the room has (F5). An older
-   * leader could not even decode it. This is checked in an open session only, since this peer may
-   * not know the room's version earlier.
+   * Refuses a command that needs a later version of the machine than the room has (F5). Above
+   * `baseVersion` it is sent, since the leader may raise the version for it. This is checked in an
+   * open session only, since this peer may not know the room's version earlier.
    */
   #isRefused({ command, settle }: Pending): boolean {
     const needs = this.#context.abilities.versionNeeded(command)
     const { version } = this.#context.machine
-    if (needs <= version) return false
-    const message = `${command.type} needs machine version ${needs}, but the room has ${version}: it is raised once every member runs a release that supports it`
-    settle({ code: 'incompatible-peer', message, details: { needs, version } })
+    if (needs <= version || needs > baseVersion) return false
+    settle(tooOld(command.type, { needs, version }))
     return true
   }
 
@@ -421,9 +429,13 @@ export class OwnSession {
     if (this.#id !== null) this.#unsent = this.#sent.length
   }
 
-  #openInstruction(): Uint8Array {
-    const { self } = this.#context
-    const { tokenFloor } = this.#options
+  /**
+   * A room that cannot have the version for a user ignores the `open` with it. Then the plain one
+   * opens the session, and shows this peer that it cannot stay.
+   */
+  #openInstructions(): Instruction[] {
+    const { self, machine } = this.#context
+    const { tokenFloor, user } = this.#options
     const open: Instruction = {
       type: 'open',
       peerId: self.peerId,
@@ -433,8 +445,16 @@ export class OwnSession {
       state: this.#options.state,
       tokenFloor: tokenFloor > 0 ? floorFor(tokenFloor + tokensUnseen) : 0,
     }
-    return encodeInstruction(open)
+    if (!user) return [open]
+    const named = { ...open, user }
+    return versionAsked(named) > machine.version ? [named, open] : [named]
   }
+}
+
+/** `what` is the command or the option that needs a later version of the machine than the room has (F5). */
+function tooOld(what: string, details: Readonly<Record<string, unknown>>): Failure {
+  const message = `${what} needs machine version ${details['needs']}, but the room has ${details['version']} while a member runs an earlier release of Comity: update or close that page or keeper`
+  return { code: 'incompatible-peer', message, details }
 }
 
 export function unknownOutcome(session: SessionId | null, why: string): Failure {

@@ -143,6 +143,7 @@ export class RoomStatus {
       return {
         peerId,
         browserId: session?.browserId ?? peers.peer(peerId)?.browserId ?? '',
+        user: session?.user,
         role: isVoter(configuration, peerId) ? 'voter' : 'learner',
         connected: peerId === self.peerId || isReachable,
         link: isReachable && link ? link.kind : null,

@@ -3,7 +3,7 @@
  * run older or newer code.
  */
 import type { Command } from '../../machine/command.js'
-import { machineVersion, versionNeeded } from '../../machine/version.js'
+import { baseVersion, machineVersion, versionNeeded } from '../../machine/version.js'
 import { type Protocol, protocol } from './versions.js'
 
 export interface Abilities {
@@ -16,3 +16,8 @@ export interface Abilities {
 }
 
 export const productAbilities: Abilities = { protocol, canApply: machineVersion, versionNeeded }
+
+/** The version of the machine in a room that this code founds. */
+export function foundingVersion({ canApply }: Pick<Abilities, 'canApply'>): number {
+  return Math.min(canApply, baseVersion)
+}

@@ -29,6 +29,7 @@ export function open(context: Context, instruction: Of<'open'>): Applied['opened
     incarnation,
     attempt,
     browserId: instruction.browserId,
+    ...(instruction.user && { user: instruction.user }),
     state: instruction.state,
     lastNumber: 0,
     answered: 0,

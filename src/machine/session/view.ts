@@ -2,7 +2,7 @@ import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { SessionId } from '../command.js'
 import type { Outcome } from '../outcome.js'
 import { claimsOf, leasesOf } from '../registry.js'
-import { type MachineState, type Session, settingsOf } from '../state.js'
+import { type MachineState, type Session, settingsOf, userOf } from '../state.js'
 
 /** A living session as hosts see it. */
 export interface SessionView {
@@ -11,6 +11,7 @@ export interface SessionView {
   readonly incarnation: Incarnation
   readonly attempt: number
   readonly browserId: string
+  readonly user: string
   /** The peer's declared state, encoded, or null. Do not write to it. */
   readonly state: Uint8Array | null
   /** How long the session now outlives a silent page, ms (S3). */
@@ -93,5 +94,15 @@ export function storedAnswer(state: MachineState, session: SessionId, number: nu
 function view(state: MachineState, session: Session): SessionView {
   const { id, peerId, incarnation, attempt, browserId, lastNumber } = session
   const lease = longestLease(state, id)
-  return { session: id, peerId, incarnation, attempt, browserId, state: session.state, lease, lastNumber }
+  return {
+    session: id,
+    peerId,
+    incarnation,
+    attempt,
+    browserId,
+    user: userOf(state, id),
+    state: session.state,
+    lease,
+    lastNumber,
+  }
 }

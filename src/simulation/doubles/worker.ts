@@ -1,6 +1,6 @@
 import type { ClaimRequest, WorkerMessage } from '../../bridge/protocol.js'
 import { Host } from '../../host/host.js'
-import { type Abilities, productAbilities } from '../../host/wire/abilities.js'
+import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../../network/peer-relay.js'
 import type { Failure } from '../../shared/failure.js'
@@ -48,7 +48,7 @@ export class SimWorker {
       openVariables: (_room, storage) => (storage === 'memory' ? new MemoryVariables() : browser.variables),
       createHost: (wiring, _room, { linkKey }) => this.#createHost(wiring, linkKey),
       peerGone: (life) => this.#peerGone(life),
-      machineVersion: (self) => this.#abilities(self).canApply,
+      machineVersion: (self) => foundingVersion(this.#abilities(self)),
       randomText: () => `room-${stage.world.prng.fork(`room of ${thread.name}`).text()}`,
       post: (message) => {
         if (message.comity === 'lost' && !message.failure)
