@@ -31,6 +31,7 @@ export type ImportCommand = Extract<Command, { type: 'store.transact' | 'counter
 
 export function exportOf(machine: MachineState, variables: NamedValues, documents: NamedValues): Uint8Array {
   const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)
+  lasting.sort((a, b) => a.revision - b.revision)
   return encodeBackup({
     revision: machine.appliedIndex,
     keys: lasting.map(({ key, value }) => [key, value]),
@@ -102,14 +103,18 @@ export function planImport(
   return { commands, variables: variables.chosen, documents: backup.documents ?? [], skipped }
 }
 
-/** Splits the entries into transactions, in which each key counts twice: compared and set. */
+/**
+ * Splits the entries into transactions, in which each key counts twice: compared and set. The keys of
+ * a transaction ascend, so sorting the room's keys by revision and name gives the order of the export.
+ */
 function inBatches(entries: NamedValues): NamedValues[] {
   const batches: NamedValues[number][][] = []
   let bytes = 0
   for (const entry of entries) {
     const size = itemSize(...entry) + 2 * entry[0].length
     const last = batches.at(-1)
-    const fits = last && last.length < transactionOpsMax && bytes + size <= transactionBytesMax
+    const ascends = last && compareStrings(last.at(-1)?.[0] ?? '', entry[0]) < 0
+    const fits = ascends && last.length < transactionOpsMax && bytes + size <= transactionBytesMax
     if (fits) last.push(entry)
     else batches.push([entry])
     bytes = fits ? bytes + size : size

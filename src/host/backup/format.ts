@@ -13,7 +13,7 @@ import { HostFailure } from '../failure.js'
 /** Names with encoded values. */
 export type NamedValues = readonly (readonly [name: string, value: Uint8Array])[]
 
-/** Each list is sorted by name. */
+/** `keys` is in the order of their last writes. The other lists are sorted by name. */
 export interface Backup {
   /** The index at which keys and counters were read. */
   readonly revision: number
