@@ -153,6 +153,16 @@ export const layers: readonly Layer[] = [
   },
   { name: 'react', files: ['react/**'], may: ['client/**', 'shared/**'], mayTypes: [], packages: ['react'] },
   {
+    name: 'reducer',
+    files: ['reducer/**'],
+    may: [
+      ...['aborted', 'arguments', 'disposal', 'errors', 'observable'].map((name) => `client/${name}.ts`),
+      'shared/**',
+    ],
+    mayTypes: ['client/**'],
+    packages: ['valibot'],
+  },
+  {
     name: 'pairing',
     files: ['pairing/**'],
     may: ['client/arguments.ts', 'client/errors.ts', 'signaling/transport/**', 'shared/**'],

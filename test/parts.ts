@@ -19,6 +19,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/webkit.spec.ts',
   // These need mosquitto, or wait for the claims of foundings.
   'src/nostr/nostr.test.ts',
+  'src/reducer/reducer.test.ts',
   'test/recipes/meeting.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',

@@ -1,5 +1,8 @@
 import type { FailureCode } from '../shared/failure.js'
 
+/** The codes of failures, and those of `comity/reducer`, whose errors never leave their page. */
+type ErrorCode = FailureCode | 'action-refused' | 'reducer'
+
 /**
  * Base class of all errors of this library. Wrong arguments throw `TypeError` and `RangeError`
  * instead.
@@ -7,14 +10,14 @@ import type { FailureCode } from '../shared/failure.js'
 export class ComityError extends Error {
   override readonly name: string = 'ComityError'
   /** A stable name in kebab-case. Compare this or the class, not the message. */
-  readonly code: FailureCode
+  readonly code: ErrorCode
   /**
    * Whether it is safe to make the call again. False if it may have had an effect, so that a second
    * call could repeat it.
    */
   readonly retryable: boolean
 
-  constructor(code: FailureCode, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
+  constructor(code: ErrorCode, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : undefined)
     this.code = code
     this.retryable = options.retryable ?? false
