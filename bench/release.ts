@@ -41,7 +41,7 @@ export async function importRelease<Exports>(release: Release, files: readonly s
       target: 'node20',
       packages: 'external',
       // Exists only in a build: a program in Node starts no browser worker.
-      external: ['*/worker-source.js'],
+      external: ['*worker-source.js'],
       logLevel: 'silent',
     })
     return (await import(pathToFileURL(outfile).href)) as Exports

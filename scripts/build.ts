@@ -85,12 +85,12 @@ function referToDisposables(): void {
 }
 
 async function writeWorker(): Promise<string> {
-  const { code, map, inputs } = await bundleWorker({ minify: true, map: true })
+  const { code, map, sources, inputs } = await bundleWorker({ minify: true, map: true })
   if (map === undefined) fail('the worker has no source map')
   const ofPage = inputs.find((input) => /\/node_modules\/simple-peer\/|\/src\/client\//.test(input))
   if (ofPage !== undefined) fail(`the worker holds ${ofPage}, which needs a page`)
   mkdirSync(join(dist, 'bridge'), { recursive: true })
-  const heading = 'worker.js and bridge/worker-source.js contain code of the packages below.\n\n'
+  const heading = 'worker.js and bridge/*worker-source.js contain code of the packages below.\n\n'
   writeFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
   const notice = '/*! Comity, MIT licence. Bundled packages: comity/dist/THIRD-PARTY-LICENSES.txt */\n'
   // The notice comes last, so that the map also fits the worker that a page starts from its text.
@@ -98,8 +98,11 @@ async function writeWorker(): Promise<string> {
   writeFileSync(join(dist, 'worker.js.map'), map)
   // A script to start, not a module to import from: nothing is exported.
   writeFileSync(join(dist, 'worker.d.ts'), 'export {}\n')
-  writeFileSync(join(dist, 'bridge/worker-source.js'), `${notice}export default ${JSON.stringify(code)}\n`)
-  writeFileSync(join(dist, 'bridge/worker-source.d.ts'), 'declare const source: string\nexport default source\n')
+  for (const [name, source] of Object.entries(sources)) {
+    const path = join(dist, 'bridge', name)
+    writeFileSync(path, `${notice}export default ${JSON.stringify(source)}\n`)
+    writeFileSync(path.replace(/js$/, 'd.ts'), 'declare const source: string\nexport default source\n')
+  }
   return code
 }
 
@@ -140,7 +143,7 @@ function groupChunks({ outputs }: Metafile): Map<string, string[]> {
   for (const [path, { inputs }] of Object.entries(outputs)) {
     if (eager.has(path)) continue
     const holds = (part: string): boolean => Object.keys(inputs).some((input) => input.includes(part))
-    const name = holds('simple-peer/') ? 'simple-peer' : holds('worker-source') ? 'worker as text' : chunkName(path)
+    const name = holds('simple-peer/') ? 'simple-peer' : holds('/worker-source') ? 'worker as text' : chunkName(path)
     groups.set(name, [...(groups.get(name) ?? []), path])
   }
   return groups

@@ -124,7 +124,8 @@ export const layers: readonly Layer[] = [
     files: ['bridge/**'],
     may: ['shared/**', ...constants],
     mayTypes: ['machine/**', 'raft/**', 'replica/**', 'host/**', ...contracts],
-    packages: ['comlink', 'valibot'],
+    // The empty name is a computed path: `chunk.ts` loads a chunk again by its address.
+    packages: ['comlink', 'valibot', ''],
   },
   {
     name: 'client',

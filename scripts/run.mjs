@@ -45,7 +45,7 @@ try {
     target: 'node20',
     packages: 'external',
     // Exists only in a build and in Vite: a program in Node starts no browser worker.
-    external: ['*/worker-source.js'],
+    external: ['*worker-source.js'],
     sourcemap: 'inline',
     logLevel: 'error',
     plugins: [ownAddress],

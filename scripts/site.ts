@@ -6,19 +6,7 @@ import { join, resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { simplePeerInEsbuild } from './simple-peer-bundle.js'
 import { root } from './tree.js'
-import { bundleWorker } from './worker-bundle.js'
-
-/** In a build the worker as text is a file of `dist/bridge/`; here it is made from the sources, minified all the same. */
-const workerSource: Plugin = {
-  name: 'worker-source',
-  setup({ onLoad, onResolve }) {
-    onResolve({ filter: /\/worker-source\.js$/ }, () => ({ path: 'worker-source', namespace: 'worker-source' }))
-    onLoad({ filter: /.*/, namespace: 'worker-source' }, async () => {
-      const { code } = await bundleWorker({ minify: true })
-      return { contents: `export default ${JSON.stringify(code)}`, loader: 'js' }
-    })
-  },
-}
+import { workerSourceInEsbuild } from './worker-bundle.js'
 
 /** Gives pages the build in that folder for `src/index.ts`. */
 function builtLibrary(dist: string): Plugin {
@@ -43,7 +31,7 @@ export async function buildSite(folder: string, entryPoints: readonly string[], 
     platform: 'browser',
     target: 'es2022',
     logLevel: 'error',
-    plugins: [dist === undefined ? workerSource : builtLibrary(dist), simplePeerInEsbuild],
+    plugins: [dist === undefined ? workerSourceInEsbuild() : builtLibrary(dist), simplePeerInEsbuild],
   })
 }
 

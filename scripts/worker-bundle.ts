@@ -1,13 +1,15 @@
 /**
  * The worker as text. A page starts it from a Blob, since that is the one way that works in every bundler and without a
- * file to copy; so `src/bridge/worker.ts` with all that it imports becomes one script, and `worker-source.js` a module
- * whose default export is that script. In a build the module is a file in `dist/bridge/`; in Vite this plugin makes it.
+ * file to copy. So the worker's sources become two scripts, which are the default exports of `worker-source.js` and
+ * `late-worker-source.js`. In a build these modules are files in `dist/bridge/`; in Vite and esbuild the plugins here make them.
  */
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import remapping from '@jridgewell/remapping'
-import { type BuildResult, type Plugin as BundlePlugin, build } from 'esbuild'
+import { encodedMap, FlattenMap } from '@jridgewell/trace-mapping'
+import { type BuildOptions, type Plugin as BundlePlugin, build } from 'esbuild'
 import { minifySync, normalizePath, type Plugin } from 'vite'
 import { root } from './tree.js'
+import { type Script, splitWorker, workerEntries } from './worker-split.js'
 
 /** The oldest browsers that run the worker. */
 const target = ['es2022', 'chrome108', 'firefox115', 'safari16.4']
@@ -19,55 +21,100 @@ export interface WorkerBundleOptions {
   readonly plugins?: BundlePlugin[]
 }
 
-interface Script {
-  readonly code: string
-  /** Its source map as JSON, if that was asked for. */
-  readonly map?: string
+/** `code` is the whole worker: the first script, followed by the second. */
+export interface WorkerBundle extends Script {
+  /** The text of each script, by the name of the module that exports it. */
+  readonly sources: Readonly<Record<string, string>>
+  /** Absolute paths with `/` on every system, as Vite's are. */
+  readonly inputs: string[]
 }
 
 /**
  * Bundles the worker. The result runs as a module and as a classic worker alike: it imports and exports nothing.
- * `inputs` are absolute paths with `/` on every system, as Vite's are.
+ * A worker that is not minified has all its code in the first script, so that one inline source map covers it.
  */
-export async function bundleWorker(options: WorkerBundleOptions): Promise<Script & { inputs: string[] }> {
-  const result: BuildResult<{ write: false; metafile: true }> = await build({
+export async function bundleWorker({ minify, map, plugins = [] }: WorkerBundleOptions): Promise<WorkerBundle> {
+  const options: BuildOptions = {
     absWorkingDir: root,
-    entryPoints: ['src/bridge/worker.ts'],
-    outfile: 'dist/worker.js',
     bundle: true,
-    write: false,
-    metafile: true,
     platform: 'browser',
-    format: 'iife',
     target,
-    minify: options.minify,
-    sourcemap: options.minify ? options.map === true && 'external' : 'inline',
+    sourcemap: map === true && 'external',
     legalComments: 'none',
     logLevel: 'error',
-    plugins: options.plugins ?? [],
-  })
-  const file = result.outputFiles.find(({ path }) => path.endsWith('.js'))
-  const map = result.outputFiles.find(({ path }) => path.endsWith('.map'))
-  if (file === undefined) throw new Error('esbuild gave no output for src/bridge/worker.ts')
-  const script = options.minify ? minifyAgain(file.text, map?.text) : { code: file.text }
-  return { ...script, inputs: Object.keys(result.metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
+    plugins,
+  }
+  const scripts = await (minify ? splitWorker(options) : bundleReadably(options))
+  const first = minify ? minifyAgain(scripts.first) : scripts.first
+  const late = minify ? minifyAgain(scripts.late) : scripts.late
+  const lateText = `\n${late.code}`
+  return {
+    code: first.code + lateText,
+    map: first.map && late.map && joinMaps(first.map, first.code.split('\n').length, late.map),
+    sources: { 'worker-source.js': first.code, 'late-worker-source.js': lateText },
+    inputs: scripts.inputs.map((path) => normalizePath(resolve(root, path))),
+  }
 }
 
+async function bundleReadably(options: BuildOptions): ReturnType<typeof splitWorker> {
+  const { outputFiles, metafile } = await build({
+    ...options,
+    stdin: { contents: workerEntries.map((entry) => `import './${entry}'`).join('\n'), resolveDir: root },
+    outfile: 'dist/worker.js',
+    format: 'iife',
+    sourcemap: 'inline',
+    write: false,
+    metafile: true,
+  })
+  const inputs = Object.keys(metafile.inputs).filter((input) => input !== '<stdin>')
+  return { first: { code: outputFiles[0]?.text ?? '' }, late: { code: '' }, inputs }
+}
+
+/** The map of two scripts, of which the second begins after that many lines. */
+function joinMaps(first: string, lines: number, second: string): string {
+  const sections = [first, second].map((map, index) => ({
+    offset: { line: index * lines, column: 0 },
+    map: JSON.parse(map),
+  }))
+  return JSON.stringify(encodedMap(new FlattenMap({ version: 3, file: 'worker.js', sections })))
+}
+
+/** The lines that pass the shared code from one script to the other are in no source file. */
+const isGlue = /^(<stdin>|shared\.js)$/
+const emptyMap = '{"version":3,"sources":[],"names":[],"mappings":""}'
+
 /** Vite's minifier (oxc) makes esbuild's output about 4 KB smaller after gzip. */
-function minifyAgain(script: string, firstMap: string | undefined): Script {
+function minifyAgain({ code: script, map: firstMap }: Script): Script {
   // ASCII, so that the script means the same whatever charset a server declares for it.
   const options = { compress: { target }, codegen: { asciiOnly: true }, sourcemap: firstMap !== undefined }
   const { code, map, errors } = minifySync('worker.js', script, options)
   const [error] = errors
   if (error !== undefined) throw new Error(`the worker cannot be minified: ${error.message}`)
   if (!map || firstMap === undefined) return { code }
-  const whole = remapping([JSON.stringify(map), firstMap], () => null)
+  const whole = remapping([JSON.stringify(map), firstMap], (file) => (isGlue.test(file) ? emptyMap : null))
   // A linked `node_modules` lies anywhere on the machine.
   const sources = whole.sources.map((source) => source?.replace(/^.*\/node_modules\//, '../node_modules/'))
   return { code, map: JSON.stringify({ ...whole, file: 'worker.js', sources }) }
 }
 
-const sourceFile = normalizePath(join(root, 'src/bridge/worker-source.js'))
+/** Makes the modules with the worker's text for esbuild, minified. `change` may rewrite each script. */
+export function workerSourceInEsbuild(change = async (script: string) => script): BundlePlugin {
+  return {
+    name: 'worker-source',
+    setup({ onLoad, onResolve }) {
+      let worker: Promise<WorkerBundle> | undefined
+      onResolve({ filter: /worker-source\.js$/ }, ({ path }) => ({ path: basename(path), namespace: 'worker-source' }))
+      onLoad({ filter: /.*/, namespace: 'worker-source' }, async ({ path }) => {
+        worker ??= bundleWorker({ minify: true })
+        return { contents: `export default ${JSON.stringify(await change((await worker).sources[path] ?? ''))}` }
+      })
+    },
+  }
+}
+
+const sourceFiles = ['worker-source.js', 'late-worker-source.js'].map((name) =>
+  normalizePath(join(root, 'src/bridge', name)),
+)
 /** What `new Worker(new URL('../worker.js', import.meta.url))` in `src/bridge/` names: a file of `dist/` alone. */
 const workerFile = normalizePath(join(root, 'src/worker.js'))
 
@@ -84,23 +131,23 @@ export function comityWorkerSource(): Plugin {
     resolveId(source, importer) {
       const [path = '', query] = source.split('?')
       const suffix = query === undefined ? '' : `?${query}`
-      if (path.endsWith('/worker-source.js') && importer?.startsWith(normalizePath(join(root, 'src'))))
-        return sourceFile + suffix
+      const sourceFile = sourceFiles.find((file) => basename(file) === basename(path))
+      if (sourceFile && importer?.startsWith(normalizePath(join(root, 'src')))) return sourceFile + suffix
       if (path === workerFile || path === '/src/worker.js') return workerFile + suffix
       return null
     },
     async load(id) {
-      const [path] = id.split('?')
-      if (path !== sourceFile && path !== workerFile) return null
+      const [path = ''] = id.split('?')
+      if (!sourceFiles.includes(path) && path !== workerFile) return null
       const worker = await bundleWorker({ minify })
       inputs = new Set(worker.inputs)
       for (const input of inputs) if (!input.includes('/node_modules/')) this.addWatchFile(input)
-      return path === workerFile ? worker.code : `export default ${JSON.stringify(worker.code)}\n`
+      return path === workerFile ? worker.code : `export default ${JSON.stringify(worker.sources[basename(path)])}\n`
     },
     hotUpdate({ file, modules }) {
       if (!inputs.has(file)) return
       const { moduleGraph } = this.environment
-      const served = [sourceFile, workerFile].flatMap((path) => [...(moduleGraph.getModulesByFile(path) ?? [])])
+      const served = [...sourceFiles, workerFile].flatMap((path) => [...(moduleGraph.getModulesByFile(path) ?? [])])
       return [...modules, ...served]
     },
   }

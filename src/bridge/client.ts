@@ -2,10 +2,15 @@
  * Starts the worker of a page. The code for that is loaded together with the worker's code, since a
  * page needs neither before it joins.
  */
+import { chunk } from './chunk.js'
 import type { Reply } from './messages.js'
 import type { WorkerPort } from './port.js'
 
 export type { WorkerPort } from './port.js'
+
+const loadStart = /* @__PURE__ */ chunk("the worker's code", 'start', () => import('./start.js'))
+const loadSource = /* @__PURE__ */ chunk("the worker's code", 'default', () => import('./worker-source.js'))
+let starter: Awaited<ReturnType<typeof loadStart>> | null = null
 
 /**
  * Begins a life in the worker that `make` returns, or in the library's own. `locks` are the browser's
@@ -13,10 +18,16 @@ export type { WorkerPort } from './port.js'
  */
 export async function startWorker(locks: LockManager, make?: () => Worker): Promise<Reply<WorkerPort>> {
   try {
-    const [{ start }, from] = await Promise.all([import('./start.js'), make ?? import('./worker-source.js')])
-    return await start(typeof from === 'function' ? from : from.default, locks)
+    const [module, from] = await Promise.all([loadStart(), make ?? loadSource()])
+    starter = module
+    return await module.start(typeof from === 'function' ? from : from.default, locks)
   } catch (error) {
-    const message = `the worker's code could not be loaded: ${error instanceof Error ? error.message : error}`
+    const message = error instanceof Error ? error.message : String(error)
     return { ok: false, failure: { code: 'worker-blocked', message, details: { directive: '' } } }
   }
+}
+
+/** Loads the code that the worker has started without, so that the page needs its server no longer. */
+export function completeWorker(): void {
+  void starter?.completeWorkers()
 }

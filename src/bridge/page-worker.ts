@@ -1,8 +1,9 @@
 /** A running worker, as its page sees it: the lives of the page's rooms in it, and its end. */
 import type { Failure } from '../shared/failure.js'
+import { completeWorkers, whenLateSource } from './late-script.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { WorkerPort } from './port.js'
-import type { Envelope, PageMessage, WorkerMessage, WorkerNews } from './protocol.js'
+import type { Envelope, LateScript, PageMessage, WorkerMessage, WorkerNews } from './protocol.js'
 
 /**
  * How long a worker stays after a host in it has lost its identity, ms. The host's last transaction
@@ -33,6 +34,7 @@ export class PageWorker {
       if (!data) return
       if ('life' in data) this.#lives.get(data.life)?.deliver(data.message)
       else if (data.comity === 'running') this.#watch(locks, data.lock)
+      else if (data.comity === 'late') void completeWorkers()
     }
     worker.addEventListener('message', receive)
     this.#retired.signal.addEventListener('abort', () => worker.removeEventListener('message', receive))
@@ -40,6 +42,14 @@ export class PageWorker {
 
   get isRetired(): boolean {
     return this.#retired.signal.aborted
+  }
+
+  /** Gives the worker its second script when the page has loaded it. `first` is the worker's first script. */
+  complete(first: string): void {
+    // The script gets the lines that it has in `worker.js`, so that one source map fits both.
+    const above = '\n'.repeat(first.split('\n').length - 1)
+    const post = (source: string) => this.#worker.postMessage({ lateSource: above + source } satisfies LateScript)
+    whenLateSource(post, this.#retired.signal)
   }
 
   /** Begins a life. The worker ends, within the call, when the port of its last life is closed. */

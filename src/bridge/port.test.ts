@@ -17,7 +17,7 @@ async function lowered(): Promise<{ startWorker: typeof startWorker }> {
     entryPoints: ['src/bridge/client.ts'],
     bundle: true,
     write: false,
-    external: ['*/worker-source.js'],
+    external: ['*worker-source.js'],
     format: 'iife',
     globalName: 'client',
     target: 'es2020',

@@ -29,8 +29,17 @@ export interface Envelope {
 export type WorkerNews =
   /** The first message: the worker runs. */
   | { readonly comity: 'hello'; readonly version: number }
+  /** The first message of a worker that lacks its second script and may not load it. The page starts a whole one. */
+  | { readonly comity: 'incomplete' }
+  /** A call or a frame waits for the second script. */
+  | { readonly comity: 'late' }
   /** The worker holds the Web Lock of this name for as long as it runs. */
   | { readonly comity: 'running'; readonly lock: string }
+
+/** The text of the second script, for a worker that has started without it. */
+export interface LateScript {
+  readonly lateSource: string
+}
 
 export interface ClaimRequest {
   readonly room: string

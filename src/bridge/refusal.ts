@@ -13,6 +13,8 @@ export type Trouble =
   | { readonly type: 'refused'; readonly reason: string }
   /** There was neither an error nor a first message. */
   | { readonly type: 'silent'; readonly forMs: number }
+  /** The worker lacks its second script, and may not load it. */
+  | { readonly type: 'incomplete' }
   | { readonly type: 'other-build'; readonly version: number }
 
 type Violation = Pick<SecurityPolicyViolationEvent, 'effectiveDirective' | 'disposition'>
@@ -40,6 +42,8 @@ export function failureOf(trouble: Trouble, violations: readonly Violation[], is
         'this page is in a sandboxed frame and has no origin of its own, so the browser gives it no locks and no storage: add allow-same-origin to the sandbox attribute of its iframe, or to the sandbox directive of its policy',
         'sandbox',
       )
+    case 'incomplete':
+      return blocked('the worker lacks a part of its code: start it from comity/worker')
     case 'other-build':
       return blocked(
         `the worker comes from another build than the page (version ${trouble.version}, expected ${bridgeVersion}): reload the page, or deploy both together`,

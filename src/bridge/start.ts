@@ -1,9 +1,13 @@
 /** Starts the worker that the rooms of a page share, and returns the page's port to a new life in it. */
+
+import { lateSource, loadLateSource } from './late-script.js'
 import type { Reply } from './messages.js'
 import { PageWorker } from './page-worker.js'
 import type { WorkerPort } from './port.js'
 import { bridgeVersion, type WorkerNews } from './protocol.js'
 import { failureOf, type Trouble } from './refusal.js'
+
+export { completeWorkers } from './late-script.js'
 
 /**
  * Longest wait for the worker's first message, ms. A busy phone needs more than 10 s, and a refused
@@ -70,16 +74,31 @@ function hasNoOrigin(): boolean {
   return self.origin === 'null' && location.protocol !== 'file:'
 }
 
+/**
+ * Lets a worker load its second script. It is not in the worker's sources, since bundlers warn of such an
+ * `import()` in `comity/worker`. A declaration is hoisted, so it can follow the script and move no line of it.
+ */
+const importer = '\nfunction comityImport(url){return import(url)}'
+
 async function startSource(source: string, adopt: Adopt): Promise<PageWorker | Trouble> {
-  const url = URL.createObjectURL(new Blob([source], { type: 'text/javascript' }))
-  // The script runs as either type. A page from a file cannot start a module worker.
-  const type = location.protocol === 'file:' ? 'classic' : 'module'
-  const fromBlob = await greet(() => new Worker(trusted(url), { type, name: 'comity' }), adopt)
-  URL.revokeObjectURL(url)
+  let fromBlob: PageWorker | Trouble = { type: 'incomplete' }
+  // A page from a file has all its code at hand, and its worker cannot import.
+  if (lateSource() === null && location.protocol !== 'file:') fromBlob = await startBlob([source, importer], adopt)
+  if (fromBlob instanceof PageWorker) fromBlob.complete(source)
+  else if (fromBlob.type === 'incomplete') fromBlob = await startBlob([source, await loadLateSource()], adopt)
   if (fromBlob instanceof PageWorker || fromBlob.type !== 'refused') return fromBlob
   // A strict policy refuses blobs, but may allow the worker as a file of its own.
   const fromFile = await greet(() => new Worker(new URL('../worker.js', import.meta.url), { type: 'module' }), adopt)
   return fromFile instanceof PageWorker ? fromFile : fromBlob
+}
+
+async function startBlob(scripts: string[], adopt: Adopt): Promise<PageWorker | Trouble> {
+  const url = URL.createObjectURL(new Blob(scripts, { type: 'text/javascript' }))
+  // The script runs as either type. A page from a file cannot start a module worker.
+  const type = location.protocol === 'file:' ? 'classic' : 'module'
+  const started = await greet(() => new Worker(trusted(url), { type, name: 'comity' }), adopt)
+  URL.revokeObjectURL(url)
+  return started
 }
 
 interface TrustedTypes {
@@ -122,6 +141,7 @@ function greet(make: () => Worker, adopt: Adopt): Promise<PageWorker | Trouble> 
       resolve(result)
     }
     const onMessage = ({ data }: MessageEvent<WorkerNews>) => {
+      if (data?.comity === 'incomplete') settle({ type: 'incomplete' })
       if (data?.comity !== 'hello') return
       const { version } = data
       settle(version === bridgeVersion ? adopt(worker) : { type: 'other-build', version })

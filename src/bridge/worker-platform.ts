@@ -9,6 +9,7 @@ import { MemoryVariables } from '../storage/memory-variables.js'
 import { OpeningVariables } from '../storage/opening-variables.js'
 import type { TabPlatform } from '../tabs/platform.js'
 import { claim } from './worker-claim.js'
+import { workerCode } from './worker-code.js'
 import { relaysOf, WorkerLinks } from './worker-links.js'
 import type { LifeScope } from './worker-scope.js'
 import type { WorkerServerRelay } from './worker-server-relay.js'
@@ -22,6 +23,10 @@ export function workerPlatform(
 ): TabPlatform {
   const { locks, clock, signal } = scope
   const links = new WorkerLinks({ createChannel: (name) => scope.openChannel(name), timers: clock })
+  const late = workerCode.map(
+    (code) => code,
+    (arrival) => scope.run(arrival),
+  )
   const hosts = new Set<Host>()
   scope.atEnd(() => {
     for (const host of hosts) host.kill()
@@ -45,6 +50,7 @@ export function workerPlatform(
           },
         },
         clock,
+        late,
         soon: (run) => scope.soon(run),
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
         relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),

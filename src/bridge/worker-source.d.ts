@@ -1,3 +1,3 @@
-/** The worker as one self-contained script, made by the build or by the development server. */
+/** The worker's first script, made by the build or by the development server. */
 declare const source: string
 export default source

@@ -5,7 +5,8 @@
 
 import { randomText } from '../storage/identities.js'
 import { LifeEndpoint } from './life-endpoint.js'
-import { bridgeVersion, type Envelope, type WorkerNews } from './protocol.js'
+import { bridgeVersion, type Envelope, type LateScript, type WorkerNews } from './protocol.js'
+import { runScript } from './worker-code.js'
 import { runLife } from './worker-life.js'
 import { BrowserLocks } from './worker-locks.js'
 
@@ -20,15 +21,27 @@ function begin(life: number): LifeEndpoint {
   return endpoint
 }
 
-self.addEventListener('message', ({ data }: MessageEvent<Partial<Envelope> | null>) => {
+function greet(): void {
+  tell({ comity: 'hello', version: bridgeVersion })
+  const lock = `comity:worker:${randomText()}`
+  new BrowserLocks().hold(lock).then(
+    () => tell({ comity: 'running', lock }),
+    // A page without Web Locks hears why when it claims an identity.
+    () => {},
+  )
+}
+
+/** The page notices the end, and starts a worker that is whole. */
+function giveUp(error: unknown): void {
+  reportError(error)
+  self.close()
+}
+
+self.addEventListener('message', ({ data }: MessageEvent<Partial<Envelope & LateScript> | null>) => {
+  if (typeof data?.lateSource === 'string') runScript(data.lateSource).catch(giveUp)
   if (typeof data?.life !== 'number') return
   const endpoint = lives.get(data.life) ?? begin(data.life)
   endpoint.deliver(data.message)
 })
-tell({ comity: 'hello', version: bridgeVersion })
-const lock = `comity:worker:${randomText()}`
-new BrowserLocks().hold(lock).then(
-  () => tell({ comity: 'running', lock }),
-  // A page without Web Locks hears why when it claims an identity.
-  () => {},
-)
+// A policy may allow a worker from a Blob and no script from one. That has to show before a room depends on it.
+runScript('').then(greet, () => tell({ comity: 'incomplete' }))

@@ -1,3 +1,4 @@
+import { completeWorker } from '../bridge/client.js'
 import type { Storable, Value } from '../shared/value.js'
 import type { JoinOptions } from './options.js'
 import { browserPlatform, forgetRoom } from './page/browser-platform.js'
@@ -37,7 +38,12 @@ export function join<P = Value, S = Value>(
   room: string,
   options: JoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
 ): Promise<Room<P, S>> {
-  return (installed.at(-1) ?? ofBrowser).join(room, options)
+  const page = installed.at(-1)
+  if (page) return page.join(room, options)
+  return ofBrowser.join<P, S>(room, options).then((joined) => {
+    completeWorker()
+    return joined
+  })
 }
 
 /**

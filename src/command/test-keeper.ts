@@ -27,7 +27,7 @@ function program(): string {
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
   const outfile = join(folder, 'comity.mjs')
   const entryPoints = [fileURLToPath(new URL('./bin.ts', import.meta.url))]
-  const external = ['*/worker-source.js']
+  const external = ['*worker-source.js']
   buildSync({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', packages: 'external', external })
   script = outfile
   return script

@@ -71,9 +71,10 @@ export class Host {
 
   /** Handles a call of the page. It gets one reply, which is a failure if the host stops first. */
   call<T extends CallType>(call: Extract<Call, { type: T }>, reply: (reply: Reply<Answers[T]>) => void): void {
-    const { shutdown, turns, page, timing } = this.#parts
+    const { shutdown, turns, page, timing, options } = this.#parts
     const handle = () => page.call(call as HostCall, reply as (reply: Reply<never>) => void)
     if (shutdown.isStopped) reply({ ok: false, failure: left })
+    else if (!options.late.value && needsLateCode(call)) options.late.need(() => this.call(call, reply))
     else if (call.type === 'leave') turns.run(() => this.#beginToLeave(reply as (reply: Reply<null>) => void))
     else if (isLocal(call)) turns.run(handle)
     else
@@ -96,8 +97,9 @@ export class Host {
 
   /** Handles a message of the page that gets no reply. */
   notice(notice: Exclude<Notice, { type: 'note' }>): void {
-    const { turns, shutdown, presence, timing, page } = this.#parts
-    if (notice.type === 'declare') {
+    const { turns, shutdown, presence, timing, page, options } = this.#parts
+    if (!options.late.value && needsLateCode(notice)) options.late.need(() => this.notice(notice))
+    else if (notice.type === 'declare') {
       // Presence needs no turn, and does not wake an idle room.
       if (!shutdown.isStopped) presence.declare(notice.declaration)
     } else if (notice.type === 'channel') {
@@ -209,6 +211,12 @@ export class Host {
   entryTerm(index: number): number | null {
     return this.#parts.raft.entryTerm(index)
   }
+}
+
+/** True for a backup and for the inspector's inventory. */
+function needsLateCode(message: Call | Notice): boolean {
+  if (message.type === 'watch') return message.what.type === 'inventory'
+  return message.type === 'export' || message.type === 'import.check' || message.type === 'import.plan'
 }
 
 /** This peer answers such a call alone, so it does not wake an idle room. */

@@ -8,9 +8,11 @@ import type { Network } from '../network/link.js'
 import type { Entry, PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
 import type { Clock } from '../shared/instant.js'
+import type { Late } from '../shared/late.js'
 import type { Lineage, Storage, StoredState } from '../storage/storage.js'
 import type { MergeRecords } from './carry/records.js'
 import type { Shared } from './history/losses.js'
+import type { LateCode } from './late-code.js'
 import type { SnapshotSizes } from './log/state-machine.js'
 import type { Variables } from './variables/variables.js'
 import type { Abilities } from './wire/abilities.js'
@@ -30,6 +32,8 @@ export interface HostOptions {
    * and one frame, and no timer delays them.
    */
   readonly soon: (run: () => void) => void
+  /** The code that no lock needs. Calls and frames for it wait until it is there. */
+  readonly late: Late<LateCode>
   readonly networks: readonly Network[]
   /** Links through a third peer, to peers without a direct link (F4). Default: no such links. */
   readonly relays?: CarriedNetwork

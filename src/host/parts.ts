@@ -12,7 +12,7 @@ import { shortId } from '../shared/log-text.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Admission } from './admission.js'
 import { KeptUnmerged } from './carry/kept-unmerged.js'
-import { Channels } from './channels/channels.js'
+import type { ChannelsOptions } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
 import { OwnHistory } from './history/history.js'
@@ -22,6 +22,7 @@ import { Housekeeping } from './housekeeping.js'
 import { Inbox } from './inbox.js'
 import { EventLog } from './inspection/event-log.js'
 import { LastState } from './last-state.js'
+import { type ChannelsPart, lateChannels, latePresence, type PresencePart } from './late-parts.js'
 import { Leadership } from './leader/leadership.js'
 import { Leaving } from './leaving.js'
 import { LifeProof } from './log/life-proof.js'
@@ -37,7 +38,6 @@ import type { HostOptions } from './options.js'
 import { Outputs } from './outputs.js'
 import { PageSide } from './page/calls.js'
 import { Loading } from './page/loading.js'
-import { Presence } from './presence/presence.js'
 import { linksForChannels, linksForPresence, type NeighbourParts } from './replica-neighbours.js'
 import { Shutdown } from './shutdown.js'
 import { HostTiming, timingOf } from './timing/timing.js'
@@ -85,8 +85,8 @@ export class HostParts {
   readonly leadership: Leadership
   readonly inherited: InheritedLosses
   readonly history: OwnHistory
-  readonly presence: Presence
-  readonly channels: Channels
+  readonly presence: PresencePart
+  readonly channels: ChannelsPart
   readonly page: PageSide
   readonly loading: Loading
   readonly timing: HostTiming
@@ -138,14 +138,8 @@ export class HostParts {
     })
     this.relay = new Relay(this.context, options.relays ?? null)
     this.neighbours = { options, peers: this.peers, relay: this.relay, isStopped: () => this.shutdown.isStopped }
-    const life = self.incarnation.counter
-    this.presence = new Presence({ life, links: linksForPresence(this.neighbours), clock, emit: options.emit })
-    this.channels = new Channels({
-      life,
-      links: linksForChannels(this.neighbours),
-      now: () => clock.now().monotonic,
-      emit: (news) => options.emit({ type: 'channel', news }),
-    })
+    this.presence = this.#createPresence()
+    this.channels = this.#createChannels()
     const { log, turns, raft, stateMachine, clusterClock, writeQueue, peers, refusals, context } = this
     this.page = new PageSide(this.context, {
       state: options.state,
@@ -160,6 +154,7 @@ export class HostParts {
       wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
       log: this.log,
+      late: options.late,
     })
     this.loading = new Loading(this.context)
 
@@ -283,6 +278,30 @@ export class HostParts {
    */
   get isActingLeader(): boolean {
     return this.leadership.leading && !this.history.recovery.isStandingBy
+  }
+
+  #createPresence(): PresencePart {
+    const { late, self, clock, emit } = this.options
+    const options = { life: self.incarnation.counter, links: linksForPresence(this.neighbours), clock, emit }
+    return latePresence(
+      late.map(({ Presence }) => new Presence(options), this.#unlessStopped),
+      clock,
+    )
+  }
+
+  #createChannels(): ChannelsPart {
+    const { late, self, clock, emit } = this.options
+    const options: ChannelsOptions = {
+      life: self.incarnation.counter,
+      links: linksForChannels(this.neighbours),
+      now: () => clock.now().monotonic,
+      emit: (news) => emit({ type: 'channel', news }),
+    }
+    return lateChannels(late.map(({ Channels }) => new Channels(options), this.#unlessStopped))
+  }
+
+  readonly #unlessStopped = (run: () => void): void => {
+    if (!this.shutdown.isStopped) run()
   }
 
   #createTurns(): Turns {

@@ -4,6 +4,7 @@ import type { Answers, Call, CallType, HostEvent, Reply } from '../bridge/messag
 import { defaultSettings } from '../machine/settings.js'
 import { machineVersion } from '../machine/version.js'
 import type { MemoryHub } from '../network/memory.js'
+import { Late } from '../shared/late.js'
 import { systemClock } from '../shared/system-clock.js'
 import { MemoryDisk, MemoryStorage } from '../storage/memory.js'
 import type { StoredState } from '../storage/storage.js'
@@ -11,6 +12,7 @@ import type { IdentityStore, LockService } from '../tabs/browser.js'
 import { settleRoom } from '../tabs/identity.js'
 import type { Shared } from './history/losses.js'
 import { Host } from './host.js'
+import { lateCode } from './late-code.js'
 
 export interface TestPeerOptions {
   /** The log is in memory and ends with the peer. */
@@ -38,6 +40,7 @@ export class TestPeer {
       stored,
       expectedRoomId: null,
       clock: systemClock,
+      late: Late.of(lateCode),
       soon: queueMicrotask,
       networks: [hub.join(peerId)],
       seed: peerId.charCodeAt(0),

@@ -16,12 +16,14 @@ import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
 import type { LinksPort } from '../client/page/network-platform.js'
 import type { PeerPort } from '../client/page/platform.js'
 import { Host } from '../host/host.js'
+import { lateCode } from '../host/late-code.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import type { Failure } from '../shared/failure.js'
 import { keeperIdOf } from '../shared/keeper.js'
+import { Late } from '../shared/late.js'
 import { randomText } from '../storage/new-identity.js'
 import { claimIdentity } from '../tabs/identity.js'
 import type { HostWiring, TabStorage } from '../tabs/platform.js'
@@ -174,6 +176,7 @@ export class NodeWorker implements PeerPort, LinksPort {
     const { peerId, incarnation, resident } = wiring.self
     const host = new Host({
       ...wiring,
+      late: Late.of(lateCode),
       clock: this.#tasks,
       soon: (run) => this.#tasks.soon(run),
       // With `webrtc` there is no BroadcastChannel, which only other tabs would need.

@@ -29,8 +29,8 @@ export interface TabStorage {
   readonly merges: SharedRecord<Merges>
 }
 
-/** The options of a host, without its time, links and randomness. The platform adds those. */
-export type HostWiring = Omit<HostOptions, 'clock' | 'soon' | 'networks' | 'relays' | 'seed' | 'randomText'>
+/** The options of a host, without its time, late code, links and randomness. The platform adds those. */
+export type HostWiring = Omit<HostOptions, 'clock' | 'soon' | 'late' | 'networks' | 'relays' | 'seed' | 'randomText'>
 
 export interface TabPlatform {
   readonly locks: LockService

@@ -1,8 +1,82 @@
-import { expect, test } from './kit.js'
+/** Chunks that load late, or not at first. */
+import type { Page } from '@playwright/test'
+import { expect, openTab, type Tab, test } from './kit.js'
 
-test('join names the cause when the network chunk cannot be loaded', async ({ meet }) => {
-  const { page } = await (await meet('one browser')).open()
-  await page.route(/\/network[^/]*\.js$/, (route) => route.abort())
-  const outcome = await page.evaluate(() => window.kit.join('other', { signaling: '/signal' }))
-  expect(outcome).toMatchObject({ code: 'signaling', message: expect.stringContaining('could not be loaded') })
+declare global {
+  interface Window {
+    lateAnswers: Promise<unknown[]>
+  }
+}
+
+const lateChunk = /\/late-worker-source[^/]*\.js/
+
+/** Refuses the requests for that chunk until the returned function is called. */
+async function refuse(page: Page, chunk: RegExp): Promise<() => void> {
+  let isRefused = true
+  await page.route(chunk, (route) => (isRefused ? route.abort() : route.continue()))
+  return () => {
+    isRefused = false
+  }
+}
+
+function statesIn({ page }: Tab): Promise<unknown[]> {
+  return page.evaluate(() => [...window.kit.room.presence.current.values()].sort())
+}
+
+for (const [name, code] of [
+  ['network', 'signaling'],
+  ['start', 'worker-blocked'],
+  ['worker-source', 'worker-blocked'],
+] as const) {
+  test(`join names the cause while the chunk ${name} cannot be loaded, and works afterwards`, async ({ context }) => {
+    const tab = await openTab(context)
+    const allow = await refuse(tab.page, new RegExp(`/${name}-\\w+\\.js`))
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const outcome = await tab.page.evaluate(() => window.kit.join('chunks', { links: 'webrtc' }))
+      expect(outcome).toMatchObject({ code, message: expect.stringMatching(/could not be loaded.*reload the page/) })
+    }
+    allow()
+    await tab.join('chunks', { links: 'webrtc' })
+    expect(await tab.acquire('door')).toMatchObject({ ok: true })
+  })
+}
+
+test('a lock does not wait for the second script, and calls and frames that do are not lost', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const ann = await meadow.open()
+  await ann.page.evaluate(async () => {
+    const chat = window.kit.room.channel('chat')
+    chat.peers.subscribe(({ length }) => length > 0 && void chat.send('hello'))
+    await window.kit.room.presence.declare('ann')
+  })
+  let allow = (): void => {}
+  let warned: Promise<unknown> | undefined
+  const bob = await meadow.open(async ({ page }) => {
+    allow = await refuse(page, lateChunk)
+    warned = page.waitForEvent('console', (message) => /could not be loaded.*Presence/.test(message.text()))
+  })
+  await bob.page.evaluate(() => {
+    const { room } = window.kit
+    void room.presence.declare('bob')
+    const message = new Promise((resolve) => room.channel('chat').listen(resolve))
+    window.lateAnswers = Promise.all([message, room.export().then(({ length }) => length > 0)])
+  })
+  expect(await bob.acquire('door')).toMatchObject({ ok: true })
+  await warned
+  expect(await statesIn(ann)).toEqual(['ann'])
+
+  allow()
+  expect(await bob.page.evaluate(() => window.lateAnswers)).toEqual(['hello', true])
+  for (const tab of [ann, bob]) await expect.poll(() => statesIn(tab)).toEqual(['ann', 'bob'])
+  expect(await bob.lockState('door')).toBe('held')
+})
+
+test('a page that has joined loads the second script unasked, and then needs no server', async ({ meet }) => {
+  let loaded: Promise<unknown> | undefined
+  const tab = await (await meet('one browser')).open(async ({ page }) => {
+    loaded = page.waitForEvent('requestfinished', (request) => lateChunk.test(request.url()))
+  })
+  await loaded
+  await tab.page.context().setOffline(true)
+  expect(await tab.page.evaluate(async () => (await window.kit.room.export()).length)).toBeGreaterThan(0)
 })

@@ -1,22 +1,13 @@
 /** The library as one classic script, for pages that can load no modules: from files, and in frames without an origin. */
-import { build, type Plugin, transform } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { simplePeerInEsbuild } from '../../scripts/simple-peer-bundle.js'
 import { root } from '../../scripts/tree.js'
-import { bundleWorker } from '../../scripts/worker-bundle.js'
+import { workerSourceInEsbuild } from '../../scripts/worker-bundle.js'
 
 /** Private fields and `static` blocks are lowered, as Vite 5 and 6 do by default. */
 const target = 'es2020'
 
-const worker: Plugin = {
-  name: 'worker-source',
-  setup({ onLoad, onResolve }) {
-    onResolve({ filter: /\/worker-source\.js$/ }, () => ({ path: 'worker-source', namespace: 'worker-source' }))
-    onLoad({ filter: /.*/, namespace: 'worker-source' }, async () => {
-      const { code } = await transform((await bundleWorker({ minify: true })).code, { minify: true, target })
-      return { contents: `export default ${JSON.stringify(code)}`, loader: 'js' }
-    })
-  },
-}
+const worker = workerSourceInEsbuild(async (script) => (await transform(script, { minify: true, target })).code)
 
 /** Sets the global `comity`. */
 export async function bundleClassicScript(): Promise<string> {

@@ -45,6 +45,8 @@ async function joinUnder({ policy, sandbox, worker }: Start): Promise<unknown> {
     const make = worker === undefined ? {} : { worker: () => new Worker(worker) }
     try {
       const room = await join('worker-start', { storage: 'memory', until: 'local', linger: 0, ...make })
+      // An export needs the worker's second script.
+      await room.export()
       await room.leave()
       return 'joined'
     } catch (error) {
@@ -64,6 +66,10 @@ const scripts = "script-src 'self'"
 
 test('a policy that allows no Blob: the worker is started from its file', async () => {
   expect(await joinUnder({ policy: `${scripts}; worker-src 'self'` })).toBe('joined')
+})
+
+test('a policy that allows a worker from a Blob and no script from one: the worker starts whole', async () => {
+  expect(await joinUnder({ policy: `${scripts}; worker-src blob:` })).toBe('joined')
 })
 
 test('a policy that allows no worker is named, with what to allow', async () => {
@@ -104,6 +110,7 @@ test('two pages from files share a lock, by BroadcastChannel and by WebRTC', asy
       const acquire = (tab: Page) =>
         tab.evaluate(async (links) => {
           const room = await comity.join(`files by ${links}`, { links })
+          await room.export()
           const lock = await room.locks.acquire('paragraph')
           Object.assign(globalThis, { lock })
           return lock.token

@@ -110,7 +110,7 @@ describe('the tarball', () => {
   })
 
   it('has a source map for each script, with its sources and without a path of this machine', () => {
-    const scripts = files.filter((file) => file.endsWith('.js') && !/\/(worker-source|simple-peer)\.js$/.test(file))
+    const scripts = files.filter((file) => file.endsWith('.js') && !/(worker-source|\/simple-peer)\.js$/.test(file))
     for (const script of scripts) {
       const { sources, sourcesContent } = JSON.parse(consumer.read(`node_modules/comity/${script}.map`))
       for (const source of sources) expect(source, script).toMatch(/^(\.\.\/)+(src|node_modules)\//)
@@ -120,6 +120,7 @@ describe('the tarball', () => {
 
   it.each([
     ['worker.js', 'begin without a claim', 'src/tabs/tab-peer.ts'],
+    ['worker.js', 'the export was altered', 'src/host/backup/format.ts'],
     ['client/options.js', 'expected well-formed Unicode', 'src/client/options.ts'],
   ])('maps a text in %s to its line in the sources', (script, text, source) => {
     const lineOf = (lines: readonly string[]) => lines.findIndex((line) => line.includes(text))
@@ -133,7 +134,9 @@ describe('the tarball', () => {
 
   it('has the text of the worker at the places that its map knows', async () => {
     const { stdout } = await consumer.node(
-      `import text from './node_modules/comity/dist/bridge/worker-source.js'; process.stdout.write(text)`,
+      `import first from './node_modules/comity/dist/bridge/worker-source.js'
+import late from './node_modules/comity/dist/bridge/late-worker-source.js'
+process.stdout.write(first + late)`,
     )
     expect(stdout).not.toContain('sourceMappingURL')
     expect(stdout.length > 0 && consumer.read('node_modules/comity/dist/worker.js').startsWith(stdout)).toBe(true)

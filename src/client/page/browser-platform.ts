@@ -1,5 +1,6 @@
 /** The worker, locks, storage and events of a real page, for its `PagePeer`. */
 
+import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
@@ -17,6 +18,15 @@ import type { PagePeer } from './peer.js'
 import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
 import { storedNotes } from './stored-notes.js'
+
+const linking = 'the script that connects browsers'
+const loadNetwork = /* @__PURE__ */ chunk(linking, 'PageNetwork', () => import('./network.js'))
+const loadSeal = /* @__PURE__ */ chunk(linking, 'SignalSeal', () => import('../../network/signal-seal.js'))
+const loadTransports = /* @__PURE__ */ chunk(
+  linking,
+  'TransportChannel',
+  () => import('../../signaling/transport/channel.js'),
+)
 
 const peers = new Set<PagePeer>()
 
@@ -43,12 +53,11 @@ export const browserPlatform: PagePlatform = {
   batons: (room) => new BrowserBatons(room),
 
   async startWorker({ urls, transports, links, worker, keys }) {
-    // A chunk of its own, loaded while the worker starts. A room of tabs alone does not need it.
-    const loading = urls.length + transports.length > 0 || links === 'webrtc' ? import('./network.js') : null
-    // Another one, which open rooms do not load, so that their import maps need no cipher.
-    const sealing =
-      loading && keys && import('../../network/signal-seal.js').then((m) => new m.SignalSeal(keys.signalKey))
-    const meeting = transports.length > 0 ? import('../../signaling/transport/channel.js') : null
+    // A room of tabs alone does not need it.
+    const loading = urls.length + transports.length > 0 || links === 'webrtc' ? loadNetwork() : null
+    // Open rooms do not load it, so that their import maps need no cipher.
+    const sealing = loading && keys && loadSeal().then((m) => new m.SignalSeal(keys.signalKey))
+    const meeting = transports.length > 0 ? loadTransports() : null
     // A failed load is reported below.
     for (const extra of [sealing, meeting]) extra?.catch(() => {})
     loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
@@ -64,8 +73,8 @@ export const browserPlatform: PagePlatform = {
             Transports: met?.TransportChannel ?? null,
           })
       },
-      (error: unknown) => {
-        throw errorOf({ code: 'signaling', message: `the script that connects browsers could not be loaded: ${error}` })
+      ({ message }: Error) => {
+        throw errorOf({ code: 'signaling', message })
       },
     )
     return { port, links: opening }

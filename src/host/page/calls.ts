@@ -19,16 +19,15 @@ import type { Entry, PeerId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
 import { unreachable } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
+import type { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
-import { exportOf, planImport } from '../backup/backup.js'
-import { decodeBackup } from '../backup/format.js'
 import { Carrier } from '../carry/carrier.js'
 import type { MergeRecords } from '../carry/records.js'
 import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import type { EventLog } from '../inspection/event-log.js'
-import { takeInventory } from '../inspection/inventory.js'
 import type { InventoryQuery } from '../inspection/records.js'
+import type { LateCode } from '../late-code.js'
 import type { Item } from '../wire/frame.js'
 import { Testament } from './goodbye.js'
 import { OwnLease } from './lease.js'
@@ -56,6 +55,8 @@ export interface PageSideOptions {
   /** The peer that should lead if this one leaves, or null. */
   readonly heir: () => PeerId | null
   readonly log: EventLog
+  /** The host holds back the calls and notices that need this code until it is there (`needsLateCode`). */
+  readonly late: Late<LateCode>
   /** Called before each request to open a session. */
   readonly opening: () => void
 }
@@ -174,16 +175,16 @@ export class PageSide {
       case 'export':
         this.#read(
           answerTo<'export'>(reply),
-          (machine) => exportOf(machine, call.variables, call.documents),
+          (machine) => this.#late.exportOf(machine, call.variables, call.documents),
           call.consistency,
         )
         break
       case 'import.check':
-        this.#read(answerTo<'import.check'>(reply), () => decodeBackup(call.data) && null, call.consistency)
+        this.#read(answerTo<'import.check'>(reply), () => this.#late.decodeBackup(call.data) && null, call.consistency)
         break
       case 'import.plan':
         this.#read(answerTo<'import.plan'>(reply), (machine) =>
-          planImport(machine, call.variables, decodeBackup(call.data), call.overwrite),
+          this.#late.planImport(machine, call.variables, this.#late.decodeBackup(call.data), call.overwrite),
         )
         break
       default:
@@ -366,8 +367,14 @@ export class PageSide {
     this.#reads.fail(failure)
   }
 
+  get #late(): LateCode {
+    const { value } = this.#options.late
+    if (!value) throw new Error('a call came before its code')
+    return value
+  }
+
   #sendInventory(id: WatchId, query: InventoryQuery): void {
-    const inventory = takeInventory(this.#context.machine, this.#metrics(), waitingMax, query)
+    const inventory = this.#late.takeInventory(this.#context.machine, this.#metrics(), waitingMax, query)
     this.#context.emit({ type: 'watched', id, value: { type: 'inventory', inventory } })
   }
 

@@ -23,6 +23,7 @@ import {
   written,
 } from '../../shared/bytes.js'
 import { readPeerId } from '../wire/ids.js'
+import { codeOf } from './codes.js'
 
 /** One life of a page. */
 export interface PageLife {
@@ -45,20 +46,11 @@ export type PresenceMessage =
    */
   | (PageLife & { readonly type: 'got'; readonly number: number })
 
-/**
- * The codes in released messages, never used again for another type. A receiver ignores unknown
- * ones.
- */
-const codeOf = { here: 16, gone: 17, got: 18 } as const satisfies Record<PresenceMessage['type'], number>
 /** The place in this list is the code of a topic. A receiver ignores unknown ones. */
 const topics: readonly Declaration['topic'][] = ['state', 'intents']
 
 /** Longest body of a declaration. The limits for pages are far lower. */
 const bodyBytesMax = 64 * 1024
-
-export function isOfPresence(body: Uint8Array): boolean {
-  return (body[0] ?? 0) >= codeOf.here
-}
 
 /** The result may be a view of a shared buffer: copy it before you keep it (`written`). */
 export function encodePresence(message: PresenceMessage): Uint8Array {

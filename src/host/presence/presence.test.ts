@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import type { Declaration } from '../../bridge/messages.js'
 import { decodeMessage, encodeMessage } from '../../replica/message.js'
 import { Mesh, Node, type Row, row } from '../test-presence.js'
-import { encodePresence, isOfPresence } from './message.js'
+import { isOfPresence } from './codes.js'
+import { encodePresence } from './message.js'
 
 describe('presence between neighbours', () => {
   it('sends the first declaration at once, then the newest one every 50 ms, and always the last one', () => {

@@ -1,9 +1,11 @@
 import type { ClaimRequest, WorkerMessage } from '../../bridge/protocol.js'
 import { Host } from '../../host/host.js'
+import { lateCode } from '../../host/late-code.js'
 import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../../network/peer-relay.js'
 import type { Failure } from '../../shared/failure.js'
+import { Late } from '../../shared/late.js'
 import { lifeOf } from '../../shared/life.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
 import type { LockService, PeerLife } from '../../tabs/browser.js'
@@ -115,6 +117,7 @@ export class SimWorker {
     const host = new Host({
       ...wiring,
       clock: surgery.hostClock?.(this.thread.clock) ?? this.thread.clock,
+      late: Late.of(lateCode),
       soon: (run) => this.thread.post(0, 'settles', run),
       networks: [surgery.network?.(network, self) ?? network],
       relays: new PeerRelayNetwork({

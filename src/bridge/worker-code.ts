@@ -1,0 +1,21 @@
+/** The worker's side of its second script: asks the page for the text, and runs it. */
+import type { LateCode } from '../host/late-code.js'
+import { Late } from '../shared/late.js'
+import type { WorkerNews } from './protocol.js'
+
+/** `import()`. The page adds this function to a worker that lacks its second script (`start.ts`). */
+declare const comityImport: ((url: string) => Promise<unknown>) | undefined
+
+let hasAsked = false
+
+export const workerCode: Late<LateCode> = new Late(() => {
+  if (!hasAsked) self.postMessage({ comity: 'late' } satisfies WorkerNews)
+  hasAsked = true
+})
+
+/** Runs a script in this worker. Rejects if a policy or the browser refuses that. Does nothing in a worker that is whole. */
+export async function runScript(source: string): Promise<void> {
+  if (typeof comityImport === 'undefined') return
+  const url = URL.createObjectURL(new Blob([source], { type: 'text/javascript' }))
+  await comityImport(url).finally(() => URL.revokeObjectURL(url))
+}

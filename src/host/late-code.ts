@@ -1,0 +1,13 @@
+/**
+ * The code of a host that no lock needs. A browser's worker loads it after its start, so the other
+ * files of the host import only its types, and get the code by `HostOptions.late`.
+ */
+import { exportOf, planImport } from './backup/backup.js'
+import { decodeBackup } from './backup/format.js'
+import { Channels } from './channels/channels.js'
+import { takeInventory } from './inspection/inventory.js'
+import { Presence } from './presence/presence.js'
+
+export const lateCode = { Channels, Presence, decodeBackup, exportOf, planImport, takeInventory }
+
+export type LateCode = typeof lateCode

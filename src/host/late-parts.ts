@@ -1,0 +1,50 @@
+/** Presence and channels as the other parts of a host see them. Until their code is there, what arrives for them waits. */
+import type { Declaration } from '../bridge/messages.js'
+import type { PeerId } from '../raft/entry.js'
+import type { Clock } from '../shared/instant.js'
+import type { Late } from '../shared/late.js'
+import type { Channels } from './channels/channels.js'
+import type { ChannelNotice } from './channels/messages.js'
+import type { PageLife } from './presence/message.js'
+import type { Presence } from './presence/presence.js'
+import type { ChannelItem } from './wire/frame.js'
+
+export type PresencePart = Pick<Presence, keyof Presence>
+export type ChannelsPart = Pick<Channels, keyof Channels>
+
+export function latePresence(late: Late<Presence>, clock: Clock): PresencePart {
+  return (
+    late.value ?? {
+      declare(declaration: Declaration): void {
+        const since = clock.now().monotonic
+        late.need((presence) =>
+          presence.declare({ ...declaration, age: declaration.age + clock.now().monotonic - since }),
+        )
+      },
+      receive(from: PeerId, body: Uint8Array): boolean {
+        if (late.value) return late.value.receive(from, body)
+        late.need((presence) => presence.receive(from, body))
+        return true
+      },
+      met: (page: PageLife) => late.whenHere((presence) => presence.met(page)),
+      parted: (peerId: PeerId) => late.whenHere((presence) => presence.parted(peerId)),
+      ended: (page: PageLife, isProven: boolean) => late.whenHere((presence) => presence.ended(page, isProven)),
+      linksChanged: () => late.value?.linksChanged(),
+      tick: () => late.value?.tick(),
+      stop: () => late.value?.stop(),
+    }
+  )
+}
+
+export function lateChannels(late: Late<Channels>): ChannelsPart {
+  return (
+    late.value ?? {
+      notice: (notice: ChannelNotice) => late.need((channels) => channels.notice(notice)),
+      receive: (neighbour: PeerId, item: ChannelItem) => late.need((channels) => channels.receive(neighbour, item)),
+      met: (peerId: PeerId) => late.whenHere((channels) => channels.met(peerId)),
+      parted: (peerId: PeerId) => late.whenHere((channels) => channels.parted(peerId)),
+      departed: (peerId: PeerId) => late.whenHere((channels) => channels.departed(peerId)),
+      tick: () => late.value?.tick(),
+    }
+  )
+}
