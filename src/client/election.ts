@@ -144,6 +144,8 @@ export interface Election {
    * leader to stop. No score replaces an anointed leader, only another `anoint`. Resolves when the
    * room has agreed, which is before the candidate leads. Rejects with the code `conflict` if that
    * peer does not stand.
+   *
+   * Rejects with `OutcomeUnknownError` if this peer's session ended before the answer.
    */
   anoint(peerId: string): Promise<void>
   /** Shows leader and candidates, for a user interface. */

@@ -39,6 +39,10 @@ export interface Observable<T> {
 /**
  * An observable whose first value comes from the worker. Until then `current` is a placeholder,
  * and subscribers and iterations wait.
+ *
+ * The result of an `observe()` stops updating 5 s after its last subscriber, unless `current` is read
+ * without one. The next `observe()` then returns a new object. The old one loads again when it is
+ * used, and its `isLoaded` is false meanwhile.
  */
 export interface Loadable<T> extends Observable<T> {
   /**

@@ -115,6 +115,16 @@ export interface WorkQueue<T = Value> {
    * Rejects with `LimitExceededError` if 1,024 calls wait in the room, `IncompatiblePeerError` while
    * an older member does not know queues, `NoQuorumError`, `RoomLeftError` and the reason of the
    * signal.
+   *
+   * - The tasks of one transaction are handed out in the order of their keys.
+   * - A page's tasks are counted over all queues. Among pages with equally many, the one that has
+   *   waited longest is served first.
+   * - A page confirms a task before this call resolves, so a task that never reached it uses no
+   *   try.
+   * - A failed task waits for a page on which it has not failed, if that page has a task of this
+   *   queue or finished one in the last second. It keeps waiting as long as such a page takes a
+   *   task every 10 s.
+   * - The `tries` and `delay` of the page that took the task last apply.
    */
   take(options?: TakeOptions): Promise<Task<T>>
   /**

@@ -18,11 +18,19 @@ export type LockMode = 'exclusive' | 'shared'
  */
 export interface Lock extends HoldEvents, AsyncDisposable {
   readonly name: string
-  /** Changes only by `upgrade` and `downgrade`. */
+  /** Is `exclusive` once an `upgrade` has finished, and `shared` from the call of `downgrade` on. */
   readonly mode: LockMode
   /**
    * The fencing token. Grows with each exclusive grant of the name, upgrades included. Tokens of
    * different rooms cannot be compared.
+   *
+   * While a lock stays shared without a break, a `fence` accepts the token of any of its holders.
+   *
+   * Browsers that never meet have each founded a copy of the room. Between such copies, tokens are
+   * ordered as exactly as the leaders' clocks agree, plus 0.1 s, plus 1 s for each million log
+   * entries. A copy's tokens run ahead of its clock by 68 minutes after `recover()`, or by as much
+   * as a leader's clock was fast. They then stay above those of other copies until the clocks catch
+   * up or the copies merge.
    */
   readonly token: number
   /**

@@ -117,6 +117,9 @@ export interface LockManager {
    *
    * An iterator collects events from its creation on. It ends with `LimitExceededError` when more
    * than 10,000 events wait in it, and normally when the page leaves the room.
+   *
+   * If this peer has missed events, as in the back/forward cache or by getting a snapshot, the
+   * iterator gives the difference, marked with `resync`.
    */
   watch(prefix?: string): AsyncIterable<LockEvent>
   /** Lists which requests wait for which others, to debug a room that is stuck. Linearizable. */

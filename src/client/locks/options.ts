@@ -38,6 +38,10 @@ export interface LockOptions<A = Value> {
   /**
    * Longest time that the lock can be held, ms, up to one day. After that the lock is lost with the
    * reason `expired`. Default: no limit.
+   *
+   * The time counts on the room's clock from the grant. `state` leaves `held` slightly before the
+   * next page can get the lock: by 20 ms plus 3 % of the time since the room last heard from the
+   * holder.
    */
   maxHold?: number
   /**
@@ -45,6 +49,15 @@ export interface LockOptions<A = Value> {
    * names an owner that already holds the lock, it is granted at once, under the same token. Other
    * owners wait until the last of these locks is released. Requests with an owner are also checked
    * for deadlocks. Default: each request is its own owner, as in Web Locks.
+   *
+   * - An owner that shares a lock with others gets `DeadlockError` if it requests that lock
+   *   exclusively, because the others may be waiting for it. Use `upgrade()`.
+   * - Several waiting requests of one owner for one lock are granted together. If the first is
+   *   aborted, the next one takes its place in the queue.
+   * - `requestAll` counts the names that its owner already holds. It rejects with `DeadlockError`
+   *   if it would have to wait while another request waits for one of those names.
+   * - Re-entering does not extend a lock. The `maxHold` of the first request and the grace period
+   *   of a `revoke` also apply to the new request, with all its names.
    */
   owner?: string
   /**

@@ -76,7 +76,12 @@ export interface VariableSaved {
  * this browser. Peers exchange their versions when they are connected, and then show the same
  * value. `C` is the type of `current`: `T` if the variable has an `initial`.
  *
- * Subscribers are called once for all writes of a task, and not for an equal value.
+ * Subscribers are called once for all writes of a task, and not for an equal value. During the
+ * `input` event of a text field they are called inside `set`, so that a controlled field of React
+ * keeps its caret. The subscribers of a list are called that early only for the first write.
+ *
+ * A variable stays up to date while the app has a reference to it. It can be garbage-collected from
+ * 5 s after its last subscriber, unless it was used since.
  */
 export interface Variable<T, C = T | undefined> extends Loadable<C>, EventTarget {
   readonly name: string
@@ -113,6 +118,10 @@ export interface Variable<T, C = T | undefined> extends Loadable<C>, EventTarget
    *
    * Rejects with `TypeError` or `LimitExceededError` for a wrong value, which changes nothing. Also
    * rejects with `StorageError` if this browser cannot save, and with `RoomLeftError`.
+   *
+   * A page that closes before this resolves puts the value into `localStorage`. If that is full, it
+   * starts a write to the IndexedDB database `comity-leftovers`, which the browser may drop, and
+   * sends the value to the room's other tabs. If both stores refuse, the console gets a warning.
    */
   set(value: T, options?: VariableSetOptions<T>): Promise<VariableSaved>
   /**

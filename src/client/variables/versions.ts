@@ -9,6 +9,8 @@ export interface VariableVersion<T> {
   /**
    * When the value was set, on the clock of its page: ms since 1970. Always later than the versions
    * that its page had seen and left in place.
+   *
+   * A value does not inherit the time of one that it replaces if that time is more than 1 s ahead.
    */
   readonly at: number
   /** True if a page of this browser set the value. */
