@@ -49,8 +49,11 @@ export type Message = Addressed &
     /**
      * All entries of the leader's term up to `index` are durable at the leader. A follower sends no
      * answer, since a loss costs only time.
+     *
+     * `read`: the id of a `readIndex` of this follower, which may be served at `index` once that is
+     * committed (R3). Its `readIndexReply` follows all the same, so a transport may drop this field.
      */
-    | { readonly type: 'stable'; readonly index: number }
+    | { readonly type: 'stable'; readonly index: number; readonly read?: number }
     /** `index`: the follower's log matches the leader's up to here, and is durable up to here. */
     | { readonly type: 'appendReply'; readonly rejected: false; readonly index: number }
     /**
@@ -111,7 +114,7 @@ export type Message = Addressed &
     | { readonly type: 'snapshotReply'; readonly snapshot: EntryId; readonly offset: number }
     /**
      * A linearizable read of a follower. The leader answers once a quorum has acknowledged a round
-     * that began after the request came.
+     * that began after the request came, or at once if the two are a quorum (R3).
      */
     | { readonly type: 'readIndex'; readonly id: number }
     | { readonly type: 'readIndexReply'; readonly id: number; readonly index: number; readonly rejected: boolean }

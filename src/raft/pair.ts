@@ -10,6 +10,7 @@ import type { PeerId } from './entry.js'
 import { hearLeader } from './follower.js'
 import { configurationOf, lastIndex, termAt } from './log.js'
 import type { MessageOf } from './message.js'
+import { answerCommittedReads } from './read-index.js'
 import { type Leading, type RaftState, send } from './state.js'
 
 /** Leader: a client at that member waits for the entries that are in the log now, as a proposer does. */
@@ -37,8 +38,10 @@ export function sendStableIndex(state: RaftState, leading: Leading): void {
   }
 }
 
-export function onStable(state: RaftState, { from, index }: MessageOf<'stable'>): void {
+export function onStable(state: RaftState, { from, index, read }: MessageOf<'stable'>): void {
   hearLeader(state, from)
+  const forwarded = read === undefined ? undefined : state.forwardedReads.get(read)
+  if (forwarded?.to === from) forwarded.index = index
   const before = state.leaderStable?.index ?? 0
   state.leaderStable = { peerId: from, index: Math.max(before, index) }
   advanceCommitByPair(state)
@@ -53,6 +56,7 @@ export function advanceCommitByPair(state: RaftState): void {
   const { log, leaderStable, peerId, term } = state
   if (leaderStable === null) return
   const index = Math.min(log.stable, leaderStable.index)
-  if (index <= log.commit || termAt(log, index) !== term) return
-  if (isPairQuorum(configurationOf(log), peerId, leaderStable.peerId)) log.commit = index
+  const isNewInTerm = index > log.commit && termAt(log, index) === term
+  if (isNewInTerm && isPairQuorum(configurationOf(log), peerId, leaderStable.peerId)) log.commit = index
+  answerCommittedReads(state)
 }

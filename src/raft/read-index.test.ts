@@ -35,7 +35,7 @@ describe('reads at the leader', () => {
     drain(raft)
     raft.read(1)
     raft.read(2)
-    raft.step({ type: 'readIndex', from: 'c', to: 'a', term: 2, id: 1 })
+    raft.step({ type: 'readIndex', from: 'l', to: 'a', term: 2, id: 1 })
     const ready = settle(raft)
     expect(ready.reads).toEqual([])
     expect(only(ready.messages, 'heartbeat').map(({ round }) => round)).toEqual([2, 2])
@@ -43,7 +43,7 @@ describe('reads at the leader', () => {
     expect([raft.confirmedRound, raft.hasReady()]).toEqual([1, false])
     answer(raft, 'b', 2)
     expect(raft.ready()).toMatchObject({
-      messages: [{ type: 'readIndexReply', to: 'c', id: 1, index: 2, rejected: false }],
+      messages: [{ type: 'readIndexReply', to: 'l', id: 1, index: 2, rejected: false }],
       reads: [
         { id: 1, index: 2 },
         { id: 2, index: 2 },
@@ -73,14 +73,14 @@ describe('reads at the leader', () => {
     raft.read(1)
     drain(raft)
     raft.read(2)
-    raft.step({ type: 'readIndex', from: 'c', to: 'a', term: 2, id: 5 })
+    raft.step({ type: 'readIndex', from: 'l', to: 'a', term: 2, id: 5 })
     raft.stepDown()
     const ready = raft.ready()
     expect(ready.reads).toEqual([
       { id: 1, index: null },
       { id: 2, index: null },
     ])
-    expect(ready.messagesAfterWrite).toMatchObject([{ type: 'readIndexReply', to: 'c', id: 5, rejected: true }])
+    expect(ready.messagesAfterWrite).toMatchObject([{ type: 'readIndexReply', to: 'l', id: 5, rejected: true }])
   })
 
   it('[R1] are confirmed at once if the leader is the only voter, even with learners', () => {

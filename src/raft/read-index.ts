@@ -1,6 +1,8 @@
 import { requestNotice } from './commit-notices.js'
+import { isPairQuorum } from './configuration.js'
 import type { PeerId } from './entry.js'
 import { holdsLease } from './lease.js'
+import { configurationOf } from './log.js'
 import type { MessageOf } from './message.js'
 import { hasCommittedInTerm, type Leading, type RaftState, send, sendAfterWrite } from './state.js'
 
@@ -29,6 +31,15 @@ export function requestRead(state: RaftState, id: number): void {
   }
 }
 
+/**
+ * R3: where the leader and the reader are a quorum, the request replaces the round. The reader was
+ * in this term when its read began, and the leader still is. So no later leader was elected before
+ * the read.
+ *
+ * An answer names only a committed index, since another one may never be reached. If the index of
+ * the read is not committed here yet, the read waits for a round as usual. A `stable` message lets
+ * the reader finish sooner, once it sees that commit by itself (pair.ts).
+ */
 export function onReadIndex(state: RaftState, message: MessageOf<'readIndex'>): void {
   const { leading } = state
   const { from, id } = message
@@ -38,12 +49,16 @@ export function onReadIndex(state: RaftState, message: MessageOf<'readIndex'>): 
   }
   const progress = leading.progress.get(from)
   if (progress !== undefined) progress.active = true
-  if (!holdsLease(state, leading)) {
+  const { peerId, term, log } = state
+  const isConfirmed = hasCommittedInTerm(state) && isPairQuorum(configurationOf(log), peerId, from)
+  const isAhead = leading.maybeCommitted > log.commit
+  if (isAhead || !(isConfirmed || holdsLease(state, leading))) {
     leading.waitingReads.push({ from, id })
+    if (isConfirmed)
+      send(state, { type: 'stable', from: peerId, to: from, term, index: leading.maybeCommitted, read: id })
     return
   }
   requestNotice(leading, from)
-  const { peerId, term, log } = state
   send(state, { type: 'readIndexReply', from: peerId, to: from, term, id, index: log.commit, rejected: false })
 }
 
@@ -61,6 +76,15 @@ export function onReadIndexReply(state: RaftState, message: MessageOf<'readIndex
   if (read === undefined || message.from !== read.to) return
   state.forwardedReads.delete(message.id)
   state.out.reads.push({ id: read.id, index: message.rejected ? null : message.index })
+}
+
+/** R3: answers the forwarded reads whose index came in a `stable` message and is committed now. */
+export function answerCommittedReads(state: RaftState): void {
+  for (const [wireId, { id, index }] of state.forwardedReads) {
+    if (index === undefined || index > state.log.commit) continue
+    state.forwardedReads.delete(wireId)
+    state.out.reads.push({ id, index })
+  }
 }
 
 /** Assigns all waiting reads to the round that is about to begin. */

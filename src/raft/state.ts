@@ -85,6 +85,8 @@ export interface ForwardedRead {
   readonly to: PeerId
   /** When the read fails, on `clock`. */
   readonly due: number
+  /** R3: the index of the read, if the leader named it before it was committed. */
+  index?: number
 }
 
 /**

@@ -138,7 +138,7 @@ export const bodies: { readonly [K in Message['type']]: (drawn: Drawn) => Body<M
   voteReply: ({ yes }) => ({ granted: yes }),
   append: ({ id, entries, index }) => ({ previous: id, entries, commitIndex: index }),
   commit: ({ id }) => ({ last: id }),
-  stable: ({ index }) => ({ index }),
+  stable: ({ index, round, rarely }) => ({ index, ...(rarely && { read: round }) }),
   appendReply: ({ rarely, id, index }) =>
     rarely ? { rejected: true, index, hint: id } : { rejected: false, index: id.index },
   heartbeat: ({ index, round, rarely }) => ({

@@ -732,6 +732,34 @@ const reads: readonly Mutant[] = [
     replace: '',
     cites: ['R1'],
   },
+  {
+    name: 'the request of any member confirms its read',
+    file: 'read-index.ts',
+    find: ' && isPairQuorum(configurationOf(log), peerId, from)',
+    replace: '',
+    cites: ['R3'],
+  },
+  {
+    name: 'a request confirms its read before the first commit of the term',
+    file: 'read-index.ts',
+    find: 'hasCommittedInTerm(state) && isPairQuorum',
+    replace: 'isPairQuorum',
+    cites: ['R3'],
+  },
+  {
+    name: 'a follower serves a read at an index that is not committed',
+    file: 'read-index.ts',
+    find: 'index === undefined || index > state.log.commit',
+    replace: 'index === undefined',
+    cites: ['R3'],
+  },
+  {
+    name: 'any peer can name the index of a forwarded read',
+    file: 'pair.ts',
+    find: 'forwarded?.to === from',
+    replace: 'forwarded',
+    cites: ['R3'],
+  },
 ]
 
 const leases: readonly Mutant[] = [
@@ -1150,8 +1178,8 @@ const pairs: readonly Mutant[] = [
   {
     name: 'a follower commits an entry of an earlier term by itself',
     file: 'pair.ts',
-    find: 'leaderStable.index)\n  if (index <= log.commit || termAt(log, index) !== term) return',
-    replace: 'leaderStable.index)\n  if (index <= log.commit) return',
+    find: 'index > log.commit && termAt(log, index) === term',
+    replace: 'index > log.commit',
     cites: [],
   },
   {

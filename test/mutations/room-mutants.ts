@@ -801,6 +801,14 @@ const reads: readonly RoomMutant[] = [
     replace: 'read.index === null || ',
     cites: ['R1'],
   },
+  {
+    file: 'raft/read-index.ts',
+    tests: { files: ['test/scenario/follower-reads.test.ts'], title: 'the history is linearizable' },
+    name: 'the read of a follower misses a write that the other follower has seen committed',
+    find: 'leading.maybeCommitted > log.commit',
+    replace: 'false',
+    cites: ['R3'],
+  },
 ]
 
 const fence = { file: 'client/store/fence.ts', tests: { files: ['src/client/store/fence.test.ts'] } }

@@ -84,7 +84,7 @@ const bodies: { readonly [K in Message['type']]: fc.Arbitrary<Body<MessageOf<K>>
   voteReply: fc.record({ granted }),
   append,
   commit: fc.record({ last: entryId }),
-  stable: fc.record({ index }),
+  stable: fc.record({ index, read: index }, { requiredKeys: ['index'] }),
   appendReply: fc.oneof(
     fc.record({ rejected: fc.constant(false as const), index }),
     fc.record({ rejected: fc.constant(true as const), index, hint: entryId }),

@@ -45,12 +45,19 @@ const codeOf = {
   readIndexReply: 13,
   snapshotReply: 14,
 } as const satisfies Readonly<Record<Message['type'], number>>
+/** The code of a `stable` message with a `read`. Since wire 6. */
+const stableWithReadCode = 15
 
 const entriesMax = 16_384
 const electionTicksMax = 600_000
 
+/** True for the one message that wire 5 does not know. */
+export function isStableWithRead(message: Message): boolean {
+  return message.type === 'stable' && message.read !== undefined
+}
+
 export function writeMessage(writer: ByteWriter, message: Message): void {
-  writeByte(writer, codeOf[message.type])
+  writeByte(writer, isStableWithRead(message) ? stableWithReadCode : codeOf[message.type])
   writeCount(writer, message.term)
   switch (message.type) {
     case 'preVote':
@@ -70,6 +77,7 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       break
     case 'stable':
       writeCount(writer, message.index)
+      if (message.read !== undefined) writeCount(writer, message.read)
       break
     case 'appendReply':
       writeFlag(writer, message.rejected)
@@ -129,6 +137,8 @@ export function readMessage(reader: ByteReader, from: PeerId, to: PeerId): Messa
       return { type: 'commit', from, to, term, last: readEntryId(reader) }
     case codeOf.stable:
       return { type: 'stable', from, to, term, index: readCount(reader) }
+    case stableWithReadCode:
+      return { type: 'stable', from, to, term, index: readCount(reader), read: readCount(reader) }
     case codeOf.appendReply:
       return readAppendReply(reader, from, to, term)
     case codeOf.heartbeat:

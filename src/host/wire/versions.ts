@@ -12,6 +12,7 @@ import type { PeerId } from '../../raft/entry.js'
 import type { ByteReader, ByteWriter } from '../../shared/bytes.js'
 import type { Item } from './frame.js'
 import { readItem, writeItem } from './items.js'
+import { isStableWithRead } from './messages.js'
 
 /** The encoding of items in one version. */
 export interface Dialect {
@@ -34,9 +35,13 @@ export const closeVersion = 6
 /** The types of items that wire 5 does not know. A peer of wire 5 would drop the whole frame, so it is not sent them. */
 const unknownToVersion5: ReadonlySet<Item['type']> = new Set(['unmerged', 'lastVote', 'archived'])
 
+function isKnownToVersion5(item: Item): boolean {
+  return item.type === 'raft' ? !isStableWithRead(item.message) : !unknownToVersion5.has(item.type)
+}
+
 /** The version of the previous release, and today's. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [
-  { version: 5, knows: ({ type }) => !unknownToVersion5.has(type), writeItem, readItem },
+  { version: 5, knows: isKnownToVersion5, writeItem, readItem },
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 
