@@ -9,6 +9,7 @@ export type {
   Party,
   PartyOptions,
   Passed,
+  Revealed,
 } from './client/barrier.js'
 export type { BookingRequest, BookOptions, Calendar, CalendarOptions, FreeQuery, TimeRange } from './client/calendar.js'
 export type { Booking, Slot } from './client/calendar-slots.js'

@@ -8,8 +8,8 @@ const match = play(
   names.map((name, index) => ({ color: index + 1, name, field: [0, 24, 48][index] ?? 0 })),
 )
 const show = (peerId: string) => ({ name: peerId, color: names.indexOf(peerId) + 1, you: peerId === 'Ann' })
-const ann = { peerId: 'Ann', state: 'arrived' } as const
-const ben = { peerId: 'Ben', state: 'due' } as const
+const ann = { peerId: 'Ann', user: 'Ann', state: 'arrived' } as const
+const ben = { peerId: 'Ben', user: 'Ben', state: 'due' } as const
 
 function statesOf(...args: Parameters<typeof playersOf>) {
   return playersOf(...args).map(({ name, state, fields }) => `${name} ${state} ${fields}`)

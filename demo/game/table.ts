@@ -29,7 +29,7 @@ export class Table {
   readonly #onChange: () => void
   readonly #barrier: Barrier
   #stored: Stored = { match: newMatch(0), token: 0 }
-  #view: BarrierView = { phase: 0, stage: undefined, parties: [], endsAt: null }
+  #view: BarrierView = { phase: 0, stage: undefined, parties: [], last: null, endsAt: null }
   /** Aborts when the person only wants to watch; null while that is so. */
   #stay: AbortController | null = null
   #party: Party | null = null

@@ -55,6 +55,18 @@ export function checkDuration(value: unknown, argument: string, min: number, max
   throw new RangeError(`${argument}: expected ${min} to ${max} ms, got ${value}`)
 }
 
+/** Checks `timeout` of a barrier or a ballot. Returns whole ms, or null for `Infinity`. */
+export function checkEnd(value: unknown, max: number): number | null {
+  return value === Infinity ? null : Math.floor(checkDuration(value, 'options.timeout', 1, max) as number)
+}
+
+/** Checks `count` of a barrier or a ballot. Returns the field of the command, which has none by default. */
+export function checkCount(count: unknown): { readonly count?: 'users' } {
+  if (count === undefined) return {}
+  if (count === 'users') return { count }
+  throw new TypeError(`options.count: expected 'users', got ${String(count)}`)
+}
+
 /** Accepts undefined, which counts as an object without members. */
 export function checkMembers(value: unknown, argument: string): Readonly<Record<string, unknown>> {
   return value === undefined ? {} : checkObject(value, argument)

@@ -7,14 +7,18 @@ import {
   stageNameMax,
   stagesMax,
 } from '../machine/barrier/limits.js'
+import type { Verdict } from '../machine/barrier/state.js'
 import type { BarrierRecord } from '../machine/barrier/view.js'
-import { checkDuration, checkInteger, checkMembers, checkText, typeOf } from './arguments.js'
+import { decodeValue, type Value } from '../shared/value.js'
+import { checkCount, checkDuration, checkEnd, checkInteger, checkMembers, checkText, typeOf } from './arguments.js'
 import { PartyLostError, type PermitLossReason } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
 import { observePart } from './holds/observe.js'
 import { answerOf, type Loss } from './holds/request.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
+import { checkValue } from './store/arguments.js'
+import { memoize } from './unchanged.js'
 
 /**
  * Options that must be the same for all peers. While a barrier has a party, the options of its
@@ -32,20 +36,30 @@ export interface BarrierOptions {
    */
   threshold?: number
   /**
-   * How long a phase may take from its first arrival, ms. Default: `timing.barrier` of the room,
-   * which is 30,000.
+   * How long a phase may take from its first arrival: 1 ms to a day, or `Infinity`. Default:
+   * `timing.barrier` of the room, which is 30,000 ms.
    */
   timeout?: number
+  /**
+   * `users`: all parties and calls of one `room.user` count as one, and results name users instead
+   * of peers. Default: each party and each call counts, so a double click counts twice.
+   */
+  count?: 'users'
 }
 
-export interface ArriveOptions {
+export interface ArriveOptions<V = Value> {
+  /**
+   * What this arrival contributes, such as a move: at most 64 KiB encoded, and 256 KiB for all values
+   * of a phase. No call shows it before the phase has passed. The first value of a user or peer counts.
+   */
+  value?: V | undefined
   /** Withdraws the arrival while it waits. */
   signal?: AbortSignal
   /** What the call does while the room has no quorum. Default: the option given to `join`. */
   whenNoQuorum?: 'wait' | 'reject'
 }
 
-export interface PartyOptions extends ArriveOptions {
+export interface PartyOptions extends Omit<ArriveOptions, 'value'> {
   /**
    * How long the party stays with a page that is silent or blocked, ms. At least three heartbeats.
    * Default: `timing.lease` of the room.
@@ -53,22 +67,34 @@ export interface PartyOptions extends ArriveOptions {
   lease?: number
 }
 
-/** The end of a phase. All peers get the same result. */
-export interface Passed<S = undefined> {
+/** The end of a phase. All peers get the same result. `V` is the type of the values. */
+export interface Passed<S = undefined, V = Value> {
   /** The number of the phase, from 1. */
   readonly phase: number
   /** The name of the phase, in a pipeline. */
   readonly stage: S
-  /** The peers that have arrived. A peer with two parties is listed twice. */
+  /** The peers that have arrived, or the users with `count: 'users'`. A peer with two parties is listed twice. */
   readonly arrived: readonly string[]
-  /** The peers that the phase did not wait for any longer. */
+  /** The peers or users that the phase did not wait for any longer. */
   readonly missing: readonly string[]
   /** True if the party's own phase passed without it. The other fields describe the last verdict. */
   readonly late: boolean
+  /**
+   * The values of the arrivals that gave one, by the names in `arrived`. All peers get them in one
+   * order. Null if the values of the party's own phase are gone, since a later phase has passed too.
+   */
+  readonly values: ReadonlyMap<string, V> | null
+  /** A whole number from 0 to 2^32 - 1 for a random generator: the same for all peers, and new in each phase. */
+  readonly seed: number
+}
+
+/** The end of a phase from `wait()` and `observe()`, which always have its values. */
+export interface Revealed<S = undefined, V = Value> extends Passed<S, V> {
+  readonly values: ReadonlyMap<string, V>
 }
 
 /** The place of a peer at a barrier. It takes part in each phase until it is released or lost. */
-export interface Party<S = undefined> extends HoldEvents, AsyncDisposable {
+export interface Party<S = undefined, V = Value> extends HoldEvents, AsyncDisposable {
   /** The name of the barrier. */
   readonly name: string
   /**
@@ -103,9 +129,10 @@ export interface Party<S = undefined> extends HoldEvents, AsyncDisposable {
    *
    * Rejects with `BarrierBrokenError` if too few parties have arrived at the time-out; the party
    * can then try the same phase again. Also rejects with `PartyLostError`, the reason of the
-   * signal, `NoQuorumError` and `RoomLeftError`.
+   * signal, `NoQuorumError` and `RoomLeftError`. A `value` can cause `TypeError`, `LimitExceededError`
+   * and `IncompatiblePeerError`; then the party has not arrived.
    */
-  arrive(options?: ArriveOptions): Promise<Passed<S>>
+  arrive(options?: ArriveOptions<V>): Promise<Passed<S, V>>
   /**
    * Leaves the barrier, so that the others do not wait for this party any more. Does nothing if it
    * was already released or lost.
@@ -114,58 +141,73 @@ export interface Party<S = undefined> extends HoldEvents, AsyncDisposable {
 }
 
 /** The state of a barrier for a user interface, read from this peer's copy of the log. */
-export interface BarrierView<S = undefined> {
-  /** The open phase; 1 while the barrier has no party. */
+export interface BarrierView<S = undefined, V = Value> {
+  /** The open phase; 1 for a barrier that is new or was forgotten. */
   readonly phase: number
   readonly stage: S
   /**
-   * The parties, in the order in which they joined.
+   * The parties, in the order in which they joined. With `count: 'users'` each user is listed once.
    *
    * - `due`: the phase waits for it.
    * - `arrived`: it waits for the others.
    * - `next`: it joins with the next phase.
    * - `absent`: it missed the end of a phase, and no phase waits for it until it arrives again.
    */
-  readonly parties: readonly { readonly peerId: string; readonly state: 'next' | 'due' | 'arrived' | 'absent' }[]
+  readonly parties: readonly {
+    readonly peerId: string
+    readonly user: string
+    readonly state: 'next' | 'due' | 'arrived' | 'absent'
+  }[]
+  /** The last phase that has passed, or null. It stays the same object until the next one passes. */
+  readonly last: Revealed<S, V> | null
   /**
    * When the phase ends at the latest, on the clock of `performance.now()`, approximately. Null
-   * while no party has arrived.
+   * while no party has arrived, and with `timeout: Infinity`.
    */
   readonly endsAt: number | null
 }
 
 /**
  * A point that peers pass together, again and again. It exists as soon as a peer uses it, and is
- * forgotten with its last party. A room can have 64 barriers (`LimitExceededError`).
+ * forgotten with its last party unless it counts users or its last phase had values. A room can have 64 barriers (`LimitExceededError`).
  */
-export interface Barrier<S = undefined> {
+export interface Barrier<S = undefined, V = Value> {
   readonly name: string
   /**
    * Takes part in every phase, beginning with the open one. If that one is complete and has an
    * arrival, begins with the next one. Resolves when the others wait for this party.
    *
    * Rejects with `LimitExceededError`, `IncompatiblePeerError` while an older member of the room
-   * does not know barriers, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
-   * the code `conflict` if the barrier has other stages.
+   * does not know barriers or an option, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
+   * the code `conflict` if the barrier has other stages or another `count`.
    */
-  join(options?: PartyOptions): Promise<Party<S>>
+  join(options?: PartyOptions): Promise<Party<S, V>>
   /**
    * Arrives once, without joining. Resolves when the phase has passed. Rejects as `join` and
    * `arrive` do, and with `OutcomeUnknownError` if this peer's session ended before the result
    * arrived. A peer that comes within `timeout` after a threshold has passed without it gets that
-   * verdict at once, with `late: true`.
+   * verdict at once, with `late: true`. With `count: 'users'` a second call while the first one
+   * waits is the same arrival, and its options are ignored.
    */
-  wait(options?: ArriveOptions): Promise<Passed<S>>
-  observe(): Loadable<BarrierView<S>>
+  wait(options?: ArriveOptions<V>): Promise<Revealed<S, V>>
+  observe(): Loadable<BarrierView<S, V>>
 }
 
 interface PhaseOptions {
   readonly parties: number
   readonly share: number | null
-  readonly timeout: number | undefined
+  /** Null: no time-out. Undefined: that of the room. */
+  readonly timeout: number | null | undefined
+  readonly count?: 'users'
 }
 
-export class RoomBarrier<S> implements Barrier<S> {
+/** A call of `wait()` that further calls of its page share. */
+interface OpenWait {
+  readonly verdict: Promise<Verdict & { readonly late: boolean; readonly next: { readonly token: number } }>
+  readonly signal: AbortSignal | undefined
+}
+
+export class RoomBarrier<S, V> implements Barrier<S, V> {
   readonly name: string
   readonly #scope: Scope
   readonly #options: PhaseOptions
@@ -177,11 +219,12 @@ export class RoomBarrier<S> implements Barrier<S> {
   constructor(scope: Scope, name: unknown, options: unknown, stages: readonly string[] = []) {
     this.#scope = scope
     this.name = checkText(name, 'name', 'barrierName', barrierNameMax)
-    const { parties, threshold, timeout } = checkMembers(options, 'options')
+    const { parties, threshold, timeout, count } = checkMembers(options, 'options')
     this.#options = {
       parties: checkInteger(parties, 'options.parties', 1, partiesMax),
       share: checkThreshold(threshold),
-      timeout: checkDuration(timeout, 'options.timeout', 1, barrierTimeMax),
+      timeout: timeout === undefined ? timeout : checkEnd(timeout, barrierTimeMax),
+      ...checkCount(count),
     }
     this.#stages = stages
   }
@@ -190,40 +233,54 @@ export class RoomBarrier<S> implements Barrier<S> {
     return 'Barrier'
   }
 
-  async join(options?: PartyOptions): Promise<Party<S>> {
+  async join(options?: PartyOptions): Promise<Party<S, V>> {
     const { name } = this
     const given = checkMembers(options, 'options')
     const { heartbeat, lease: usual } = this.#scope.defaults.timing()
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, barrierTimeMax) ?? usual)
     const command = { type: 'barrier.join', ...this.#asked(), lease } as const
     return holdOf(this.#scope, { command, bounds: this.#scope.boundsOf(given) }, ({ phase, token }, source) => {
-      return new HeldParty(source, { name, lease, token }, phase, (phase) => this.#stage(phase))
+      return new HeldParty<S, V>(source, { name, lease, token }, phase, (phase) => this.#stage(phase))
     })
   }
 
-  async wait(options?: ArriveOptions): Promise<Passed<S>> {
-    const bounds = this.#scope.boundsOf(checkMembers(options, 'options'))
-    const { phase, arrived, missing, late } = await answerOf(this.#scope, {
-      command: { type: 'barrier.wait', ...this.#asked() },
-      bounds,
-    })
-    return { phase, stage: this.#stage(phase), arrived, missing, late }
+  async wait(options?: ArriveOptions<V>): Promise<Revealed<S, V>> {
+    const given = checkMembers(options, 'options')
+    const bounds = this.#scope.boundsOf(given)
+    const command = { type: 'barrier.wait', ...this.#asked(), ...valueIn(given) } as const
+    // If the first of two clicks passes the phase, the second would arrive at the next one.
+    const waits = command.count ? this.#scope.once('barrier waits', () => new Map<string, OpenWait>()) : null
+    let open = waits?.get(this.name)
+    if (!open || open.signal?.aborted) {
+      open = { verdict: answerOf(this.#scope, { command, bounds }), signal: bounds.signal }
+      waits?.set(this.name, open)
+    }
+    try {
+      const verdict = await open.verdict
+      return passedOf({ seed: verdict.next.token, ...verdict }, this.#stage(verdict.phase))
+    } finally {
+      if (waits?.get(this.name) === open) waits.delete(this.name)
+    }
   }
 
-  observe(): Loadable<BarrierView<S>> {
+  observe(): Loadable<BarrierView<S, V>> {
     const { connection } = this.#scope
+    const lastOf = memoize((last?: BarrierRecord['last']) =>
+      last ? passedOf<S, V>(last, this.#stage(last.phase)) : null,
+    )
     return observePart(this.#scope, 'barrier', this.name, (record: BarrierRecord | null) => ({
       phase: record?.phase ?? 1,
       stage: this.#stage(record?.phase ?? 1),
       parties: record?.parties ?? [],
+      last: lastOf(record?.last),
       endsAt:
         record && record.endsAt !== null ? connection.leaseClock.localTimeOf(record.endsAt, record.clusterTime) : null,
     }))
   }
 
   #asked() {
-    const { parties, share, timeout = this.#scope.defaults.timing().barrier } = this.#options
-    return { name: this.name, parties, share, timeout: Math.floor(timeout), stages: this.#stages }
+    const { timeout = this.#scope.defaults.timing().barrier } = this.#options
+    return { name: this.name, ...this.#options, timeout, stages: this.#stages }
   }
 
   #stage(phase: number): S {
@@ -231,10 +288,10 @@ export class RoomBarrier<S> implements Barrier<S> {
   }
 }
 
-class HeldParty<S> extends Hold implements Party<S> {
+class HeldParty<S, V> extends Hold implements Party<S, V> {
   readonly #stageOf: (phase: number) => S
   #phase: number
-  #arrival: Promise<Passed<S>> | null = null
+  #arrival: Promise<Passed<S, V>> | null = null
 
   constructor(
     source: HoldSource,
@@ -255,27 +312,50 @@ class HeldParty<S> extends Hold implements Party<S> {
     return this.#stageOf(this.#phase)
   }
 
-  arrive(options?: ArriveOptions): Promise<Passed<S>> {
+  arrive(options?: ArriveOptions<V>): Promise<Passed<S, V>> {
     this.#arrival ??= this.#arrive(options).finally(() => {
       this.#arrival = null
     })
     return this.#arrival
   }
 
-  async #arrive(options?: ArriveOptions): Promise<Passed<S>> {
-    const bounds = this.scope.boundsOf(checkMembers(options, 'options'))
-    const command = { type: 'barrier.arrive', phase: this.#phase } as const
-    const { phase, arrived, missing, late, next } = await this.ask({ command, bounds })
+  async #arrive(options?: ArriveOptions<V>): Promise<Passed<S, V>> {
+    const given = checkMembers(options, 'options')
+    const command = { type: 'barrier.arrive', phase: this.#phase, ...valueIn(given) } as const
+    const { next, ...verdict } = await this.ask({ command, bounds: this.scope.boundsOf(given) })
     this.#phase = next.phase
     this.token = next.token
-    // Below machine version 4 the room keeps only the last verdict, which did not count this party.
-    return { phase, stage: this.#stageOf(phase), arrived, missing, late: late || phase !== command.phase }
+    const passed = passedOf<S, V>({ seed: next.token, ...verdict }, this.#stageOf(verdict.phase))
+    // The room has answered with the last verdict, which did not count this party.
+    if (verdict.phase !== command.phase) return { ...passed, late: true, values: null }
+    return verdict.values === null ? { ...passed, values: null } : passed
   }
 
   protected errorOfLoss(reason: Loss): Error {
     const why: PermitLossReason = reason === 'left' || reason === 'reset' ? reason : 'expired'
     return new PartyLostError(this.name, why)
   }
+}
+
+/** The field of a command for `options.value`. */
+function valueIn({ value }: Readonly<Record<string, unknown>>): { readonly value?: Uint8Array } {
+  return value === undefined ? {} : { value: checkValue(value, 'options.value') }
+}
+
+function passedOf<S, V>(
+  verdict: Verdict & { readonly seed: number; readonly late?: boolean },
+  stage: S,
+): Revealed<S, V> {
+  const { phase, arrived, missing, late = false } = verdict
+  const values = new Map(verdict.values?.map(({ name, value }) => [name, decodeValue(value) as V]))
+  return { phase, stage, arrived, missing, late, values, seed: scramble(verdict.seed) }
+}
+
+/** Maps 32 bits one to one, so that neighbouring numbers give unrelated ones. The factor is 2^32 over the golden ratio. */
+function scramble(number: number): number {
+  let bits = number
+  for (let round = 0; round < 4; round++) bits = Math.imul(bits ^ (bits >>> 15), 0x9e3779b9)
+  return (bits ^ (bits >>> 15)) >>> 0
 }
 
 /**

@@ -91,6 +91,8 @@ export interface Leadership extends HoldEvents, AsyncDisposable {
 
 export interface CandidateView {
   readonly peerId: string
+  /** The `room.user` of that peer. */
+  readonly user: string
   readonly score: number
   /** Undefined if the candidate gave none. */
   readonly attributes: Value | undefined
@@ -245,8 +247,8 @@ export class RoomElection implements Election {
   }
 }
 
-function viewOf({ peerId, score, attributes, isAnointed: anointed }: CandidateRecord): CandidateView {
-  return { peerId, score, attributes: attributes ? decodeValue(attributes) : undefined, anointed }
+function viewOf({ peerId, user, score, attributes, isAnointed: anointed }: CandidateRecord): CandidateView {
+  return { peerId, user, score, attributes: attributes ? decodeValue(attributes) : undefined, anointed }
 }
 
 class HeldLeadership extends Hold<LeadershipLostError> implements Leadership {

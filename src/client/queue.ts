@@ -95,7 +95,12 @@ export interface QueueView {
   /** How many of the waiting tasks pause after a failed try. */
   readonly delayed: number
   /** The tasks that pages work on, sorted by key. */
-  readonly taken: readonly { readonly key: string; readonly peerId: string; readonly tries: number }[]
+  readonly taken: readonly {
+    readonly key: string
+    readonly peerId: string
+    readonly user: string
+    readonly tries: number
+  }[]
   /** The keys of the dead-lettered tasks, sorted. */
   readonly resting: readonly string[]
 }

@@ -208,12 +208,16 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return new RoomCounter(this.#scope, name)
   }
 
-  barrier(name: string, options: BarrierOptions): Barrier {
+  barrier<V = Value>(name: string, options: BarrierOptions): Barrier<undefined, V> {
     return new RoomBarrier(this.#scope, name, options)
   }
 
-  pipeline<const S extends string>(name: string, stages: readonly S[], options: BarrierOptions): Barrier<S> {
-    return new RoomBarrier<S>(this.#scope, name, options, checkStages(stages))
+  pipeline<const S extends string, V = Value>(
+    name: string,
+    stages: readonly S[],
+    options: BarrierOptions,
+  ): Barrier<S, V> {
+    return new RoomBarrier<S, V>(this.#scope, name, options, checkStages(stages))
   }
 
   election(name: string, options?: ElectionOptions): Election {

@@ -212,14 +212,19 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
   counter(name: string): Counter
   /**
    * Returns the barrier of this name, a point that peers pass together, again and again. It exists
-   * as soon as a peer uses it. Throws on wrong arguments, and sends nothing.
+   * as soon as a peer uses it. `V` is the type of the values of its arrivals. Throws on wrong
+   * arguments, and sends nothing.
    */
-  barrier(name: string, options: BarrierOptions): Barrier
+  barrier<V = Value>(name: string, options: BarrierOptions): Barrier<undefined, V>
   /**
    * Returns a barrier whose phases have names, which repeat: 1 to 32 different ones, the same for
    * all peers.
    */
-  pipeline<const S extends string>(name: string, stages: readonly S[], options: BarrierOptions): Barrier<S>
+  pipeline<const S extends string, V = Value>(
+    name: string,
+    stages: readonly S[],
+    options: BarrierOptions,
+  ): Barrier<S, V>
   /**
    * Returns the election of this name, in which peers choose one of them to lead. It exists as soon
    * as a peer stands. Throws on wrong arguments, and sends nothing.

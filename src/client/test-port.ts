@@ -46,6 +46,7 @@ export class TestClock implements Clock {
 
 /** The fields of a lock record for a request without extensions. */
 export const plainRecord = {
+  user: 'u',
   owner: null,
   scope: 'exact',
   priority: 0,

@@ -184,6 +184,7 @@ export interface LockView {
   readonly session: SessionId
   /** The peer that holds the lock or waits for it. */
   readonly peerId: string
+  readonly user: string
   /** The number of the request's command. */
   readonly request: number
   /** 0 for a waiter. */

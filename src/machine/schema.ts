@@ -18,6 +18,8 @@ export const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 export const positive = v.pipe(v.number(), v.safeInteger(), v.minValue(1))
 /** Annotated, since `instance` would leave out arrays in shared memory, which the codec accepts. */
 export const bytes: v.GenericSchema<Uint8Array> = v.instance(Uint8Array)
+/** The option `count` of barriers and ballots. Absent: they count calls or peers. */
+export const countsUsers = v.exactOptional(v.literal('users'))
 export const incarnation = v.strictObject({ counter: natural, nonce: label })
 
 export const successorSchema = v.strictObject({

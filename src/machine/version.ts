@@ -24,6 +24,10 @@ export const baseVersion = 4
 export function versionNeeded(command: Command): number {
   // This field is newer than its command.
   if (command.type === 'lock.release' && command.name !== undefined) return 2
+  // So are `count`, a time-out without an end, and the value of an arrival.
+  if ('count' in command && command.count === 'users') return 5
+  if ('timeout' in command && command.timeout === null) return 5
+  if ('value' in command && command.type.startsWith('barrier.')) return 5
   return traitsOf(command).since
 }
 

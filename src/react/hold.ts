@@ -13,7 +13,7 @@ import { useLatest } from './latest.js'
 import { listen, useObservable } from './observable.js'
 import { useSyncExternalStore } from './react-package.js'
 
-type AnyHold = Lock | Permit | Party<unknown> | Leadership
+type AnyHold = Lock | Permit | Party<unknown, unknown> | Leadership
 
 /** What a component has of a lock, a permit, a party or a leadership. */
 export interface Held<H> {

@@ -61,6 +61,7 @@ test('three tabs decide on a value, and each voter learns the verdict', async ({
   const accepted = await verdictOf(a)
   expect(accepted).toMatchObject({ outcome: 'accepted', silent: [] })
   expect(accepted?.votes).toContainEqual({
+    user: expect.any(String),
     ...{ peerId: c.peerId, vote: 'accept' },
     ...{ confidence: 0.9, rationale: 'the limit is 5' },
   })
@@ -93,7 +94,7 @@ test('a voter that throws abstains, and one that never answers is silent at the 
   expect(wrong).toBe('RangeError: options.accept: expected a share above 0.5 and at most 1, got 0')
   const verdict = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { timeout: 2_000 }))
   expect(verdict).toMatchObject({ outcome: 'undecided', silent: [c.peerId] })
-  expect(verdict.votes).toContainEqual({ peerId: b.peerId, vote: 'abstain' })
+  expect(verdict.votes).toContainEqual({ peerId: b.peerId, user: expect.any(String), vote: 'abstain' })
   expect((await reported).message).toBe('no opinion')
 })
 

@@ -49,7 +49,8 @@ test('a task goes to the tab with the fewest, although another has waited longer
   }
   const [a] = tabs
   const taken = []
-  for (const { peerId } of [...tabs, ...tabs]) taken.push({ key: await push(a, 'even/', 'work'), peerId, tries: 1 })
+  for (const { peerId } of [...tabs, ...tabs])
+    taken.push({ key: await push(a, 'even/', 'work'), peerId, user: expect.any(String), tries: 1 })
   await expect
     .poll(() => viewOf(a, 'even/'))
     .toEqual({ waiting: 0, delayed: 0, taken: expect.arrayContaining(taken), resting: [] })

@@ -42,7 +42,7 @@ describe.each([
     await story.until(() => analyse.mock.calls.some(([url]) => url === '/slow'))
     const view = jobs(c).observe()
     await story.settle(view.loaded)
-    expect(view.current.taken).toContainEqual({ key, peerId: story.peerOf(b), tries: 1 })
+    expect(view.current.taken).toContainEqual({ key, peerId: story.peerOf(b), user: b.page.room.user, tries: 1 })
     await story.leave(b)
     await story.until(() => second.at !== null)
     expect(second.error).toEqual(end)

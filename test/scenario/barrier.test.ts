@@ -53,6 +53,8 @@ describe('a phase', () => {
       arrived: tabs.map((tab) => story.peerOf(tab)),
       missing: [],
       late: false,
+      values: new Map(),
+      seed: all[0]?.value?.seed,
     }
     expect(all.map(({ value }) => value)).toEqual(all.map(() => verdict))
     expect(parties.map(({ phase }) => phase)).toEqual([2, 2, 2])

@@ -20,7 +20,7 @@ function pageOf(peerId = 'ann') {
   const port = new TestPort()
   connection.attach(port)
   const scope = testScope(connection)
-  const ballots = new RoomBallots(scope, { peerId })
+  const ballots = new RoomBallots(scope, { peerId, members: [{ peerId: 'ann', browserId: 'Ann' }] })
   const watched = () => port.notices.flatMap((notice) => (notice.type === 'watch' ? [notice] : []))
   /** The host tells which ballots are open for this page. */
   const open = (...ids: number[]) => {
@@ -32,7 +32,10 @@ function pageOf(peerId = 'ann') {
 }
 type Page = ReturnType<typeof pageOf>
 
-const proposal: BallotRecord = { proposal: { value: encodeValue(3, 'value'), proposer: 'bob' }, verdict: null }
+const proposal: BallotRecord = {
+  proposal: { value: encodeValue(3, 'value'), proposer: 'bob', user: 'Bob' },
+  verdict: null,
+}
 
 async function respond({ ballots, port }: Page, evaluate: (proposal: Proposal) => Vote | Promise<Vote>, prefix = '') {
   const responding = ballots.respond(prefix, evaluate)
@@ -193,7 +196,10 @@ describe('the verdict of a proposal', () => {
     const votes = [{ peerId: 'ann', vote: 'accept', confidence: null, rationale: 'why' } as const]
     const record = { outcome: 'void', reason: 'key-changed', votes, silent: ['bob'] } as const
     await page.port.answer('view', { proposal: null, verdict: record } satisfies BallotRecord)
-    expect(await verdict).toStrictEqual({ ...record, votes: [{ peerId: 'ann', vote: 'accept', rationale: 'why' }] })
+    expect(await verdict).toStrictEqual({
+      ...record,
+      votes: [{ peerId: 'ann', user: 'Ann', vote: 'accept', rationale: 'why' }],
+    })
   })
 
   it('rejects if the room has forgotten it', async () => {

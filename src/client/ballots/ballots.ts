@@ -1,13 +1,13 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { ballotTimeMax, respondersMax } from '../../machine/ballot/limits.js'
 import type { Storable, Value } from '../../shared/value.js'
-import { checkDuration, checkInteger, checkMembers, typeOf } from '../arguments.js'
+import { checkCount, checkEnd, checkInteger, checkMembers, typeOf } from '../arguments.js'
 import { answerOf } from '../holds/request.js'
 import type { Scope } from '../scope.js'
 import { checkFence, checkKey, checkValue } from '../store/arguments.js'
 import type { Fence } from '../store/store.js'
 import { PageVotes, Responding } from './page-votes.js'
-import { type Proposal, type Verdict, type Vote, verdictOf } from './verdict.js'
+import { type Identity, type Proposal, type Verdict, type Vote, verdictOf } from './verdict.js'
 
 export interface ProposeOptions {
   /**
@@ -17,7 +17,12 @@ export interface ProposeOptions {
   accept?: number
   /** The smallest number of voters, from 1 to 256. Default: 1. */
   parties?: number
-  /** How long the ballot is open at most, ms. Default: `timing.ballot` of the room, 30,000. */
+  /**
+   * `users`: each `room.user` is one voter, and the first vote of any of its pages counts. Default:
+   * each peer is a voter, so a second tab has a second vote.
+   */
+  count?: 'users'
+  /** How long the ballot is open at most: 1 ms to a day, or `Infinity`. Default: `timing.ballot` of the room, 30,000. */
   timeout?: number
   /** The value is written only if this lock or other hold still exists then. */
   fence?: Fence
@@ -45,7 +50,7 @@ export interface Ballots {
    *
    * Rejects with the code `conflict` if there are fewer voters than `parties`, with
    * `StaleFenceError`, `LimitExceededError`, `IncompatiblePeerError` while an older member of the
-   * room does not know ballots, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
+   * room does not know ballots or an option, `NoQuorumError`, `RoomLeftError`, the reason of the signal, and with
    * `OutcomeUnknownError` if this peer may have missed the verdict. If the end of its session has
    * certainly withdrawn the ballot, the peer proposes again.
    */
@@ -66,9 +71,9 @@ export interface Ballots {
 
 export class RoomBallots implements Ballots {
   readonly #scope: Scope
-  readonly #identity: { readonly peerId: string }
+  readonly #identity: Identity
 
-  constructor(scope: Scope, identity: { readonly peerId: string }) {
+  constructor(scope: Scope, identity: Identity) {
     this.#scope = scope
     this.#identity = identity
   }
@@ -79,18 +84,18 @@ export class RoomBallots implements Ballots {
 
   async propose(key: string, value: unknown, options?: ProposeOptions): Promise<Verdict> {
     const given = checkMembers(options, 'options')
-    const usual = this.#scope.defaults.timing().ballot
-    const { parties = 1 } = given
+    const { parties = 1, timeout = this.#scope.defaults.timing().ballot } = given
     const command = {
       type: 'ballot.propose',
       key: checkKey(key),
       value: checkValue(value, 'value'),
       accept: checkAccept(given['accept']),
       parties: checkInteger(parties, 'options.parties', 1, respondersMax),
-      timeout: Math.floor(checkDuration(given['timeout'], 'options.timeout', 1, ballotTimeMax) ?? usual),
+      timeout: checkEnd(timeout, ballotTimeMax),
+      ...checkCount(given['count']),
       fence: checkFence(given['fence'], 'options.fence'),
     } as const
-    return verdictOf(await answerOf(this.#scope, { command, bounds: this.#scope.boundsOf(given) }))
+    return verdictOf(await answerOf(this.#scope, { command, bounds: this.#scope.boundsOf(given) }), this.#identity)
   }
 
   async respond<T>(prefix: string, evaluate: (proposal: Proposal<T>) => Vote | PromiseLike<Vote>): Promise<Responder> {

@@ -8,7 +8,7 @@ import { answerOf, Request } from '../holds/request.js'
 import { report } from '../observable.js'
 import type { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'
-import { checkVote, type Proposal, type Verdict, verdictOf } from './verdict.js'
+import { checkVote, type Identity, type Proposal, type Verdict, verdictOf } from './verdict.js'
 
 type Evaluate = (proposal: Proposal<unknown>) => unknown
 
@@ -17,17 +17,19 @@ const pages = new WeakMap<RoomConnection, PageVotes>()
 
 export class PageVotes {
   readonly #responders = new Set<Responding>()
+  readonly #identity: Identity
   #open: VoterRecord = []
   /** The open ballots that this page was asked about, each with a function that reports its end. */
   readonly #asked = new Map<number, () => void>()
 
-  static of(connection: RoomConnection, identity: { readonly peerId: string }): PageVotes {
+  static of(connection: RoomConnection, identity: Identity): PageVotes {
     const votes = pages.get(connection) ?? new PageVotes(connection, identity)
     pages.set(connection, votes)
     return votes
   }
 
-  private constructor(connection: RoomConnection, identity: { readonly peerId: string }) {
+  private constructor(connection: RoomConnection, identity: Identity) {
+    this.#identity = identity
     // Each host of this page may have another peer id, so the name is made anew for each.
     const mine = () => ({ type: 'part', primitive: 'ballot', name: `voter ${identity.peerId}` }) as const
     connection.watches.open(mine, (told) => {
@@ -76,13 +78,15 @@ export class PageVotes {
     const { proposal } = (await scope.view<BallotRecord | null>('ballot', view, 'local', 'wait')) ?? {}
     if (!proposal) return
     let verdict: Promise<Verdict> | null = null
+    const read = () => readVerdict(scope, view, this.#identity)
     const vote = await voteOf(evaluate, {
       key,
       value: decodeValue(proposal.value),
       proposer: proposal.proposer,
+      user: proposal.user,
       // Read only if the page asks for it.
       get verdict() {
-        verdict ??= ended.then(() => readVerdict(scope, view))
+        verdict ??= ended.then(read)
         return verdict
       },
     })
@@ -107,9 +111,9 @@ async function voteOf(evaluate: Evaluate, proposal: Proposal<unknown>): Promise<
   }
 }
 
-async function readVerdict(scope: Scope, view: string): Promise<Verdict> {
+async function readVerdict(scope: Scope, view: string, identity: Identity): Promise<Verdict> {
   const record = await scope.view<BallotRecord | null>('ballot', view, 'linearizable', 'wait')
-  if (record?.verdict) return verdictOf(record.verdict)
+  if (record?.verdict) return verdictOf(record.verdict, identity)
   throw new OutcomeUnknownError('the room has forgotten the verdict of this ballot: read the key')
 }
 

@@ -3,6 +3,12 @@ import type { Verdict as VerdictRecord, Vote as VoteRecord } from '../../machine
 import type { Value } from '../../shared/value.js'
 import { checkMembers, checkText, typeOf } from '../arguments.js'
 
+/** This page's peer, and the members that it knows. */
+export interface Identity {
+  readonly peerId: string
+  readonly members?: readonly { readonly peerId: string; readonly browserId: string }[]
+}
+
 /** How one peer votes. */
 export interface Vote {
   readonly vote: 'accept' | 'reject' | 'abstain'
@@ -19,6 +25,8 @@ export interface Proposal<T = Value> {
   readonly value: T
   /** The id of the peer that has proposed it. */
   readonly proposer: string
+  /** The `room.user` of the proposer. */
+  readonly user: string
   /**
    * Resolves with the verdict, also if this page has not voted in time. A page that has prepared
    * something finishes or undoes it then. Rejects with `RoomLeftError`, and with
@@ -45,17 +53,20 @@ export interface Verdict {
    * - `withdrawn`: the proposer has closed, or has given up waiting.
    */
   readonly reason?: 'key-changed' | 'fence-lost' | 'store-full' | 'withdrawn'
-  readonly votes: readonly (Vote & { readonly peerId: string })[]
-  /** The ids of the voters that have not voted. */
+  /** `user` is empty for a voter that has left a room in which no page has named or counted users. */
+  readonly votes: readonly (Vote & { readonly peerId: string; readonly user: string })[]
+  /** The voters that have not voted: users with `count: 'users'`, else the ids of peers. */
   readonly silent: readonly string[]
 }
 
-export function verdictOf({ outcome, reason, votes, silent }: VerdictRecord): Verdict {
+export function verdictOf({ outcome, reason, votes, silent }: VerdictRecord, { members }: Identity): Verdict {
   return {
     outcome,
     ...(reason && { reason }),
-    votes: votes.map(({ peerId, vote, confidence, rationale }) => ({
+    votes: votes.map(({ peerId, user, vote, confidence, rationale }) => ({
       ...{ peerId, vote },
+      // Below machine version 5 each user is a browser, and the verdict does not have it.
+      user: user ?? members?.find((member) => member.peerId === peerId)?.browserId ?? '',
       ...(confidence !== null && { confidence }),
       ...(rationale !== null && { rationale }),
     })),

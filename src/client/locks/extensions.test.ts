@@ -768,7 +768,7 @@ describe('queries', () => {
     const changes: Partial<LockRecord> = { owner: 'me', scope: 'tree', priority: 2, endsAt: 9, upgrading: true }
     const query = locks.query()
     await port.answer('lock.query', { held: [plain, { ...plain, ...changes, revoked: true }], pending: [] })
-    const info = { name: 'a', mode: 'shared', clientId: 'bob', token: 7, since: 3, attributes: undefined }
+    const info = { name: 'a', mode: 'shared', clientId: 'bob', user: 'u', token: 7, since: 3, attributes: undefined }
     expect((await query).held).toStrictEqual([info, { ...info, ...changes, revoked: true }])
   })
 

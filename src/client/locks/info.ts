@@ -8,6 +8,8 @@ export interface LockInfo {
   readonly mode: LockMode
   /** The peer that holds the lock or waits for it. */
   readonly clientId: string
+  /** The `room.user` of that peer. */
+  readonly user: string
   /** The fencing token; 0 while the request waits. */
   readonly token: number
   /** Time of the grant, or of the request while it waits: the room's clock, ms. */
@@ -67,6 +69,7 @@ export function infoOf(record: LockRecord): LockInfo {
     name,
     mode,
     clientId: peerId,
+    user: record.user,
     token,
     since,
     ...(position > 0 && { position }),

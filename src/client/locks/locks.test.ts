@@ -545,7 +545,14 @@ describe('observe', () => {
 
   it('shows a free lock first, then its holders and waiters', () => {
     const observed = locks.observe('a')
-    const free: LockObservation = { holder: null, mode: null, waiters: [], mine: 'none', attributes: undefined }
+    const free: LockObservation = {
+      holder: null,
+      user: null,
+      mode: null,
+      waiters: [],
+      mine: 'none',
+      attributes: undefined,
+    }
     expect(observed.current).toEqual(free)
     tell([{ mode: 'shared' }, { peerId: 'cid', mode: 'shared' }], [{ peerId: 'dan' }, { handle: 5, peerId: 'me' }])
     expect(observed.current).toMatchObject({ holder: 'bob', mode: 'shared', waiters: ['dan', 'me'], mine: 'waiting' })

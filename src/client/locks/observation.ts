@@ -13,6 +13,8 @@ import type { LockMode } from './lock.js'
 export interface LockObservation {
   /** The peer that holds the lock, or null. Of a shared lock, the first of its holders. */
   readonly holder: string | null
+  /** The `room.user` of the holder, or null. */
+  readonly user: string | null
   readonly mode: LockMode | null
   /** The waiting peers, in the order of the queue. */
   readonly waiters: readonly string[]
@@ -25,7 +27,14 @@ export interface LockObservation {
   readonly attributes: Value
 }
 
-const freeLock: LockObservation = { holder: null, mode: null, waiters: [], mine: 'none', attributes: undefined }
+const freeLock: LockObservation = {
+  holder: null,
+  user: null,
+  mode: null,
+  waiters: [],
+  mine: 'none',
+  attributes: undefined,
+}
 
 type Mine = Certainty<LockObservation['mine']>
 
@@ -62,6 +71,7 @@ function observationOf({ holders, waiters }: Records, mine: () => Mine): LockObs
   const isExclusive = holders.some(({ mode }) => mode === 'exclusive')
   return {
     holder: first?.peerId ?? null,
+    user: first?.user ?? null,
     mode: isExclusive ? 'exclusive' : (first?.mode ?? null),
     waiters: waiters.map(({ peerId }) => peerId),
     get mine() {

@@ -1,6 +1,7 @@
 /** Lists what peers hold and wait for, in one shape for all primitives. */
 import { ballot } from '../../machine/ballot/ballot.js'
 import { barrier } from '../../machine/barrier/barrier.js'
+import { awaited, distinct } from '../../machine/barrier/seats.js'
 import type { SessionId } from '../../machine/command.js'
 import { election } from '../../machine/election/election.js'
 import { inRank } from '../../machine/election/view.js'
@@ -90,14 +91,16 @@ function semaphores(machine: MachineState, claim: ClaimOf): WholeItem[] {
 
 function barriers(machine: MachineState, claim: ClaimOf): WholeItem[] {
   const inUse = [...barrier.in(machine).values()].filter(({ seats }) => seats.length > 0)
-  return inUse.map(({ name, phase, parties, seats }) => {
+  return inUse.map((one) => {
+    const { name, phase, parties, seats } = one
+    const present = distinct(seats).length
     const absent = seats.filter(({ at }) => at === 'absent').length
-    const size = seats.length < parties && `${seats.length} of ${parties} parties`
+    const size = present < parties && `${present} of ${parties} parties`
     return {
       kind: 'barrier',
       name,
       note: notes(`phase ${phase}`, size, absent > 0 && `${absent} absent`),
-      holders: seats.filter(({ at }) => at === 'due').map(({ session }) => claim(session, 'not arrived')),
+      holders: awaited(one).map(({ session }) => claim(session, 'not arrived')),
       waiters: seats.flatMap(({ session, at, arrival }) => {
         if (at === 'next') return [claim(session, 'next phase')]
         return arrival ? [claim(session, 'arrived', arrival.since)] : []

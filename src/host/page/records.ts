@@ -16,6 +16,7 @@ export interface LockRecord {
   readonly name: string
   readonly mode: LockMode
   readonly peerId: PeerId
+  readonly user: string
   /** The fencing token, 0 for a request that waits. */
   readonly token: number
   /** Cluster time in ms. */

@@ -149,5 +149,5 @@ export function lockRecord(view: LockView, handle: LockHandle | null): LockRecor
   const { name, mode, peerId, token, since, position, attributes, owner, scope, priority, endsAt, revoked, upgrading } =
     view
   const extensions = { owner, scope, priority, endsAt, revoked, upgrading }
-  return { name, mode, peerId, token, since, position, attributes, ...extensions, handle }
+  return { name, mode, peerId, user: view.user, token, since, position, attributes, ...extensions, handle }
 }

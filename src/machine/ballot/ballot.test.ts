@@ -22,8 +22,8 @@ describe('a ballot', () => {
     m.vote('bob', 'accept', undefined, { confidence: 0.9, rationale: 'it fits' })
     expect([m.told('ann', proposal), m.valueAt('k')]).toEqual([null, undefined])
     m.vote('cid', 'accept')
-    const bob = { peerId: 'bob', vote: 'accept', confidence: 0.9, rationale: 'it fits' }
-    const cid = { peerId: 'cid', vote: 'accept', confidence: null, rationale: null }
+    const bob = { peerId: 'bob', user: 'browser', vote: 'accept', confidence: 0.9, rationale: 'it fits' }
+    const cid = { peerId: 'cid', user: 'browser', vote: 'accept', confidence: null, rationale: null }
     expect(m.told('ann', proposal)).toEqual(decided('accepted', { votes: [bob, cid], silent: ['ann'] }))
     expect(m.script.state.store.items.get('k')).toMatchObject({ revision: m.script.index, session: null })
     expect(m.valueAt('k')).toBe(7)

@@ -9,14 +9,14 @@ import {
   type SessionClaim,
   type Turn,
 } from '../define.js'
-import { limitExceeded, type MachineState } from '../state.js'
+import { limitExceeded, type MachineState, userOf } from '../state.js'
 import { storeKeyMax } from '../store/command.js'
 import { type BallotCommand, type BallotCommands, commands } from './commands.js'
 import { type Decision, decide, decideEarly, type Tally } from './decide.js'
 import { ballotsMax, ballotTimeMax, rationaleMax, respondersMax, verdictsMax, verdictTextMax } from './limits.js'
 import { savedBallots } from './saved.js'
-import type { Ballot, Ballots, Verdict, Vote } from './state.js'
-import { viewBallots, voterName } from './view.js'
+import type { Ballot, Ballots, Verdict, Vote, Voter } from './state.js'
+import { viewBallots, voterName, voterOf } from './view.js'
 
 type BallotTurn = Turn<Ballots, BallotCommands>
 type Propose = Extract<BallotCommand, { type: 'ballot.propose' }>
@@ -24,7 +24,8 @@ type Propose = Extract<BallotCommand, { type: 'ballot.propose' }>
 export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimitive('ballot', commands, {
   create: () => ({ responders: [], open: new Map(), verdicts: new Map() }),
   apply: {
-    'ballot.respond': ({ state }, { prefix }, { session, request }) => {
+    'ballot.respond': (turn, { prefix }, { session, request }) => {
+      const { state } = turn
       if (prefix.length > storeKeyMax) return overlongKey()
       if (state.responders.length >= respondersMax) {
         const message = `the pages of the room vote on ${respondersMax} prefixes already`
@@ -33,16 +34,19 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
       state.responders = [...state.responders, { session, request, prefix }].sort(
         (a, b) => a.session - b.session || a.request - b.request,
       )
+      // A new page may vote for its user in a ballot that is open already.
+      for (const one of state.open.values()) if (one.count) tellVoters(turn, one)
       return null
     },
     'ballot.propose': open,
     'ballot.vote': (turn, { ballot: id, vote, confidence, rationale }, caller) => {
       const refused = malformedVote({ vote, confidence, rationale })
       if (refused) return refused
-      const peerId = turn.machine.sessions.get(caller.session)?.peerId
+      const peerId = turn.machine.sessions.get(caller.session)?.peerId ?? ''
       const one = turn.state.open.get(id)
-      const voter = one?.voters.find((voter) => voter.peerId === peerId)
+      const voter = one && voterOf(one, peerId, turn.machine)
       if (one && voter && !voter.vote) {
+        voter.peerId = peerId
         voter.vote = { vote, confidence, rationale }
         const decision = decideEarly(one.accept, tallyOf(one))
         if (decision) close(turn, one, decision)
@@ -98,32 +102,43 @@ export const ballot: Definition<'ballot', Ballots, BallotCommands> = definePrimi
  */
 function open(turn: BallotTurn, command: Propose, caller: CommandTarget): Failed | null {
   const { state, machine, index } = turn
-  const { key, value, accept, parties, timeout, fence } = command
+  const { key, value, accept, parties, timeout, fence, count } = command
   const refused = malformed(command) ?? (fence && turn.checkFence(fence, caller.session))
   if (refused) return refused
   if (state.open.size >= ballotsMax)
     return limitExceeded('ballots', ballotsMax, `${ballotsMax} ballots of the room are open already`)
-  const voters = votersOn(state, machine, key)
+  const voters = votersOn(state, machine, command)
   if (voters.length < Math.max(1, parties)) {
-    const message = `${voters.length} peers vote on the key ${JSON.stringify(key.slice(0, 100))}, and the ballot needs ${Math.max(1, parties)}`
+    const message = `${voters.length} ${count ?? 'peers'} vote on the key ${JSON.stringify(key.slice(0, 100))}, and the ballot needs ${Math.max(1, parties)}`
     return { type: 'failed', failure: { code: 'conflict', message } }
   }
   const id = turn.token()
   const revision = machine.store.items.get(key)?.revision ?? 0
-  const endsAt = machine.clusterTime + timeout
-  state.open.set(id, {
-    ...{ id, ...caller, key, value, accept, fence, revision, endsAt, index },
-    voters: voters.map((peerId) => ({ peerId, vote: null })),
-  })
-  for (const peerId of voters) turn.changed(voterName(peerId))
+  const endsAt = timeout === null ? null : machine.clusterTime + timeout
+  const one = { id, ...caller, key, value, accept, fence, revision, endsAt, index, voters, ...(count && { count }) }
+  state.open.set(id, one)
+  tellVoters(turn, one)
   return null
 }
 
-function votersOn({ responders }: Ballots, { sessions }: MachineState, key: string): string[] {
-  const peers = responders
-    .filter(({ prefix }) => key.startsWith(prefix))
-    .flatMap(({ session }) => sessions.get(session)?.peerId ?? [])
-  return [...new Set(peers)]
+function votersOn({ responders }: Ballots, machine: MachineState, { key, count }: Propose): Voter[] {
+  const voters = new Map<string, Voter>()
+  for (const { session, prefix } of responders) {
+    const [peerId, user] = [machine.sessions.get(session)?.peerId ?? '', userOf(machine, session)]
+    const name = count ? user : peerId
+    if (key.startsWith(prefix) && !voters.has(name))
+      voters.set(name, { peerId, vote: null, ...(machine.version >= 5 && { user }) })
+  }
+  return [...voters.values()]
+}
+
+/** Tells the pages that can vote in the ballot that it has opened or ended. */
+function tellVoters(turn: BallotTurn, one: Ballot): void {
+  const { machine } = turn
+  const pages = one.count
+    ? [...machine.sessions.values()].filter(({ peerId }) => voterOf(one, peerId, machine))
+    : one.voters
+  for (const { peerId } of pages) turn.changed(voterName(peerId))
 }
 
 /**
@@ -145,8 +160,8 @@ function commit(turn: BallotTurn, { key, value, fence, revision, session }: Ball
 /** Removes a ballot, and remembers its verdict for the voters. */
 function end(turn: BallotTurn, one: Ballot, outcome: Verdict['outcome'], reason: Verdict['reason']): Verdict {
   const { open, verdicts } = turn.state
-  const votes = one.voters.flatMap(({ peerId, vote }) => (vote ? [{ peerId, ...vote }] : []))
-  const silent = one.voters.flatMap(({ peerId, vote }) => (vote ? [] : [peerId]))
+  const votes = one.voters.flatMap(({ vote, ...voter }) => (vote ? [{ ...voter, ...vote }] : []))
+  const silent = one.voters.flatMap(({ peerId, user, vote }) => (vote ? [] : [(one.count && user) || peerId]))
   const verdict: Verdict = { outcome, reason, votes, silent }
   open.delete(one.id)
   verdicts.set(one.id, verdict)
@@ -154,7 +169,7 @@ function end(turn: BallotTurn, one: Ballot, outcome: Verdict['outcome'], reason:
     if (verdicts.size <= verdictsMax && (verdicts.size === 1 || textOf(verdicts) <= verdictTextMax)) break
     verdicts.delete(oldest)
   }
-  for (const { peerId } of one.voters) turn.changed(voterName(peerId))
+  tellVoters(turn, one)
   return verdict
 }
 
@@ -171,6 +186,7 @@ function tallyOf({ voters }: Ballot): Tally {
 function firstDue({ open }: Ballots): { readonly ballot: Ballot; readonly deadline: Deadline } | null {
   let first: { readonly ballot: Ballot; readonly deadline: Deadline } | null = null
   for (const one of open.values()) {
+    if (one.endsAt === null) continue
     const deadline = { at: one.endsAt, index: one.index }
     if (!first || compareDeadlines(deadline, first.deadline) < 0) first = { ballot: one, deadline }
   }
@@ -191,7 +207,7 @@ function malformed({ key, value, accept, parties, timeout }: Propose): Failed | 
     return limitExceeded('accept', 1, `the accepting share of a ballot is above 0.5 and at most 1, not ${accept}`)
   if (parties < 1 || parties > respondersMax)
     return limitExceeded('parties', respondersMax, `a ballot needs 1 to ${respondersMax} voters, not ${parties}`)
-  if (timeout < 1 || timeout > ballotTimeMax)
+  if (timeout !== null && (timeout < 1 || timeout > ballotTimeMax))
     return limitExceeded('timeout', ballotTimeMax, `the time-out of a ballot is 1 to ${ballotTimeMax} ms`)
   return null
 }

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import type { CommandOf, Shapes } from '../define.js'
-import { bytes, integer, natural, positive } from '../schema.js'
+import { bytes, countsUsers, integer, natural, positive } from '../schema.js'
 
 const vote = {
   vote: v.picklist(['accept', 'reject', 'abstain']),
@@ -8,6 +8,9 @@ const vote = {
   confidence: v.nullable(v.number()),
   rationale: v.nullable(v.string()),
 }
+
+/** The user of a voter, from machine version 5 on. */
+export const user = v.exactOptional(v.string())
 
 /** The end of a ballot, as the proposer and the voters are told. */
 export const verdict = {
@@ -18,8 +21,8 @@ export const verdict = {
    */
   reason: v.nullable(v.picklist(['key-changed', 'fence-lost', 'store-full', 'withdrawn'])),
   /** In the order of the voters. */
-  votes: v.pipe(v.array(v.strictObject({ peerId: v.string(), ...vote })), v.readonly()),
-  /** The voters that have not voted. */
+  votes: v.pipe(v.array(v.strictObject({ peerId: v.string(), user, ...vote })), v.readonly()),
+  /** The voters that have not voted: peers, or users if the ballot counts them. */
   silent: v.pipe(v.array(v.string()), v.readonly()),
 }
 
@@ -42,7 +45,9 @@ export const commands = {
       /** The share of the votes that accepts the value: above 0.5, up to 1. */
       accept: v.number(),
       parties: integer,
-      timeout: integer,
+      /** Null: the ballot is open until it is decided or withdrawn. */
+      timeout: v.nullable(integer),
+      count: countsUsers,
       fence: v.nullable(v.strictObject({ name: v.string(), token: natural })),
     },
     gives: { 'ballot.decided': verdict },

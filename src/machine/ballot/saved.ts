@@ -1,9 +1,9 @@
 import * as v from 'valibot'
 import { bytes, natural, positive } from '../schema.js'
-import { commands, verdict } from './commands.js'
+import { commands, user, verdict } from './commands.js'
 
 const claim = { session: positive, request: positive }
-const { key, accept, fence } = commands['ballot.propose'].takes
+const { key, accept, fence, count } = commands['ballot.propose'].takes
 const { ballot, ...vote } = commands['ballot.vote'].takes
 
 /** The state in a snapshot, each list in its own order. */
@@ -11,9 +11,9 @@ export const savedBallots = v.strictObject({
   responders: v.array(v.strictObject({ ...claim, prefix: v.string() })),
   open: v.array(
     v.strictObject({
-      ...{ id: ballot, ...claim, key, value: bytes, accept, fence },
-      ...{ revision: natural, endsAt: natural, index: positive },
-      voters: v.array(v.strictObject({ peerId: v.string(), vote: v.nullable(v.strictObject(vote)) })),
+      ...{ id: ballot, ...claim, key, value: bytes, accept, fence, count },
+      ...{ revision: natural, endsAt: v.nullable(natural), index: positive },
+      voters: v.array(v.strictObject({ peerId: v.string(), user, vote: v.nullable(v.strictObject(vote)) })),
     }),
   ),
   verdicts: v.array(v.strictObject({ ballot, ...verdict })),

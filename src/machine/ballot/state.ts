@@ -31,8 +31,10 @@ export interface Ballot {
   readonly fence: FenceCheck | null
   /** The revision of the key when the ballot opened; 0 if the key did not exist. */
   readonly revision: number
-  /** Cluster time, ms. */
-  readonly endsAt: number
+  /** Cluster time, ms. Null: no time-out. */
+  readonly endsAt: number | null
+  /** Set if each user has one vote, which any of its pages can cast. */
+  readonly count?: 'users'
   /** The index of the entry that opened the ballot. */
   readonly index: number
   /** They stay voters if they leave: else two of five could decide after three were cut off. */
@@ -40,7 +42,10 @@ export interface Ballot {
 }
 
 export interface Voter {
-  readonly peerId: string
+  /** Of a user, the peer that has voted, and until then its first one. */
+  peerId: string
+  /** Absent below machine version 5. */
+  readonly user?: string
   /** Null until the peer has voted. */
   vote: Vote | null
 }
@@ -51,6 +56,6 @@ export type Vote = Pick<VoteCommand, 'vote' | 'confidence' | 'rationale'>
 export interface Verdict {
   readonly outcome: 'accepted' | 'rejected' | 'undecided' | 'void'
   readonly reason: 'key-changed' | 'fence-lost' | 'store-full' | 'withdrawn' | null
-  readonly votes: readonly ({ readonly peerId: string } & Vote)[]
+  readonly votes: readonly ({ readonly peerId: string; readonly user?: string } & Vote)[]
   readonly silent: readonly string[]
 }

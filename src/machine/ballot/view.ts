@@ -1,5 +1,5 @@
-import type { MachineState } from '../state.js'
-import type { Ballots, Verdict } from './state.js'
+import { type MachineState, userOf } from '../state.js'
+import type { Ballot, Ballots, Verdict, Voter } from './state.js'
 
 /** The open ballots in which a peer is a voter, the oldest first. */
 export type VoterRecord = readonly { readonly ballot: number; readonly key: string }[]
@@ -7,7 +7,7 @@ export type VoterRecord = readonly { readonly ballot: number; readonly key: stri
 /** A ballot as its voters read it. */
 export interface BallotRecord {
   /** Null once the ballot has ended. */
-  readonly proposal: { readonly value: Uint8Array; readonly proposer: string } | null
+  readonly proposal: { readonly value: Uint8Array; readonly proposer: string; readonly user: string } | null
   /** Null while the ballot is open. */
   readonly verdict: Verdict | null
 }
@@ -17,6 +17,12 @@ export function voterName(peerId: string): string {
   return `voter ${peerId}`
 }
 
+/** The voter for which this peer votes in the ballot, if there is one. */
+export function voterOf({ voters, count }: Ballot, peerId: string, machine: MachineState): Voter | undefined {
+  const user = userOf(machine, machine.peers.get(peerId)?.session ?? 0)
+  return voters.find((voter) => (count ? voter.user === user : voter.peerId === peerId))
+}
+
 /**
  * Views `voter PEERID` and `ballot ID`. The values are only in the second one, because a page is
  * told the whole of what it observes at each change.
@@ -24,15 +30,18 @@ export function voterName(peerId: string): string {
 export function viewBallots(
   { open, verdicts }: Ballots,
   name: string,
-  { sessions }: MachineState,
+  machine: MachineState,
 ): VoterRecord | BallotRecord | null {
   if (!name.startsWith('ballot ')) {
-    const mine = [...open.values()].filter(({ voters }) => voters.some(({ peerId }) => voterName(peerId) === name))
+    const mine = [...open.values()].filter((one) => voterOf(one, name.slice('voter '.length), machine))
     return mine.map(({ id, key }) => ({ ballot: id, key }))
   }
   const id = Number(name.slice('ballot '.length))
   const one = open.get(id)
-  if (one) return { proposal: { value: one.value, proposer: sessions.get(one.session)?.peerId ?? '' }, verdict: null }
+  if (one) {
+    const proposer = machine.sessions.get(one.session)?.peerId ?? ''
+    return { proposal: { value: one.value, proposer, user: userOf(machine, one.session) }, verdict: null }
+  }
   const verdict = verdicts.get(id)
   return verdict ? { proposal: null, verdict } : null
 }

@@ -10,7 +10,7 @@ import {
   refuse,
   type SessionClaim,
 } from '../define.js'
-import { limitExceeded, type MachineState, settingsOf } from '../state.js'
+import { limitExceeded, type MachineState, settingsOf, userOf } from '../state.js'
 import { type BarrierCommand, type BarrierCommands, commands } from './commands.js'
 import {
   barrierNameMax,
@@ -23,7 +23,9 @@ import {
 } from './limits.js'
 import { advance, arrive, type BarrierTurn, tellStraggler } from './phase.js'
 import { savedBarriers } from './saved.js'
+import { nameOf } from './seats.js'
 import type { Barrier, Barriers, Seat } from './state.js'
+import { isRemembered, overLimit, refuseValue } from './values.js'
 import { viewBarrier } from './view.js'
 
 type Join = Extract<BarrierCommand, { type: 'barrier.join' | 'barrier.wait' }>
@@ -34,13 +36,15 @@ export const barrier: Definition<'barrier', Barriers, BarrierCommands> = defineP
     'barrier.join': (turn, command, caller) =>
       addParty(turn, command, { ...caller, lease: command.lease, once: false }),
     'barrier.wait': (turn, command, caller) => addParty(turn, command, { ...caller, lease: 0, once: true }),
-    'barrier.arrive': (turn, { request, phase }, caller) => {
+    'barrier.arrive': (turn, { request, phase, value }, caller) => {
       for (const one of turn.state.values()) {
         const seat = one.seats.find((seat) => seat.session === caller.session && seat.request === request)
         if (!seat || seat.once || seat.at === 'next') continue
         if (phase > one.phase)
           return refuse('conflict', `phase ${phase} is not open yet, the barrier is in phase ${one.phase}`)
-        arrive(turn, one, seat, phase, caller.request)
+        const refused = phase === one.phase && refuseValue(turn.machine, one.seats, nameOf(turn.machine, seat), value)
+        if (refused) return refused
+        arrive(turn, one, seat, phase, caller.request, value)
         turn.changed(one.name)
         return null
       }
@@ -75,7 +79,7 @@ function inOrder(state: Barriers): Barrier[] {
   return [...state.values()].sort((a, b) => compareStrings(a.name, b.name))
 }
 
-/** A barrier that only expects stragglers is a new one for every other peer. */
+/** A barrier without parties takes its options from the next one. */
 function inUse(state: Barriers, name: string): Barrier | undefined {
   const one = state.get(name)
   return one?.seats.length ? one : undefined
@@ -90,8 +94,8 @@ function addParty(
   command: Join,
   party: CommandTarget & Pick<Seat, 'lease' | 'once'>,
 ): Failed | null {
-  const { state } = turn
-  const { name, parties, share, timeout, stages } = command
+  const { state, machine } = turn
+  const { name, parties, share, timeout, stages, count } = command
   const refused = malformed(command) ?? barrierFull(turn, name)
   if (refused) return refused
   const known = inUse(state, name)
@@ -102,37 +106,56 @@ function addParty(
       `the barrier ${JSON.stringify(name.slice(0, 100))} has the stages ${there}, not ${here}: use the same ones, or another name`,
     )
   }
+  if (known && known.count !== count) {
+    const message = `the barrier ${JSON.stringify(name.slice(0, 100))} is in use ${count ? 'without' : 'with'} count: 'users': give all its parties the same option`
+    return refuse('conflict', message)
+  }
+  const value = 'value' in command ? command.value : undefined
+  const seat: Seat = {
+    ...{ ...party, at: 'next', arrival: null, counted: 0 },
+    ...(count && { user: userOf(machine, party.session) }),
+    ...(value && { value }),
+  }
+  const tooLarge = refuseValue(machine, known?.seats ?? [], nameOf(machine, seat), value)
+  if (tooLarge) return tooLarge
   const before = state.get(name)
   if (before && party.once && tellStraggler(turn, before, party)) {
     settle(turn, before)
     return null
   }
+  const goesOn = before && isRemembered(before) && before.count === count && `${before.stages}` === `${stages}`
   const one: Barrier = known ?? {
     name,
     parties,
     share,
     timeout,
     stages,
-    phase: 1,
+    ...(count && { count }),
+    phase: goesOn ? before.phase : 1,
     token: turn.token(),
     size: 0,
     seats: [],
-    last: null,
+    last: goesOn ? before.last : null,
     ...(before?.stragglers && { stragglers: before.stragglers }),
   }
   state.set(name, one)
-  one.seats.push({ ...party, at: 'next', arrival: null, counted: 0 })
+  one.seats.push(seat)
   settle(turn, one)
   return null
 }
 
 /**
  * Call this after any change of a barrier: the phase may pass, and a barrier without parties is
- * deleted unless it expects stragglers.
+ * deleted unless it expects stragglers or is remembered.
  */
 function settle(turn: BarrierTurn, one: Barrier, isTimeOut = false): void {
   advance(turn, one, isTimeOut)
-  if (one.seats.length === 0 && (!one.stragglers || countLingering(turn.state) > lingeringMax))
+  if (one.seats.length === 0 && isRemembered(one)) {
+    for (const { name } of overLimit(turn.state)) {
+      turn.state.delete(name)
+      turn.changed(name)
+    }
+  } else if (one.seats.length === 0 && (!one.stragglers || countLingering(turn.state) > lingeringMax))
     turn.state.delete(one.name)
   turn.changed(one.name)
 }
@@ -164,6 +187,7 @@ function end(one: Barrier, { session, request }: CommandTarget): boolean {
   else {
     seat.at = 'due'
     seat.arrival = null
+    delete seat.value
   }
   return true
 }
@@ -175,9 +199,10 @@ function end(one: Barrier, { session, request }: CommandTarget): boolean {
 function firstDue(state: Barriers): { readonly barrier: Barrier; readonly deadline: Deadline } | null {
   let first: { readonly barrier: Barrier; readonly deadline: Deadline } | null = null
   for (const one of inOrder(state)) {
-    const timeOuts = one.seats.map(
-      ({ arrival }) => arrival && { at: arrival.since + one.timeout, index: arrival.index },
-    )
+    const { timeout } = one
+    const timeOuts = timeout
+      ? one.seats.map(({ arrival }) => arrival && { at: arrival.since + timeout, index: arrival.index })
+      : []
     for (const deadline of [...timeOuts, one.stragglers]) {
       if (deadline && (!first || compareDeadlines(deadline, first.deadline) < 0)) first = { barrier: one, deadline }
     }
@@ -198,7 +223,7 @@ function malformed(command: Join): Failed | null {
     return limitExceeded('parties', partiesMax, `a barrier has 1 to ${partiesMax} parties, not ${parties}`)
   if (share !== null && (share < 1 || share > shareWhole))
     return limitExceeded('threshold', 1, `a threshold is above 0 and at most 1, not ${share / shareWhole}`)
-  for (const time of [timeout, lease])
+  for (const time of [timeout ?? 1, lease])
     if (time < 1 || time > barrierTimeMax)
       return limitExceeded('timeout', barrierTimeMax, `a time-out or a lease is 1 to ${barrierTimeMax} ms, not ${time}`)
   if (stages.length > stagesMax || stages.some(({ length }) => length > stageNameMax)) {
@@ -221,7 +246,8 @@ function barrierFull({ state, machine }: BarrierTurn, name: string): Failed | nu
 
 /** Throws on a state that no sequence of commands can produce. */
 function checked(one: Barrier, { sessions }: MachineState): Barrier {
-  if (one.seats.length === 0 && !one.stragglers) throw new TypeError('a snapshot has a barrier without parties')
+  if (one.seats.length === 0 && !one.stragglers && !isRemembered(one))
+    throw new TypeError('a snapshot has a barrier without parties')
   if (one.seats.some(({ session }) => !sessions.has(session)))
     throw new TypeError('a snapshot has a party of an unknown session')
   if (one.seats.some(({ at, arrival }) => (at === 'arrived') !== (arrival !== null)))

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import type { CommandOf, Shapes } from '../define.js'
-import { integer, positive } from '../schema.js'
+import { bytes, countsUsers, integer, natural, positive } from '../schema.js'
 
 /**
  * Values out of bounds pass the schema. The machine refuses them, so that the caller gets an error
@@ -10,16 +10,30 @@ const options = {
   name: v.string(),
   parties: integer,
   share: v.nullable(integer),
-  timeout: integer,
+  /** Null: a phase waits without an end. */
+  timeout: v.nullable(integer),
+  count: countsUsers,
   stages: v.pipe(v.array(v.string()), v.readonly()),
 }
 const open = { phase: positive, token: positive }
 const ids = v.pipe(v.array(v.string()), v.readonly())
+/** The value of an arrival, encoded. */
+const value = v.exactOptional(bytes)
+/** `Verdict` of `state.ts`. */
+export const verdict = {
+  phase: positive,
+  arrived: ids,
+  missing: ids,
+  seed: v.exactOptional(natural),
+  values: v.exactOptional(
+    v.nullable(v.pipe(v.array(v.strictObject({ name: v.string(), value: bytes })), v.readonly())),
+  ),
+}
 /**
  * `next`: the phase that is open when the answer is given. `late`: the phase passed without this
  * party.
  */
-const passed = { phase: positive, arrived: ids, missing: ids, late: v.boolean(), next: v.strictObject(open) }
+const passed = { ...verdict, late: v.boolean(), next: v.strictObject(open) }
 
 export const commands = {
   /**
@@ -35,11 +49,11 @@ export const commands = {
   'barrier.arrive': {
     since: 3,
     kind: 'about',
-    takes: { request: positive, phase: positive },
+    takes: { request: positive, phase: positive, value },
     gives: { 'barrier.passed': passed },
   },
   /** Arrives once, and leaves after the verdict. */
-  'barrier.wait': { since: 3, kind: 'verdict', takes: options, gives: { 'barrier.passed': passed } },
+  'barrier.wait': { since: 3, kind: 'verdict', takes: { ...options, value }, gives: { 'barrier.passed': passed } },
 } as const satisfies Shapes
 
 export type BarrierCommands = typeof commands

@@ -3,7 +3,8 @@ import { expect, it } from 'vitest'
 import { isThorough } from '../../../test/thorough.js'
 import { applyEntry, decodeMachine, encodeMachine, type MachineState } from '../machine.js'
 import { barrier } from './barrier.js'
-import { arrivalsNeeded, seatsIn } from './phase.js'
+import { arrivalsNeeded } from './phase.js'
+import { seatsIn } from './seats.js'
 import { Meeting } from './test-barrier.js'
 
 // Random histories of one barrier, with the rules that must hold in each.

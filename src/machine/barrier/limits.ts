@@ -17,3 +17,9 @@ export const stagesMax = 32
 export const stageNameMax = 256
 /** Most barriers of a room that only expect stragglers: four times the usual limit of those in use. */
 export const lingeringMax = 256
+/** Most bytes of the encoded values of one phase: four of the largest. Each party gets them all in one answer. */
+export const phaseBytesMax = 256 * 1024
+/** Most barriers without parties whose last phase a room remembers: the usual limit of those in use. */
+export const rememberedMax = 64
+/** Most bytes of the values of those barriers. They are in every snapshot, which a newcomer loads. */
+export const rememberedBytesMax = 1024 * 1024

@@ -4,19 +4,18 @@
  */
 import type { CommandTarget, Turn } from '../define.js'
 import type { Outcome } from '../outcome.js'
+import { userOf } from '../state.js'
 import type { BarrierCommands } from './commands.js'
-import { shareWhole } from './limits.js'
-import type { Arrival, Barrier, Barriers, Seat, SeatState, Verdict } from './state.js'
+import { barrierTimeMax, shareWhole } from './limits.js'
+import { awaited, distinct, isUserIn, nameOf, partiesIn, seatsIn } from './seats.js'
+import type { Arrival, Barrier, Barriers, Seat, Verdict } from './state.js'
+import { valuesOf } from './values.js'
 
 export type BarrierTurn = Turn<Barriers, BarrierCommands>
 
 /** The number of arrivals with which the open phase can pass. */
 export function arrivalsNeeded({ parties, share, size }: Barrier): number {
   return share === null ? parties : Math.ceil((share * Math.max(size, parties)) / shareWhole)
-}
-
-export function seatsIn({ seats }: Barrier, ...states: readonly SeatState[]): Seat[] {
-  return seats.filter(({ at }) => states.includes(at))
 }
 
 /**
@@ -28,8 +27,8 @@ export function advance(turn: BarrierTurn, barrier: Barrier, isTimeOut = false):
   let isOver = isTimeOut
   admit(turn, barrier, false)
   for (;;) {
-    const arrived = seatsIn(barrier, 'arrived')
-    const isComplete = seatsIn(barrier, 'due').length === 0
+    const arrived = partiesIn(barrier, 'arrived')
+    const isComplete = awaited(barrier).length === 0
     const isEnough = arrived.length >= arrivalsNeeded(barrier)
     if (isEnough && (isComplete || barrier.share !== null || isOver)) pass(turn, barrier)
     else if (isOver && arrived.length > 0) breakUp(turn, barrier)
@@ -41,14 +40,15 @@ export function advance(turn: BarrierTurn, barrier: Barrier, isTimeOut = false):
 /**
  * Moves waiting parties into the open phase. The first arrival closes a phase to new parties, not
  * its opening: if four workers start within a second, the first two would otherwise go through the
- * first phase alone. A phase that has too few parties stays open to new ones.
+ * first phase alone. A phase that has too few parties stays open to new ones, and any phase to
+ * another tab of a user who is in it.
  */
 function admit(turn: BarrierTurn, barrier: Barrier, isOpening: boolean): void {
   for (const seat of seatsIn(barrier, 'next')) {
     const isClosed =
-      seatsIn(barrier, 'arrived').length > 0 && seatsIn(barrier, 'due', 'arrived').length >= barrier.parties
-    if (isClosed && !isOpening) break
-    if (seat.once) markArrived(seat, arrivalOf(turn, seat.request))
+      seatsIn(barrier, 'arrived').length > 0 && partiesIn(barrier, 'due', 'arrived').length >= barrier.parties
+    if (isClosed && !isOpening && !isUserIn(barrier, seat, 'due', 'arrived')) continue
+    if (seat.once) markArrived(turn, barrier, seat, arrivalOf(turn, seat.request), seat.value)
     else {
       seat.at = 'due'
       turn.answer(seat, { type: 'barrier.joined', ...openPhase(barrier) })
@@ -62,14 +62,24 @@ function openPhase({ phase, token }: Barrier): { phase: number; token: number } 
 }
 
 function updateSize(barrier: Barrier): void {
-  barrier.size = Math.max(barrier.size, seatsIn(barrier, 'due', 'arrived').length)
+  barrier.size = Math.max(barrier.size, partiesIn(barrier, 'due', 'arrived').length)
 }
 
 function arrivalOf({ machine, index }: BarrierTurn, request: number): Arrival {
   return { request, since: machine.clusterTime, index }
 }
 
-function markArrived(seat: Seat, arrival: Arrival): void {
+/** The first value of a name counts. Each later arrival copies it, so it stays if the first tab closes. */
+function markArrived(
+  { machine }: BarrierTurn,
+  barrier: Barrier,
+  seat: Seat,
+  arrival: Arrival,
+  value?: Uint8Array,
+): void {
+  const name = nameOf(machine, seat)
+  const first = seatsIn(barrier, 'arrived').find((one) => one.value && nameOf(machine, one) === name)?.value ?? value
+  if (first) seat.value = first
   seat.at = 'arrived'
   seat.arrival = arrival
 }
@@ -79,8 +89,15 @@ function markArrived(seat: Seat, arrival: Arrival): void {
  * under a new token.
  */
 function pass(turn: BarrierTurn, barrier: Barrier): void {
-  const verdict = verdictOf(turn, barrier)
-  if (turn.machine.version >= 4) {
+  const { machine } = turn
+  const values = valuesOf(machine, seatsIn(barrier, 'arrived'))
+  const verdict: Verdict = {
+    ...verdictOf(turn, barrier),
+    // The sum rises with each phase, and has a part that is not known before the last arrival.
+    ...(machine.version >= 5 && { seed: (barrier.token + machine.clusterTime) % 2 ** 32 }),
+    ...(values.length > 0 && { values }),
+  }
+  if (machine.version >= 4) {
     keepEarlier(barrier)
     expectStragglers(turn, barrier, verdict)
   }
@@ -92,16 +109,19 @@ function pass(turn: BarrierTurn, barrier: Barrier): void {
   admit(turn, barrier, true)
 }
 
-/** A page that catches up by a snapshot has missed its answer, and arrives again to get it (S10). */
+/** A page that catches up by a snapshot has missed its answer, and arrives again to get it (S10). Values are not kept for it. */
 function keepEarlier(barrier: Barrier): void {
   const { earlier = [], last, token } = barrier
   const wanted = new Set(seatsIn(barrier, 'due', 'absent').map(({ counted }) => counted))
-  barrier.earlier = [...earlier, ...(last ? [{ ...last, token }] : [])].filter(({ phase }) => wanted.has(phase))
+  barrier.earlier = [...earlier, ...(last ? [{ ...last, token, ...(last.values && { values: null }) }] : [])].filter(
+    ({ phase }) => wanted.has(phase),
+  )
 }
 
 function expectStragglers({ machine, index }: BarrierTurn, barrier: Barrier, verdict: Verdict): void {
-  const count = barrier.parties - seatsIn(barrier, 'due', 'arrived', 'absent').length
-  if (count > 0) barrier.stragglers = { verdict, count, told: [], at: machine.clusterTime + barrier.timeout, index }
+  const count = barrier.parties - partiesIn(barrier, 'due', 'arrived', 'absent').length
+  const at = machine.clusterTime + (barrier.timeout ?? barrierTimeMax)
+  if (count > 0) barrier.stragglers = { verdict, count, told: [], at, index }
   else delete barrier.stragglers
 }
 
@@ -112,9 +132,9 @@ function expectStragglers({ machine, index }: BarrierTurn, barrier: Barrier, ver
 export function tellStraggler(turn: BarrierTurn, barrier: Barrier, caller: CommandTarget): boolean {
   if (!barrier.stragglers) return false
   const { verdict, count, told } = barrier.stragglers
-  const peerId = turn.machine.sessions.get(caller.session)?.peerId ?? ''
-  if (verdict.arrived.includes(peerId) || told.includes(peerId)) return false
-  told.push(peerId)
+  const name = barrier.count ? userOf(turn.machine, caller.session) : nameOf(turn.machine, caller)
+  if (verdict.arrived.includes(name) || told.includes(name)) return false
+  told.push(name)
   if (told.length >= count) delete barrier.stragglers
   turn.answer(caller, { type: 'barrier.passed', ...verdict, late: true, next: openPhase(barrier) })
   return true
@@ -141,11 +161,12 @@ type Told = Extract<Outcome, { type: 'barrier.passed' | 'failed' }>
  * would cost a time-out in every turn.
  */
 function endPhase(turn: BarrierTurn, barrier: Barrier, told: Told, counted: number | null): void {
-  for (const seat of seatsIn(barrier, 'due')) seat.at = 'absent'
+  for (const seat of awaited(barrier)) seat.at = 'absent'
   for (const seat of seatsIn(barrier, 'arrived')) {
     if (seat.arrival) turn.answer({ session: seat.session, request: seat.arrival.request }, told)
     seat.at = 'due'
     seat.arrival = null
+    delete seat.value
     if (counted !== null) seat.counted = counted
   }
   barrier.seats = barrier.seats.filter(({ once, at }) => !once || at === 'next')
@@ -154,9 +175,8 @@ function endPhase(turn: BarrierTurn, barrier: Barrier, told: Told, counted: numb
 }
 
 function verdictOf({ machine }: BarrierTurn, barrier: Barrier): Verdict {
-  const ids = (state: SeatState) =>
-    seatsIn(barrier, state).map(({ session }) => machine.sessions.get(session)?.peerId ?? '')
-  return { phase: barrier.phase, arrived: ids('arrived'), missing: ids('due') }
+  const names = (seats: readonly Seat[]) => distinct(seats).map((seat) => nameOf(machine, seat))
+  return { phase: barrier.phase, arrived: names(seatsIn(barrier, 'arrived')), missing: names(awaited(barrier)) }
 }
 
 /**
@@ -164,7 +184,14 @@ function verdictOf({ machine }: BarrierTurn, barrier: Barrier): Verdict {
  * still be on its way when the phase passes. It must not count as the first arrival of the next
  * phase: the party gets the last verdict, and the open phase waits for it again.
  */
-export function arrive(turn: BarrierTurn, barrier: Barrier, seat: Seat, phase: number, request: number): void {
+export function arrive(
+  turn: BarrierTurn,
+  barrier: Barrier,
+  seat: Seat,
+  phase: number,
+  request: number,
+  value?: Uint8Array,
+): void {
   const own = seat.counted === phase && barrier.earlier?.find((verdict) => verdict.phase === phase)
   if (own) {
     const { token, ...verdict } = own
@@ -183,7 +210,7 @@ export function arrive(turn: BarrierTurn, barrier: Barrier, seat: Seat, phase: n
     return
   }
   // An arrival that is sent again keeps its time, because the time-out counts from the first one.
-  markArrived(seat, seat.arrival ? { ...seat.arrival, request } : arrivalOf(turn, request))
+  markArrived(turn, barrier, seat, seat.arrival ? { ...seat.arrival, request } : arrivalOf(turn, request), value)
   updateSize(barrier)
   advance(turn, barrier)
 }

@@ -1,9 +1,9 @@
 import * as v from 'valibot'
-import { natural, positive } from '../schema.js'
+import { bytes, countsUsers, natural, positive } from '../schema.js'
+import { verdict } from './commands.js'
 import type { Barrier } from './state.js'
 
 const ids = v.array(v.string())
-const verdict = { phase: positive, arrived: ids, missing: ids }
 
 /** The barriers in a snapshot, sorted by name. */
 export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
@@ -11,7 +11,8 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
     name: v.string(),
     parties: positive,
     share: v.nullable(positive),
-    timeout: positive,
+    timeout: v.nullable(positive),
+    count: countsUsers,
     stages: v.array(v.string()),
     phase: positive,
     token: positive,
@@ -25,6 +26,8 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
         at: v.picklist(['next', 'due', 'arrived', 'absent']),
         arrival: v.nullable(v.strictObject({ request: positive, since: natural, index: positive })),
         counted: natural,
+        user: v.exactOptional(v.string()),
+        value: v.exactOptional(bytes),
       }),
     ),
     last: v.nullable(v.strictObject(verdict)),

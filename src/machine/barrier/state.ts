@@ -1,7 +1,7 @@
 import type { SessionId } from '../command.js'
 import type { Deadline } from '../deadline.js'
 
-/** The barriers that have parties or expect stragglers, by name. */
+/** The barriers that have parties, expect stragglers or are remembered, by name. */
 export type Barriers = Map<string, Barrier>
 
 export interface BarrierOptions {
@@ -12,8 +12,10 @@ export interface BarrierOptions {
    * for all parties.
    */
   readonly share: number | null
-  /** How long a phase waits after its first arrival, ms. */
-  readonly timeout: number
+  /** How long a phase waits after its first arrival, ms. Null: without an end. */
+  readonly timeout: number | null
+  /** Set if all parties of one user count as one. Needs machine version 5. */
+  readonly count?: 'users'
   /** The names of a pipeline's phases, repeated round after round. Empty for a plain barrier. */
   readonly stages: readonly string[]
 }
@@ -46,15 +48,19 @@ export interface Stragglers extends Deadline {
   readonly verdict: Verdict
   /** How many there are. They are expected until the deadline. */
   readonly count: number
-  /** The peers that have come since, and got the verdict. */
+  /** The peers or users that have come since, and got the verdict. */
   readonly told: string[]
 }
 
 export interface Verdict {
   readonly phase: number
-  /** Peer ids. */
+  /** Peer ids, or users if the barrier counts them. */
   readonly arrived: readonly string[]
   readonly missing: readonly string[]
+  /** What pages derive the seed from. Below machine version 5 they use the token of the next phase. */
+  readonly seed?: number
+  /** The encoded values, by the names in `arrived`. Absent if there were none, and null once they are gone. */
+  readonly values?: readonly { readonly name: string; readonly value: Uint8Array }[] | null
 }
 
 /**
@@ -77,6 +83,10 @@ export interface Seat {
   arrival: Arrival | null
   /** The last phase that passed with this party; 0: none. */
   counted: number
+  /** Set if the barrier counts users. */
+  readonly user?: string
+  /** The encoded value of an arrival whose phase has not passed. No view may show it. */
+  value?: Uint8Array
 }
 
 export interface Arrival {

@@ -1,9 +1,10 @@
-import type { MachineState } from '../state.js'
+import { type MachineState, userOf } from '../state.js'
 import type { Candidate, Elections } from './state.js'
 
 /** A candidate as a page observes it. `attributes` are encoded; null if it gave none. */
 export interface CandidateRecord {
   readonly peerId: string
+  readonly user: string
   readonly score: number
   readonly attributes: Uint8Array | null
   readonly isAnointed: boolean
@@ -27,6 +28,7 @@ export function viewElection(state: Elections, name: string, { sessions }: Machi
   if (!found) return null
   const record = ({ session, score, attributes, isAnointed }: Candidate): CandidateRecord => ({
     peerId: sessions.get(session)?.peerId ?? '',
+    user: userOf({ sessions }, session),
     ...{ score, attributes, isAnointed },
   })
   const { token, isAskedBack } = found.leader

@@ -2,7 +2,7 @@ import { compareStrings } from '../../shared/codec.js'
 import type { SessionId } from '../command.js'
 import type { SessionClaim } from '../define.js'
 import type { LockView } from '../outcome.js'
-import type { MachineState } from '../state.js'
+import { type MachineState, userOf } from '../state.js'
 import { claimsOf, endOf, recallOf } from './bookkeeping.js'
 import { grantOf } from './grant.js'
 import { compareGrants } from './order.js'
@@ -78,5 +78,5 @@ function view(state: MachineState, { name }: Resource, claim: LockClaim, place: 
   const { mode, session, request, since, attributes, extensions } = claim
   const peerId = state.sessions.get(session)?.peerId ?? ''
   const asked = { owner: ownerOf(claim), scope: scopeOf(claim), priority: extensions?.priority ?? 0 }
-  return { name, mode, session, peerId, request, since, attributes, ...asked, ...place }
+  return { name, mode, session, peerId, user: userOf(state, session), request, since, attributes, ...asked, ...place }
 }

@@ -82,7 +82,7 @@ describe('a worker that dies', () => {
     expect(viewOf(w.room.script.state, 'queue', 'jobs/')).toEqual({
       waiting: 0,
       delayed: 0,
-      taken: [{ key: 'jobs/good', peerId: 'ann', tries: 1 }],
+      taken: [{ key: 'jobs/good', peerId: 'ann', user: 'browser', tries: 1 }],
       resting: ['jobs/bad'],
     })
     const retry = (options: { prefix: string; key: string | null }) =>

@@ -1,5 +1,5 @@
 import { compareStrings } from '../../shared/codec.js'
-import type { MachineState } from '../state.js'
+import { type MachineState, userOf } from '../state.js'
 import { isResting } from './retries.js'
 import type { Queues } from './state.js'
 
@@ -10,7 +10,12 @@ export interface QueueRecord {
   /** How many of them pause after a failed try. */
   readonly delayed: number
   /** Sorted by key, as `resting` is. */
-  readonly taken: readonly { readonly key: string; readonly peerId: string; readonly tries: number }[]
+  readonly taken: readonly {
+    readonly key: string
+    readonly peerId: string
+    readonly user: string
+    readonly tries: number
+  }[]
   /** The keys of the tasks that are not handed out any more. */
   readonly resting: readonly string[]
 }
@@ -19,7 +24,9 @@ export function viewQueue({ tasks }: Queues, prefix: string, { store, sessions }
   const keys = [...store.items.keys()].filter((key) => key.startsWith(prefix))
   const known = keys.flatMap((key) => tasks.get(key) ?? []).sort((a, b) => compareStrings(a.key, b.key))
   const taken = known.flatMap(({ key, tries, holder }) =>
-    holder ? [{ key, peerId: sessions.get(holder.session)?.peerId ?? '', tries }] : [],
+    holder
+      ? [{ key, peerId: sessions.get(holder.session)?.peerId ?? '', user: userOf({ sessions }, holder.session), tries }]
+      : [],
   )
   const resting = known.filter(isResting).map(({ key }) => key)
   const delayed = known.filter(({ pause }) => pause).length

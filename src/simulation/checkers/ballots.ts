@@ -116,7 +116,7 @@ export class BallotChecker {
       proposer,
       proposal,
       number: this.#newestNumber(),
-      endsAt: time + timeout,
+      endsAt: time + (timeout ?? Infinity),
       revision: this.#revisions.get(key) ?? 0,
       voters,
       votes: [],
