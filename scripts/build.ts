@@ -1,5 +1,5 @@
 /**
- * Builds `dist/`: the sources one to one as ES modules with their types and source maps, and the worker as one file and as text. Fails
+ * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
  * when the page's bundle holds what belongs to the worker, or when the bytes until the first lock outgrow their budget;
  * with `--unchecked`, for an installation from git, it looks at neither.
  */
@@ -12,7 +12,9 @@ import { build, type Metafile } from 'esbuild'
 import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
+import { writeModules } from './modules.js'
 import { writeSimplePeer } from './simple-peer-bundle.js'
+import { slim } from './slim.js'
 import { root } from './tree.js'
 import { bundleWorker } from './worker-bundle.js'
 
@@ -32,10 +34,12 @@ interface Size {
 
 rmSync(dist, { recursive: true, force: true })
 compile()
+writeModules(dist)
 referToDisposables()
 writeBytesForOlderCompilers()
 const worker = await writeWorker()
 await writeSimplePeer(dist)
+await slim(dist)
 if (!process.argv.includes('--unchecked')) await checkSizes(worker)
 
 async function checkSizes(worker: string): Promise<void> {

@@ -2,7 +2,7 @@
  * `src/network/simple-peer.ts` as one module that imports nothing: simple-peer's own `index.js`, with small stand-ins for
  * its polyfills of Node. The build writes it to `dist/`; the plugins give the same code to the tests and the demo.
  */
-import { appendFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Plugin as BundlePlugin, build } from 'esbuild'
 import { normalizePath, type Plugin } from 'vite'
@@ -63,12 +63,11 @@ export async function bundleSimplePeer(): Promise<SimplePeerBundle> {
   return { code, inputs: Object.keys(metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
 }
 
-/** Writes the bundle over the compiler's output in `dist`, and adds its licences to those of the worker. */
+/** Writes the bundle over the module in `dist`, and adds its licences to those of the worker. */
 export async function writeSimplePeer(dist: string): Promise<void> {
   const { code, inputs } = await bundleSimplePeer()
   const notice = '/*! simple-peer by Feross Aboukhadijeh, MIT licence: comity/dist/THIRD-PARTY-LICENSES.txt */\n'
   writeFileSync(join(dist, 'network/simple-peer.js'), notice + code)
-  rmSync(join(dist, 'network/simple-peer.js.map'))
   const heading = '\nnetwork/simple-peer.js contains code of the packages below.\n\n'
   appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), heading + licensesOf(inputs))
 }

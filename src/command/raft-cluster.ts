@@ -26,6 +26,7 @@ export function configurationOf(nodes: number): Configuration {
 }
 
 export class MemoryNode {
+  readonly peerId: PeerId
   readonly raft: Raft
   inbox: Message[] = []
   committed = 0
@@ -33,11 +34,8 @@ export class MemoryNode {
   readonly #configuration: Configuration
   #compactedAt = 0
 
-  constructor(
-    readonly peerId: PeerId,
-    seed: number,
-    configuration: Configuration,
-  ) {
+  constructor(peerId: PeerId, seed: number, configuration: Configuration) {
+    this.peerId = peerId
     const first: Entry = { type: 'configuration', term: 1, index: 1, time: 0, configuration }
     this.#configuration = configuration
     this.#disk = [first]

@@ -1,5 +1,5 @@
 /** The package as users get it: packed, installed, and bundled by tools that know nothing of it, in a real browser. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -109,26 +109,71 @@ describe('the tarball', () => {
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
-  it('has a source map for each script, with its sources and without a path of this machine', () => {
-    const scripts = files.filter((file) => file.endsWith('.js') && !/(worker-source|\/simple-peer)\.js$/.test(file))
-    for (const script of scripts) {
-      const { sources, sourcesContent } = JSON.parse(consumer.read(`node_modules/comity/${script}.map`))
-      for (const source of sources) expect(source, script).toMatch(/^(\.\.\/)+(src|node_modules)\//)
-      expect(sourcesContent, script).toEqual(sources.map(() => expect.any(String)))
-    }
+  it('has no file that no entry reaches, and is smaller than 1.5 MB', () => {
+    const unreached = [
+      'simulation/linearizability/history.js',
+      'network/simple-peer-stand-ins.js',
+      'bridge/worker.d.ts',
+    ]
+    expect(unreached.filter((file) => !existsSync(join(root, 'src', file.replace(/\.(d\.ts|js)$/, '.ts'))))).toEqual([])
+    expect(files.filter((file) => unreached.includes(file.slice('dist/'.length)))).toEqual([])
+    expect(statSync(tarball).size).toBeLessThan(1_500_000)
+  })
+
+  it('has modules whose characters stand where they do in the sources', () => {
+    const bundled = /^dist\/worker\.js$|worker-source\.js$|\/simple-peer\.js$/
+    const moved = files.filter((file) => {
+      if (!file.endsWith('.js') || bundled.test(file)) return false
+      const source = readFileSync(join(root, file.replace(/^dist(.*)js$/, 'src$1ts')), 'utf8')
+      const built = consumer.read(`node_modules/comity/${file}`)
+      // Where a type was, a semicolon or a moved bracket may keep the statement's meaning.
+      return (
+        built.length !== source.length || built.split('').some((one, i) => one !== source[i] && /[^\s;()]/.test(one))
+      )
+    })
+    expect(moved).toEqual([])
   })
 
   it.each([
-    ['worker.js', 'begin without a claim', 'src/tabs/tab-peer.ts'],
-    ['worker.js', 'the export was altered', 'src/host/backup/format.ts'],
-    ['client/options.js', 'expected well-formed Unicode', 'src/client/options.ts'],
-  ])('maps a text in %s to its line in the sources', (script, text, source) => {
+    [
+      'a module',
+      `const { join } = await import('comity/node'); await join('\\ud800')`,
+      'client/options',
+      'throw new TypeError',
+    ],
+    [
+      'the worker',
+      `globalThis.self = { addEventListener() { throw new Error('planted') } }; await import('comity/worker')`,
+      'bridge/worker',
+      "self.addEventListener('message'",
+    ],
+  ])('leads from a stack trace of %s to the line in the sources', async (_, program, name, code) => {
+    const { stdout } = await consumer.node(
+      `process.setSourceMapsEnabled(true); try { ${program} } catch (error) { console.log(error.stack) }`,
+    )
+    const [, file, line] = /comity\/dist\/([\w/-]+)\.js:(\d+):/.exec(stdout) ?? []
+    expect(file, stdout).toBe(name)
+    const lineOf = (text: string) => text.split('\n')[Number(line) - 1]
+    expect(lineOf(readFileSync(join(root, `src/${name}.ts`), 'utf8'))).toContain(code)
+    expect(lineOf(consumer.read(`node_modules/comity/dist/${name}.js`))).toContain(code)
+  })
+
+  it('has each module that the map of the worker names', () => {
+    const { sources } = JSON.parse(consumer.read('node_modules/comity/dist/worker.js.map')) as { sources: string[] }
+    expect(sources).toContain('raft/raft.js')
+    expect(sources.filter((source) => !files.includes(`dist/${source}`))).toEqual([])
+  })
+
+  it.each([
+    ['begin without a claim', 'tabs/tab-peer'],
+    ['the export was altered', 'host/backup/format'],
+  ])('maps the text "%s" of the worker to its line in the sources', (text, name) => {
     const lineOf = (lines: readonly string[]) => lines.findIndex((line) => line.includes(text))
-    const built = consumer.read(`node_modules/comity/dist/${script}`).split('\n')
-    const map = new SourceMap(JSON.parse(consumer.read(`node_modules/comity/dist/${script}.map`)))
+    const built = consumer.read('node_modules/comity/dist/worker.js').split('\n')
+    const map = new SourceMap(JSON.parse(consumer.read('node_modules/comity/dist/worker.js.map')))
     expect(map.findEntry(lineOf(built), built[lineOf(built)]?.indexOf(text) ?? 0)).toMatchObject({
-      originalSource: expect.stringContaining(source),
-      originalLine: lineOf(readFileSync(join(root, source), 'utf8').split('\n')),
+      originalSource: `${name}.js`,
+      originalLine: lineOf(readFileSync(join(root, `src/${name}.ts`), 'utf8').split('\n')),
     })
   })
 

@@ -1,0 +1,19 @@
+/**
+ * The modules of `dist/`: each is its source with spaces in place of the types. Lines, columns and comments stay, so a
+ * stack trace leads to the source without a source map. Maps with their sources would triple the package.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import swc from '@swc/wasm-typescript'
+import { root } from './tree.js'
+
+/** Writes a module beside each declaration that the compiler has written to `dist`. */
+export function writeModules(dist: string): void {
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
+    if (!file.endsWith('.d.ts')) continue
+    const name = file.slice(0, -'.d.ts'.length)
+    const filename = join(root, 'src', `${name}.ts`)
+    const { code } = swc.transformSync(readFileSync(filename, 'utf8'), { mode: 'strip-only', module: true, filename })
+    writeFileSync(join(dist, `${name}.js`), code)
+  }
+}

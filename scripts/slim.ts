@@ -1,0 +1,76 @@
+/** Makes a finished `dist/` small: shortens the worker's source map, and removes the files that no entry reaches. */
+import { readdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { decode, encode, type SourceMapSegment } from '@jridgewell/sourcemap-codec'
+import { build } from 'esbuild'
+import { root } from './tree.js'
+
+interface Manifest {
+  readonly bin: Readonly<Record<string, string>>
+  readonly exports: Readonly<Record<string, string | { readonly types: string; readonly default: string }>>
+}
+
+export async function slim(dist: string): Promise<void> {
+  const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
+  const entries = Object.values(exports).filter((entry) => typeof entry !== 'string')
+  const kept = new Set([
+    ...shortenMap(join(dist, 'worker.js.map')).map((source) => join(dist, source)),
+    ...(await modulesOf([...Object.values(bin), ...entries.map((entry) => entry.default)])),
+    ...declarationsOf(entries.map(({ types }) => join(root, types))),
+  ])
+  // Backwards, so that a folder comes after its files.
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort().reverse()) {
+    const path = join(dist, file)
+    if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) rmSync(path)
+    else if (statSync(path).isDirectory() && readdirSync(path).length === 0) rmdirSync(path)
+  }
+}
+
+/**
+ * Lets the map lead to the modules of `dist/`, which have the lines of the sources, and returns their paths. It keeps
+ * one place for each run of code from one line, and none for the code of other packages.
+ */
+function shortenMap(path: string): string[] {
+  const map = JSON.parse(readFileSync(path, 'utf8')) as { sources: (string | null)[]; mappings: string }
+  const modules = map.sources.map((source) => /^\.\.\/src\/(.*)\.ts$/.exec(source ?? '')?.[1]?.concat('.js'))
+  const sources = modules.filter((module) => module !== undefined)
+  const indexes = modules.map((module) => (module === undefined ? undefined : sources.indexOf(module)))
+  const lines = decode(map.mappings).map((segments) =>
+    segments
+      .map(([at, source = -1, line = 0, column = 0]): SourceMapSegment => {
+        const index = indexes[source]
+        return index === undefined ? [at] : [at, index, line, column]
+      })
+      .filter(([, source, line], i, all) => i === 0 || source !== all[i - 1]?.[1] || line !== all[i - 1]?.[2]),
+  )
+  writeFileSync(path, JSON.stringify({ version: 3, file: 'worker.js', sources, names: [], mappings: encode(lines) }))
+  return sources
+}
+
+/** The absolute paths of all modules that these import, at any depth. */
+async function modulesOf(entryPoints: string[]): Promise<string[]> {
+  const { metafile } = await build({
+    absWorkingDir: root,
+    entryPoints,
+    outdir: 'unused',
+    bundle: true,
+    splitting: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    packages: 'external',
+    logLevel: 'error',
+  })
+  return Object.keys(metafile.inputs).map((input) => join(root, input))
+}
+
+/** The same for declarations, whose imports the compiler has written in a regular form. */
+function declarationsOf(entries: readonly string[]): Set<string> {
+  const reached = new Set(entries)
+  for (const path of reached) {
+    const code = readFileSync(path, 'utf8').replace(/^\s*(\/\*|\*).*$/gm, '')
+    for (const [, name] of code.matchAll(/(?:from |import |import\()['"](\.[^'"]+)\.js['"]/g))
+      reached.add(join(dirname(path), `${name}.d.ts`))
+  }
+  return reached
+}
