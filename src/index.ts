@@ -68,6 +68,7 @@ export type {
   Revised,
   SetOptions,
   Store,
+  UpdateOptions,
   WriteOptions,
 } from './client/store/store.js'
 export type {

@@ -225,6 +225,15 @@ export class OutcomeUnknownError extends ComityError {
   }
 }
 
+/** The function of `store.update` threw, so nothing was written. `cause` is what it threw. */
+export class UpdateRefusedError extends ComityError {
+  override readonly name = 'UpdateRefusedError'
+
+  constructor(message: string, options: { cause?: unknown } = {}) {
+    super('update-refused', message, options)
+  }
+}
+
 /** The lock was not granted within `timeout`. The request was withdrawn. */
 export class LockTimeoutError extends ComityError {
   override readonly name = 'LockTimeoutError'

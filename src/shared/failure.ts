@@ -31,6 +31,7 @@ export const failureCodes = [
   'lock-revoked',
   'deadlock',
   'stale-fence',
+  'update-refused',
   'conflict',
   'barrier-broken',
   'not-acknowledged',

@@ -792,6 +792,33 @@ const secrets: readonly RoomMutant[] = [
   },
 ]
 
+const updates: readonly RoomMutant[] = [
+  {
+    file: 'client/store/update.ts',
+    tests: { files: ['test/scenario/update.test.ts'], title: '250 ms away is not starved' },
+    name: 'an update that wins its races takes no turn',
+    find: '(claims ?? 0) > Number(this.#releasing.has(name))',
+    replace: 'false',
+    cites: ['API'],
+  },
+  {
+    file: 'client/store/update.ts',
+    tests: { files: ['test/scenario/update.test.ts'], title: 'back at one round trip' },
+    name: 'an update waits behind the turn that its own page has released',
+    find: 'Number(this.#releasing.has(name))',
+    replace: '0',
+    cites: ['API'],
+  },
+  {
+    file: 'client/store/update.ts',
+    tests: { files: ['test/scenario/update.test.ts'], title: 'no longer has' },
+    name: 'an update fails for a value that is out of date',
+    find: 'let isCurrent = false',
+    replace: 'let isCurrent = true',
+    cites: ['API'],
+  },
+]
+
 const reads: readonly RoomMutant[] = [
   {
     file: 'host/page/reads.ts',
@@ -1887,6 +1914,7 @@ export const roomMutants: readonly RoomMutant[] = [
   ...pace,
   ...founding,
   ...reads,
+  ...updates,
   ...secrets,
   ...semaphores,
   ...modelled,

@@ -239,6 +239,23 @@ export async function storingOwnTypes<V extends Value>(
   await store.compareAndSet('key', { value: 1 }, clickable)
 }
 
+export async function updating({ store }: Room, lock: Lock, signal: AbortSignal): Promise<number> {
+  await store.update<Person>('key', (person) => ({ ...(person as Person) }), { fence: lock, signal })
+  await store.update<string[]>('key', (list = []) => [...list, 'one'])
+  await store.update<string | null>('key', () => null)
+  await store.update('key', (value) => (typeof value === 'number' ? value + 1 : 1))
+  await store.update('key', (count: number = 0) => count + 1)
+  // @ts-expect-error: the key may not exist
+  await store.update<number>('key', (count) => count + 1)
+  // @ts-expect-error: the function has to return the next value
+  await store.update('key', () => {})
+  // @ts-expect-error: the function has to return at once
+  await store.update('key', async () => 1)
+  // @ts-expect-error: a function cannot be stored
+  await store.update('key', () => ({ click: () => {} }))
+  return (await store.update<number>('key', (count = 0) => count + 1)).value
+}
+
 export async function storing({ store }: Room, lock: Lock): Promise<void> {
   const revision: number = await store.set('key', { list: [1, 'two', new Map([['three', 3n]])] }, { fence: lock })
   await store.set('key', new Float64Array(3), { fence: { name: lock.name, token: lock.token }, ephemeral: true })

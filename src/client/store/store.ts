@@ -1,12 +1,13 @@
 import type { StoreRecord } from '../../bridge/messages.js'
 import { decodeValue, type Storable, type Value } from '../../shared/value.js'
-import { checkSignal, checkWhenNoQuorum } from '../arguments.js'
+import { checkSignal, checkWhenNoQuorum, typeOf } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkConsistency, checkExpected, checkFence, checkKey, checkOptions, checkValue } from './arguments.js'
 import { observeKey, observePrefix } from './observe.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
+import { type Update, Updates } from './update.js'
 import { type Change, checkFrom, StoreWatch, type WatchOptions } from './watch.js'
 
 /**
@@ -34,6 +35,14 @@ export interface WriteOptions {
 export interface SetOptions extends WriteOptions {
   /** Deletes the key when this page's session ends, for example when the page is closed. */
   ephemeral?: boolean
+}
+
+export interface UpdateOptions extends SetOptions {
+  /**
+   * Ends the update. The call rejects with the reason of the signal if nothing was written, and with
+   * `OutcomeUnknownError` if a write is under way.
+   */
+  signal?: AbortSignal
 }
 
 export interface ReadOptions {
@@ -92,6 +101,24 @@ export interface Store {
   set(key: string, value: Value, options?: SetOptions): Promise<number>
   /** The same for values of your own types, interfaces included. */
   set<T>(key: string, value: T & Storable<T>, options?: SetOptions): Promise<number>
+  /**
+   * Changes a value without losing the write of another page. `change` gets the present value, or
+   * undefined if the key does not exist, and returns the next one. Resolves with the written value
+   * and its revision, after one round trip unless another write came first.
+   *
+   * `change` may run several times, also with a value that is out of date, so it must have no side
+   * effects. Exactly one of its results is written. Updates of one key through one handle run in the
+   * order of their calls, and pages that compete for a key take turns.
+   *
+   * Rejects with `UpdateRefusedError` if `change` throws for the present value, and with `TypeError`
+   * if it returns undefined, a promise or a value that cannot be stored. Also rejects as `set` does.
+   * Nothing was written unless the error is an `OutcomeUnknownError`.
+   */
+  update<T = Value>(
+    key: string,
+    change: (value: T | undefined) => (T & Storable<T> & {}) | (null extends T ? null : never),
+    options?: UpdateOptions,
+  ): Promise<Revised<T>>
   /** Deletes a key. Resolves with whether it existed. */
   delete(key: string, options?: WriteOptions): Promise<boolean>
   /**
@@ -186,6 +213,20 @@ export class RoomStore implements Store {
       checkWhenNoQuorum(whenNoQuorum),
     )
     return revision
+  }
+
+  async update<T>(key: string, change: unknown, options: UpdateOptions = {}): Promise<Revised<T>> {
+    if (typeof change !== 'function') throw new TypeError(`change: expected a function, got ${typeOf(change)}`)
+    const scope = this.#scope
+    const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(options)
+    const update: Update = {
+      key: checkKey(key),
+      change: change as Update['change'],
+      fence: checkFence(fence),
+      ephemeral: Boolean(ephemeral),
+      bounds: scope.boundsOf({ signal, whenNoQuorum }),
+    }
+    return scope.once('updates', () => new Updates(scope)).add(update) as Promise<Revised<T>>
   }
 
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {

@@ -23,6 +23,11 @@ export const lockPrimitive: Primitive<LockCommand> = {
   leases: (state, session) => heldBy(state.locks, session).map(({ held }) => held.lease),
   claims: lockClaims,
   isUsed: ({ locks }) => locks.resources.size > 0,
+  // How many requests hold the lock or wait for it.
+  view: ({ locks }, name) => {
+    const resource = locks.resources.get(name)
+    return resource ? resource.held.length + resource.queue.length : null
+  },
   save: ({ locks }) => saveLocks(locks),
   load: loadLocks,
   nextDeadline: nextDue,

@@ -257,13 +257,33 @@ export class User implements LockUserTools {
   }
 
   /**
-   * A compare-and-set by one of three calls. A transaction's effect on one key is checked like a
-   * `compareAndSet`.
+   * A compare-and-set by one of four calls. The effect of a transaction or an update on one key is
+   * checked like a `compareAndSet`.
    */
   #comparing(): Promise<void> {
     const prng = this.#transactions
+    if (prng.chance(0.25)) return this.#updates()
     if (prng.chance(0.4)) return this.#compareAndSets()
     return prng.chance(0.5) ? this.#transactSwap() : this.#transactPair()
+  }
+
+  /**
+   * A few updates of the key that all others want too. Each run of the function gives a new value,
+   * and only the last one is recorded. So a read shows it if an earlier one was written too.
+   */
+  async #updates(): Promise<void> {
+    const [key] = keys
+    for (let left = this.#transactions.integer(1, 6); left > 0 && !this.#workload.isOver; left--) {
+      let last: Recorded | undefined
+      await this.#page.room.store.update<string>(key, (value) => {
+        const next = this.#workload.value()
+        last?.dropped()
+        last = this.#call('compareAndSet', key, { expected: value === undefined ? { revision: 0 } : { value }, next })
+        return next
+      })
+      last?.returned({ swapped: true }, this.#sim.world.now)
+      this.#workload.count('updated')
+    }
   }
 
   /** Sets a key and another one if the first is as expected, and otherwise reads the first. */

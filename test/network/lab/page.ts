@@ -1,5 +1,6 @@
 /** The lab's page. It notes what an application is told, and as `rtc` and `ws` what only the browser knows. */
 import { type JoinOptions, join, type Lock, type Room } from '../../../src/index.js'
+import { replicate } from '../../../src/reducer/index.js'
 
 export interface Seen {
   /** `Date.now()`, which is one clock for the whole lab. */
@@ -29,6 +30,7 @@ function describe(error: unknown): string {
 class LabPage {
   readonly seen: Seen[] = []
   readonly join = join
+  readonly replicate = replicate
   /** Set by `enter`, also while the join is pending. */
   room!: Room
   /** Set by `hold`. */
