@@ -162,12 +162,12 @@ it.each([0, 20, 45, 55, 80])('is applied once if the leader crashes %i ms after 
 })
 
 it('says that the outcome is unknown if the session ends before the answer, and does not write again', async () => {
-  const { story, leader, near, far, stored } = await nearAndFar('unknown')
+  const { story, far, stored } = await nearAndFar('unknown')
   const update = story.watch(storeOf(far).update<number>('k', increment))
   await story.pass(0.7 * roundTrip)
-  story.cutOff(far, [leader, near])
-  await story.pass(2 * defaultSettings.timing.lease)
-  story.heal()
+  far.putAside()
+  await story.pass(5 * roundTrip)
+  far.comeBack()
   await story.until(() => update.at !== null && far.page.room.status === 'ready', 30_000)
   await story.pass(1_000)
   expect(update.error).toBeInstanceOf(OutcomeUnknownError)

@@ -21,8 +21,8 @@ import type { Revised } from './store.js'
 /** Conflicts after which an update asks for its turn. A single one is common, and a retry is faster. */
 const conflictsBeforeTurn = 2
 /**
- * Longest first turn, ms: three round trips of a bad link. A frozen page delays the others for no
- * longer. Each conflict adds as much, so that a turn gets long enough for any link.
+ * The longest turn of an update without a conflict, ms: three round trips of a slow link. A silent
+ * page delays the others only by its turn. Each conflict adds as much, so a turn grows to fit any link.
  */
 const turnMs = 1_000
 
