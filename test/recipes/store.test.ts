@@ -18,24 +18,64 @@ it('reads sorted entries after a reload, and rejects after leave()', async () =>
   await expect(story.run(b, block('const stale'), { show })).rejects.toMatchObject({ code: 'room-left' })
 })
 
-it.each(['reload', 'leave'] as const)(
-  'each write takes effect, and the ephemeral key ends with a %s',
-  async (ending) => {
-    const { story, a, b } = await threeTabs('writing')
-    const values: unknown[] = []
-    story.watch(
-      (async () => {
-        for await (const { value } of b.page.room.store.watch()) values.push(value)
-      })(),
-    )
-    await story.run(a, block('here/ann'), { lock: await story.acquire(a, 'doc'), text: 'text', next: 'next' })
-    await story.pass(500)
-    expect(values).toEqual([{ title: 'Draft', tags: new Set(['new']) }, true, 'next', 'text', undefined])
-    await story[ending](a)
-    await story.pass(500)
-    expect(await story.settle(b.page.room.store.entries())).toEqual([])
-  },
-)
+it('pages that add to the score at once lose no point, and each shows the sum', async () => {
+  const { story, a, b, c } = await threeTabs('score')
+  const pages = [a, b, c].map((tab) => ({ tab, showScore: vi.fn() }))
+  const started = pages.map(({ tab, showScore }) => story.start(tab, block('showScore'), { showScore }))
+  for (const one of started) await story.end(one)
+  await story.pass(500)
+  for (const { showScore } of pages) expect(showScore).toHaveBeenLastCalledWith(3)
+  await story.reload(a)
+  const showScore = vi.fn()
+  await story.run(a, block('showScore'), { showScore })
+  await story.pass(500)
+  expect(showScore).toHaveBeenLastCalledWith(4)
+})
+
+it('withdraws while the balance is enough, and rejects after leave()', async () => {
+  const { story, a, b } = await threeTabs('balance')
+  const withdraw = () => story.run(a, block('not enough money'), {}, 'value')
+  await story.settle(b.page.room.store.set('balance', 7))
+  expect(await withdraw()).toBe(2)
+  await expect(withdraw()).rejects.toMatchObject({ code: 'update-refused', cause: { message: 'not enough money' } })
+  expect(await story.settle(b.page.room.store.get('balance'))).toMatchObject({ value: 2 })
+  await story.leave(a)
+  await expect(withdraw()).rejects.toMatchObject({ code: 'room-left' })
+})
+
+it('each write takes effect, and the seat is taken once', async () => {
+  const { story, a, b } = await threeTabs('writing')
+  const values: unknown[] = []
+  story.watch(
+    (async () => {
+      for await (const { value } of b.page.room.store.watch()) values.push(value)
+    })(),
+  )
+  await story.run(a, block('seat/1'), { next: 'first' })
+  await story.reload(a)
+  await story.run(a, block('seat/1'), { next: 'second' })
+  await story.pass(500)
+  const draft = { title: 'Draft', tags: new Set(['new']) }
+  expect(values).toEqual([draft, 'first', 'Ann', undefined, draft, 'second', undefined])
+})
+
+it('the fenced write is stored, but not after the lock was stolen', async () => {
+  const { story, a, b } = await threeTabs('fenced')
+  await story.run(a, block('await edit()'), { edit: async () => 'in time' })
+  const edit = () => b.page.room.locks.acquire('doc/1', { steal: true }).then(() => 'too late')
+  await expect(story.run(a, block('await edit()'), { edit })).rejects.toMatchObject({ name: 'AbortError' })
+  await story.pass(500)
+  expect(await story.settle(b.page.room.store.get('doc/1'))).toMatchObject({ value: 'in time' })
+})
+
+it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async (ending) => {
+  const { story, a, b } = await threeTabs('ephemeral')
+  await story.run(a, block('here/ann'), {})
+  expect(await story.settle(b.page.room.store.entries())).toMatchObject([{ key: 'here/ann', ephemeral: true }])
+  await story[ending](a)
+  await story.pass(500)
+  expect(await story.settle(b.page.room.store.entries())).toEqual([])
+})
 
 it('the transfer loses no deposit that came after its reads', async () => {
   const { story, a, b } = await threeTabs('transfer')
