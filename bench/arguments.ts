@@ -35,6 +35,7 @@ const coreNames = [
   'keeper',
   'kept-documents',
   'meeting',
+  'reducer',
   'download',
   'cold-start',
   'crowd',

@@ -30,6 +30,7 @@ import { openPlace, type Place } from './place.js'
 import { writePlots } from './plot.js'
 import { benchPouring } from './pouring.js'
 import { benchRaft } from './raft.js'
+import { benchReducer } from './reducer.js'
 import { benchRejoin } from './rejoin.js'
 import { benchReplica } from './replica.js'
 import { isMet, printMachine, printPart } from './report.js'
@@ -79,6 +80,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
+    if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
