@@ -30,6 +30,8 @@ function unrestOfGroup(room: TestRoom, seats: readonly Seat[], hosts: readonly H
   }
   for (const { host, thread, network } of hosts) {
     if ([...network.links].some((link) => link.buffered('bulk') > 0)) return `${thread.name} is sending a large message`
+    // A resident that the room removed during a partition gets no more entries.
+    if (network.station.isResident && !leader?.progress.some(({ peerId }) => peerId === host.status.peerId)) continue
     if (hasQuorum && host.status.appliedIndex !== leader?.lastIndex) return `the log of ${thread.name} lags behind`
   }
   if (!leader || room.world.now - room.lastStartAt >= promotedWithin) return null
