@@ -53,3 +53,12 @@ export function messageOf(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error)
   return message.replace(/\.$/, '')
 }
+
+/** Resolves with the next event of that type, or when `signal` has aborted. */
+export function nextEvent(target: EventTarget, type: string, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve()
+    target.addEventListener(type, () => resolve(), { once: true, signal })
+    signal.addEventListener('abort', () => resolve(), { once: true })
+  })
+}

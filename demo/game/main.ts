@@ -1,15 +1,14 @@
 /** The page of Splash, a game in simultaneous turns. */
-import type { Value } from '../../src/index.js'
-import { byId, setText } from '../frame/dom.js'
+import { byId, messageOf, setText } from '../frame/dom.js'
 import { recall, remember } from '../frame/person.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
 import { Board } from './board.js'
+import { isOpen } from './match.js'
 import { PlayerList } from './players.js'
 import { playersOf } from './roster.js'
 import { isOver, type Match, turnCount } from './rules.js'
-import { matchKey, parseStored } from './stored.js'
-import { type Part, Table } from './table.js'
-import { wordsFor } from './words.js'
+import { openTable, type Table } from './table.js'
+import { type Part, wordsFor } from './words.js'
 
 /** The time that is left of a turn is shown anew this often, ms. */
 const tickEvery = 200
@@ -26,19 +25,28 @@ class GamePage {
   readonly #again = byId('again', HTMLButtonElement)
   readonly #restart = byId('restart', HTMLButtonElement)
   #isWatching = recall(watchKey) === true
+  /** Null while this page takes no part in the turns. */
+  #seat: { readonly stand: AbortController; readonly left: Promise<void> } | null = null
+  /** What went wrong in this turn, in a sentence; empty if nothing did. */
+  #notice = ''
 
   constructor(page: RoomPage) {
     this.#page = page
-    this.#table = new Table(page.room, () => this.render())
+    this.#table = openTable(
+      page.room,
+      () => this.render(),
+      (error) => this.#fail(error),
+    )
     this.#board = new Board(byId('board', HTMLElement), {
       pick: (field) => this.#pick(field),
       onShown: (before) => this.#tell(before),
     })
     this.#join.addEventListener('click', () => this.#setWatching(false))
     this.#watch.addEventListener('click', () => this.#setWatching(true))
-    this.#again.addEventListener('click', () => void this.#table.restart())
+    this.#again.addEventListener('click', () => this.#table.restart())
     this.#connectRestart()
     page.room.members.subscribe(() => this.render())
+    page.room.addEventListener('statuschange', () => this.render())
     if (this.#isWatching) this.#chooseRole()
     setInterval(() => this.#showTime(), tickEvery)
     this.render()
@@ -46,19 +54,20 @@ class GamePage {
 
   render(): void {
     const { room } = this.#page
-    this.#board.show(this.#table.match)
+    this.#board.show(this.#table.game.current.match)
     // Without a colour a player cannot move, and the others would wait for it.
-    if (!this.#isWatching && this.#color !== null) this.#table.join()
+    if (!this.#isWatching && this.#color !== null) this.#sit()
     const match = this.#board.shown
     const part = this.#part
-    const { parties } = this.#table.view
+    const { parties } = this.#table.turn.current
     const players = playersOf(match, parties, room.members.current, (peerId) => this.#page.directory.show(peerId))
     this.#list.render(players, isOver(match) || part === 'out')
-    this.#board.render(this.#color, this.#table.choice, part !== 'out' && this.#table.mayPick)
+    const mayPick = ['picking', 'ready', 'away'].includes(part) && !isOver(this.#table.game.current.match)
+    this.#board.render(this.#color, this.#choice, mayPick)
     const situation = { status: room.status, part, match, players }
     const [title, hint] = this.#board.isPlaying ? ['Splash!', ''] : wordsFor(situation)
     setText(byId('title', HTMLElement), title)
-    setText(byId('hint', HTMLElement), this.#table.notice || hint)
+    setText(byId('hint', HTMLElement), this.#notice || hint)
     setText(
       byId('turn-number', HTMLElement),
       isOver(match) ? `After ${turnCount} turns` : `Turn ${match.turn + 1} of ${turnCount}`,
@@ -75,24 +84,43 @@ class GamePage {
   #connectRestart(): void {
     const dialog = byId('new-game', HTMLDialogElement)
     this.#restart.addEventListener('click', () => {
-      if (this.#table.view.parties.length > 1) dialog.showModal()
-      else void this.#table.restart()
+      if (this.#table.turn.current.parties.length > 1) dialog.showModal()
+      else this.#table.restart()
     })
     byId('new-game-cancel', HTMLButtonElement).addEventListener('click', () => dialog.close())
     byId('new-game-confirm', HTMLButtonElement).addEventListener('click', () => {
       dialog.close()
-      void this.#table.restart()
+      this.#table.restart()
     })
   }
 
   /** The others do not wait for this page any more. */
   async leave(): Promise<void> {
-    await this.#table.watch()
+    this.#seat?.stand.abort()
+    await this.#seat?.left
+  }
+
+  #sit(): void {
+    if (this.#seat) return
+    const stand = new AbortController()
+    this.#seat = { stand, left: this.#table.sit(stand.signal) }
   }
 
   get #part(): Part {
-    const { part } = this.#table
-    return part === 'watching' && !this.#isWatching ? 'colorless' : part
+    const { own, turn, game } = this.#table
+    const { status, peerId } = this.#page.room
+    if (status !== 'ready') return 'out'
+    if (!this.#seat) return this.#isWatching ? 'watching' : 'colorless'
+    if (!own.party || !game.isLoaded) return 'entering'
+    const state = turn.current.parties.find((party) => party.peerId === peerId)?.state
+    if (state === 'absent') return 'away'
+    return state === 'arrived' && this.#choice !== null ? 'ready' : 'picking'
+  }
+
+  /** The field that this page has picked in the open turn. */
+  get #choice(): number | null {
+    const { own, game } = this.#table
+    return own.party && own.move && isOpen(own.move, game.current) ? own.move.field : null
   }
 
   get #color(): number | null {
@@ -102,7 +130,10 @@ class GamePage {
   #setWatching(isWatching: boolean): void {
     this.#isWatching = isWatching
     remember(watchKey, isWatching)
-    if (isWatching) void this.#table.watch()
+    if (isWatching) {
+      void this.leave()
+      this.#seat = null
+    }
     this.#chooseRole()
     this.render()
   }
@@ -114,11 +145,18 @@ class GamePage {
   }
 
   #pick(field: number): void {
+    this.#notice = ''
     if (this.#color !== null) this.#table.pick({ color: this.#color, name: this.#page.self.name, field })
+  }
+
+  #fail(error: unknown): void {
+    this.#notice = `That did not work: ${messageOf(error)}.`
+    this.render()
   }
 
   #tell(before: Match): void {
     const { seed, turn } = this.#board.shown
+    this.#notice = ''
     if (seed !== before.seed) this.#page.log.add('A new game has begun')
     else if (turn === before.turn + 1) this.#page.log.add(`Turn ${turn} was played`)
     this.render()
@@ -126,15 +164,15 @@ class GamePage {
 
   /** It is only worth a look while a player is waited for. */
   #showTime(): void {
-    const { endsAt, parties } = this.#table.view
+    const { endsAt, parties } = this.#table.turn.current
     const isWaiting = endsAt !== null && this.#part !== 'out' && parties.some(({ state }) => state === 'due')
     const seconds = Math.max(0, Math.ceil(((endsAt ?? 0) - performance.now()) / 1_000))
     setText(byId('time', HTMLElement), isWaiting ? `${seconds} s left` : '')
   }
 }
 
-function describe(name: string, value?: Value): string | null {
-  return name === matchKey ? `The game, in turn ${parseStored(value).match.turn + 1}` : null
+function describe(name: string): string | null {
+  return name === 'reducer/splash/state/head' ? 'The game as it stood on this side' : null
 }
 
 let game: GamePage | null = null

@@ -14,7 +14,7 @@ export interface Player extends Shown {
   readonly fields: number
 }
 
-type Parties = BarrierView['parties']
+type Parties = readonly Pick<BarrierView['parties'][number], 'peerId' | 'state'>[]
 type Present = Pick<Member, 'peerId' | 'connected'>
 
 /** The parties of the barrier, and the players that have stopped and left their paint, by colour. `show`: how a peer is shown. */

@@ -2,7 +2,12 @@
 import type { RoomStatus } from '../../src/index.js'
 import type { Player } from './roster.js'
 import { isOver, leadersOf, type Match, rocksOf, scoresOf, turnCount } from './rules.js'
-import type { Part } from './table.js'
+
+/**
+ * What this page is to the game. `out`: not in the room, or the room has no majority. `colorless`: it wants to play, and no colour is free yet.
+ * `entering`: it is in from the next turn. `away`: it has missed a turn, and the others do not wait for it until it picks a field.
+ */
+export type Part = 'out' | 'watching' | 'colorless' | 'entering' | 'picking' | 'ready' | 'away'
 
 export interface Situation {
   readonly status: RoomStatus

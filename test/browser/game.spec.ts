@@ -42,6 +42,9 @@ test('three tabs and a spectator: a turn is played with the last move, and goes 
   for (const page of all) await expect(page.getByTestId(/^player-/)).toHaveText([/picking/, /picking/, /picking/])
   await expect(spectator.getByTestId('role')).toHaveText('learner')
 
+  // A second pick replaces the first one.
+  await pick(a, middle)
+  await expect(a.getByTestId('title')).toHaveText('Waiting for 2 players')
   await pick(a, topLeft)
   await pick(b, middle)
   await expect(a.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(c)}`)
@@ -88,6 +91,7 @@ test('two browsers play a match to its end and begin another one, with no signal
   await expect(b.getByTestId('title')).toHaveText(`${await nameOf(a)} wins`)
   expect(await boardOf(a)).toBe(await boardOf(b))
   expect(await smallTargets(b)).toEqual([])
+  await expect(b.getByTestId('rules').getByText('Rocks take no paint.')).toBeVisible()
   expect(await b.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
   await b.getByTestId('again').click()
   await expectTurn([a, b], 1)
