@@ -1,12 +1,15 @@
 import { produce } from 'immer'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { JoinOptions } from '../../src/index.js'
-import { replicate } from '../../src/reducer/index.js'
+import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/reducer.md'
 const block = (quote: string) => blockOf(page, quote)
+
+type Race = Replicated<{ fields: Record<string, number> }, unknown>
+type Quiz = { quiz: Replicated<unknown, string>; tick(): void }
 
 let network: TestNetwork
 beforeEach(() => {
@@ -17,7 +20,7 @@ afterEach(() => network.close())
 const enter = (user: string, options?: JoinOptions) => network.page(user).join('room', { user, ...options })
 async function race(user: string, options?: JoinOptions) {
   const [room, draw] = [await enter(user, options), vi.fn()]
-  const game = await evaluate(block("'race', {"), { room, replicate, draw }, 'game')
+  const game = await evaluate<Race>(block("'race', {"), { room, replicate, draw }, 'game')
   return { room, game, draw }
 }
 
@@ -31,7 +34,7 @@ it('two players roll in turns, and see the same dice', async () => {
   const face = expect.toBeOneOf([1, 2, 3, 4, 5, 6])
   expect(ben.game.current).toEqual({ fields: { ada: face, ben: face }, last: 'ben' })
   expect(ada.draw).toHaveBeenLastCalledWith(ben.game.current)
-  expect(animate.mock.calls).toEqual([['ben', ben.game.current.fields.ben]])
+  expect(animate.mock.calls).toEqual([['ben', ben.game.current.fields['ben']]])
 })
 
 it('Immer makes the copies', async () => {
@@ -42,7 +45,7 @@ it('Immer makes the copies', async () => {
 it('the time is up after 30 s, once, also for a page that came later', async () => {
   const showSeconds = vi.fn()
   const open = async (user: string) =>
-    evaluate(block("'quiz'"), { room: await enter(user), replicate, showSeconds }, '{ quiz, tick }')
+    evaluate<Quiz>(block("'quiz'"), { room: await enter(user), replicate, showSeconds }, '{ quiz, tick }')
   const ada = await open('ada')
   await ada.quiz.dispatch('ask')
   await network.advance(20_000)
@@ -66,12 +69,12 @@ it('offers the state of a checkpoint that a merge has left out', async () => {
   await network.settle()
   network.partition(['dee', 'eve'])
   const [ada, , , dee, eve] = pages
-  const first = Promise.all([ada.game.dispatch('roll'), dee.game.dispatch('roll')])
+  const first = Promise.all([ada?.game.dispatch('roll'), dee?.game.dispatch('roll')])
   await network.advance(25_000)
   await first
   for (let turn = 0; turn < 70; turn++) {
     await network.advance(30)
-    await (turn % 2 === 0 ? eve : dee).game.dispatch('roll')
+    await (turn % 2 === 0 ? eve : dee)?.game.dispatch('roll')
   }
   network.heal()
   await network.settle()
