@@ -18,12 +18,19 @@ const originsMax = 1_024
 const reachTopic = 'paired'
 
 export class Flood implements Direct {
+  readonly remedy = 'pair this page with a device that has the room. A reload ends the pairings of a page'
   readonly #id = newId()
   readonly #wires = new Set<Wire>()
   readonly #receivers = new Set<{ readonly topic: string; readonly receive: (message: string) => void }>()
   /** The highest count of each page, the longest silent page first. Wires keep the order, so a lower count is a copy. */
   readonly #counts = new Map<string, number>()
+  readonly #onChange: (wires: number) => void
   #count = 0
+
+  /** `onChange` gets the number of wires after each change. */
+  constructor(onChange: (wires: number) => void = () => {}) {
+    this.#onChange = onChange
+  }
 
   isAlone(): boolean {
     return this.#wires.size === 0
@@ -33,10 +40,11 @@ export class Flood implements Direct {
     this.#wires.add(wire)
     this.publish(reachTopic, '')
     this.#deliver(reachTopic, '')
+    this.#onChange(this.#wires.size)
   }
 
   remove(wire: Wire): void {
-    this.#wires.delete(wire)
+    if (this.#wires.delete(wire)) this.#onChange(this.#wires.size)
   }
 
   subscribe(topic: string, receive: (message: string) => void, signal: AbortSignal): void {

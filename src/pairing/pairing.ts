@@ -10,6 +10,8 @@ import { Flood } from './flood.js'
 export interface PairingOptions {
   /** STUN and TURN servers, for devices in different networks. Give `join` the same. Default: none. */
   iceServers?: RTCIceServer[]
+  /** Gets the number of devices that are paired with this page, whenever a pairing begins or ends. */
+  onChange?: (devices: number) => void
 }
 
 /** An invitation for one device. It lasts ten minutes. */
@@ -40,10 +42,13 @@ const endedMax = 256
 
 /** Makes a page's pairing. It opens nothing before `invite` or `answer`. Throws `TypeError` for wrong options. */
 export function createPairing(options?: PairingOptions): Pairing {
-  const { iceServers = [] } = checkMembers(options, 'options')
+  const { iceServers = [], onChange = () => {} } = checkMembers(options, 'options')
   if (!Array.isArray(iceServers))
     throw new TypeError(`options.iceServers: expected an array, got ${typeOf(iceServers)}`)
-  const flood = new Flood()
+  if (typeof onChange !== 'function')
+    throw new TypeError(`options.onChange: expected a function, got ${typeOf(onChange)}`)
+  // In a microtask, so that a listener that throws leaves the connection whole.
+  const flood = new Flood((devices) => queueMicrotask(() => onChange(devices)))
   /** By the invitation's id, the oldest first. An own invitation has no `answer`. */
   const known = new Map<string, { readonly connection: Connection; readonly answer?: Promise<string> }>()
   let isClosed = false

@@ -131,17 +131,38 @@ test('a reloaded page says why it waits, and catches up after a new pairing', as
   await bob.page.waitForFunction(() => 'kit' in window)
   await load(bob)
   await bob.evaluate(() => {
-    const onWaiting = ({ reason }: { reason: string }) => {
-      document.title = reason
+    const onWaiting = ({ reason, message }: { reason: string; message?: string }) => {
+      document.title = `${reason}: ${message}`
     }
     return window.kit.join('hall', { signaling: window.pairing, until: 'local', create: false, onWaiting })
   })
-  await expect(bob.page).toHaveTitle(/^no-(quorum|member)$/)
+  await expect(bob.page).toHaveTitle(/^no-(quorum|member): pair this page .* A reload ends/)
   const written = ann.set('meanwhile', 'written')
   await pair(ann, bob)
   expect(await written).toMatchObject({ ok: true })
   expect(await bob.get('meanwhile')).toBe('written')
   await takeTurns([bob, ann])
+})
+
+test('the console names pairing, and no server, to a page that waits without onWaiting', async ({ chromium }) => {
+  const bob = await chromium()
+  const warned = bob.page.waitForEvent('console', (message) => message.text().includes('is not ready'))
+  await bob.evaluate(() => void window.plainJoin('hall', { signaling: window.pairing, create: false }))
+  const text = (await warned).text()
+  expect(text).toContain('(no-member): pair this page')
+  expect(text).not.toContain('server')
+})
+
+test('onChange counts the paired devices on both sides', async ({ chromium }) => {
+  const [ann, bob, cat] = [await chromium(), await chromium(), await chromium()]
+  const counts = (tab: KitTab) => expect.poll(() => tab.evaluate(() => window.deviceCounts))
+  await pair(ann, bob)
+  await pair(cat, ann)
+  await counts(ann).toEqual([1, 2])
+  await counts(bob).toEqual([1])
+  await bob.evaluate(() => window.pairing.close())
+  await counts(ann).toEqual([1, 2, 1])
+  await counts(bob).toEqual([1, 0])
 })
 
 test('a second tab, which has paired with no device, takes part', async ({ chromium }) => {

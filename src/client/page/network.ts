@@ -75,10 +75,7 @@ export class PageNetwork {
   #wanted: readonly string[] = []
   readonly #unlisten: () => void
   #members: readonly MemberRecord[] = []
-  /** Resolves with the id of the room that the first server has named, or null. */
-  #entered: { readonly promise: Promise<string | null>; resolve(roomId: string | null): void }
   #topologyTimer: ReturnType<typeof setTimeout> | null = null
-  #isEntered = false
   #isSignalingUp = false
 
   constructor(
@@ -97,11 +94,6 @@ export class PageNetwork {
     this.#port = port
     this.#connection = connection
     this.#events = events
-    let resolve: (roomId: string | null) => void = () => {}
-    const promise = new Promise<string | null>((settle) => {
-      resolve = settle
-    })
-    this.#entered = { promise, resolve }
     this.#serverRelay = new PageServerRelay(port, () => this.#signaling)
     this.#mesh = this.#createMesh()
     this.#unreached = this.#createUnreached()
@@ -123,7 +115,7 @@ export class PageNetwork {
     if (!signaling) return null
     return {
       lookUp: async () => {
-        const roomId = await this.#entered.promise
+        const roomId = await signaling.lookUp()
         signaling.expect(roomId)
         return { ok: true, value: roomId }
       },
@@ -138,7 +130,7 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Pick<Surroundings, 'shown' | 'dialing' | 'obstacle' | 'keepers' | 'objection' | 'isClaiming'> {
+  get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> {
     const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     // A peer behind a silent connection counts as absent, until new attempts show that it is there.
@@ -146,8 +138,8 @@ export class PageNetwork {
     const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
-    const { objection, isClaiming } = this.#signaling ?? {}
-    return { shown, dialing, obstacle, keepers, objection, isClaiming }
+    const { objection, isClaiming, remedy } = this.#signaling ?? {}
+    return { shown, dialing, obstacle, keepers, objection, isClaiming, remedy }
   }
 
   /**
@@ -290,8 +282,6 @@ export class PageNetwork {
   #onSignaling(event: SignalingEvent): void {
     switch (event.type) {
       case 'up':
-        if (!this.#isEntered) this.#entered.resolve(event.roomId)
-        this.#isEntered = true
         this.#isSignalingUp = true
         this.#visible.clear()
         for (const { peerId, browserId } of event.peers) this.#showPeer(peerId, browserId)

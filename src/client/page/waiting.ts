@@ -23,7 +23,7 @@ export interface Waiting {
   readonly missing: readonly string[]
   /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
   readonly cause?: ConnectionReason
-  /** Also set with `no-member`, if the server's keeper has the room and cannot open it. */
+  /** Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the page uses pairing. */
   readonly message?: string
 }
 
@@ -42,6 +42,8 @@ export interface Surroundings {
   readonly objection?: string | undefined
   /** True while the page founds the room over a transport. */
   readonly isClaiming?: boolean | undefined
+  /** What helps against absent members, if the page uses pairing. */
+  readonly remedy?: string | undefined
 }
 
 export interface WaitWatchOptions {
@@ -175,7 +177,23 @@ export class WaitWatch {
     }
   }
 
-  #why({ hasIdentity, others, shown, dialing, obstacle, keepers = [], objection, isClaiming }: Surroundings): Waiting {
+  #why(surroundings: Surroundings): Waiting {
+    const why = this.#cause(surroundings)
+    const { remedy } = surroundings
+    if (!remedy || (why.reason !== 'no-member' && why.reason !== 'no-quorum')) return why
+    return { ...why, message: why.message ? `${why.message}. Or ${remedy}` : remedy }
+  }
+
+  #cause({
+    hasIdentity,
+    others,
+    shown,
+    dialing,
+    obstacle,
+    keepers = [],
+    objection,
+    isClaiming,
+  }: Surroundings): Waiting {
     if (objection) return { reason: 'no-member', missing: [], message: objection }
     const { status, clock } = this.#options.connection
     if (!hasIdentity || isClaiming || (status?.phase === 'joining' && status.raftLeader))

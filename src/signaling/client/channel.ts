@@ -41,7 +41,7 @@ export interface ChannelIdentity {
 
 /** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
 export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain'> &
-  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain'>>
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain'>> & { readonly remedy?: string | undefined }
 
 export interface ChannelSettings {
   readonly identity: ChannelIdentity

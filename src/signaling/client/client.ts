@@ -117,6 +117,8 @@ export class SignalingClient {
   /** The id of the room that this peer waits for, without having the room itself. */
   #expected: string | null = null
   #cancelAskAgain = () => {}
+  /** The calls of `lookUp` that wait. */
+  readonly #lookUps: ((roomId: string | null) => void)[] = []
 
   constructor(options: SignalingClientOptions) {
     if (options.urls.length === 0 && !options.transports)
@@ -127,6 +129,7 @@ export class SignalingClient {
       up: (channel) => this.#onUp(channel),
       down: (lostPeers) => this.#onDown(lostPeers),
       registration: () => {
+        this.#answerLookUps()
         this.#pursueRegistration()
         this.#lookForExpected()
       },
@@ -196,9 +199,15 @@ export class SignalingClient {
   get objection(): string | undefined {
     const referees = this.#referees
     // Else a transport shows no member, and the page would wait for a server without a word.
-    const absent = this.#isUp && this.#registration?.existing === false && !referees.some(({ up }) => up)
+    const lacksRoom = this.#lookUps.length > 0 || this.#registration?.existing === false
+    const absent = this.#isUp && lacksRoom && !referees.some(({ up }) => up)
     if (absent) return this.#failure('signaling', 'expected a signaling server to confirm the founding').message
     return referees.find(({ objection }) => objection)?.objection
+  }
+
+  /** What helps a page that finds too few members, if one of its transports knows. */
+  get remedy(): string | undefined {
+    return this.#channels.at(-1)?.remedy
   }
 
   /** The routes to each peer that a server relays to. */
@@ -221,6 +230,17 @@ export class SignalingClient {
   /** Whether any server is reached. */
   get up(): boolean {
     return this.#isUp
+  }
+
+  /**
+   * Resolves with the id of the room, or with null if there is none (N1). Beside a server, a
+   * transport can name a room, but only the server can say that there is none. There is no time-out.
+   */
+  lookUp(): Promise<string | null> {
+    return new Promise((resolve) => {
+      this.#lookUps.push(resolve)
+      this.#answerLookUps()
+    })
   }
 
   /**
@@ -313,8 +333,16 @@ export class SignalingClient {
         roomId: this.#referees.includes(channel) ? decide(this.#heldIds()) : channel.heldId,
       })
     }
+    this.#answerLookUps()
     this.#pursueRegistration()
     this.#lookForExpected()
+  }
+
+  #answerLookUps(): void {
+    const roomId = this.#referees.some(({ up }) => up)
+      ? decide(this.#heldIds())
+      : this.#channels.find(({ up, heldId }) => up && heldId !== null)?.heldId
+    if (roomId !== undefined) for (const resolve of this.#lookUps.splice(0)) resolve(roomId)
   }
 
   #onDown(lostPeers: readonly string[] | null): void {

@@ -219,6 +219,21 @@ describe('[N7] transports', () => {
     expect(cat.events[0]).toMatchObject({ type: 'up', roomId: 'old' })
   })
 
+  it('name the room of a member that comes late, and never say for an absent server that there is none', async () => {
+    const bus = busOf('late')
+    const urls = ['ws://127.0.0.1:1/']
+    const ann = enter('ann', bus, { urls })
+    const found = vi.fn()
+    void ann.client.lookUp().then(found)
+    await pass(10_000)
+    expect([found.mock.calls, ann.client.objection]).toEqual([[], expect.stringContaining('ws://127.0.0.1:1/')])
+    enter('bob', bus, { urls })
+      .client.register('old', true)
+      .catch(() => {})
+    await pass(2_000)
+    expect([found.mock.calls, ann.client.objection]).toEqual([[['old']], undefined])
+  })
+
   it('are told from URLs, and half of one is refused', () => {
     const bus = new Bus()
     expect(parseSignaling([bus, 'http://a/', bus])).toEqual({ urls: ['ws://a/'], transports: [bus] })

@@ -5,6 +5,7 @@
  */
 import { TokenBucket } from '../bucket.js'
 import type { ChannelSettings, SignalingChannel } from '../client/channel.js'
+import { directOf } from './direct.js'
 import { type Body, type Message, readMessage, type Seal, topicOf, writeMessage } from './messages.js'
 import { Stream } from './stream.js'
 import { Subscription } from './subscription.js'
@@ -39,6 +40,7 @@ export class TransportChannel implements SignalingChannel {
   readonly lastRefusal = null
   readonly objection = undefined
   readonly iceServers = []
+  readonly remedy: string | undefined
   readonly #settings: ChannelSettings
   readonly #seal: Seal | null
   readonly #subscriptions: readonly Subscription[]
@@ -60,6 +62,7 @@ export class TransportChannel implements SignalingChannel {
     const { platform, identity } = settings
     this.#settings = settings
     this.#seal = seal
+    this.remedy = transports.map(directOf).find(Boolean)?.remedy
     this.#life = [platform.random(), platform.random()].map((part) => part.toString(36).slice(2)).join('') || '0'
     this.#answers = new TokenBucket({ ...answers, now: platform.now() })
     const topic = topicOf(identity.room)

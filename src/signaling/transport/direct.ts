@@ -6,6 +6,8 @@ export const direct: unique symbol = Symbol.for('comity.direct')
 
 /** A transport without a service, which knows the devices that it reaches. */
 export interface Direct {
+  /** What helps a page that finds too few members, for `onWaiting` and the console. */
+  readonly remedy: string
   /** True while no other device gets its messages. */
   isAlone(): boolean
   /** Calls `listener` whenever more devices get its messages, until `signal` aborts. */

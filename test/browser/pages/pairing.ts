@@ -1,4 +1,5 @@
 /** `comity/pairing` for a tab of `room.html`. */
+import { join } from '../../../src/index.js'
 import { createPairing, type Invitation, type Pairing } from '../../../src/pairing/index.js'
 
 declare global {
@@ -6,8 +7,14 @@ declare global {
     pairing: Pairing
     /** By their codes. */
     invitations: Record<string, Invitation>
+    /** Unlike that of `kit`, it adds no `onWaiting`. */
+    plainJoin: typeof join
+    /** What `onChange` has got. */
+    deviceCounts: number[]
   }
 }
 
-window.pairing = createPairing()
+window.plainJoin = join
+window.deviceCounts = []
+window.pairing = createPairing({ onChange: (devices) => window.deviceCounts.push(devices) })
 window.invitations = {}
