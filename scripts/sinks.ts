@@ -45,7 +45,7 @@ const calls: readonly { pattern: RegExp; kind: Kind; from?: number; to?: number 
 const harmlessStyles = new Set(['borderRadius', 'color', 'height', 'left', 'opacity', 'top', 'translate', 'width'])
 
 /** No text that follows can change the origin or the scheme. An image runs no script. */
-const fixedStart = /^([?#]|\/\w|https?:\/\/[^/]+\/|data:image\/)/
+const fixedStart = /^([?#]|\/\w|\.\/|https?:\/\/[^/]+\/|data:image\/)/
 
 /** A block of the docs may be the body of a function. */
 const returnAtTop = /'return' statement/

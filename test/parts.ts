@@ -36,6 +36,7 @@ export const moreFiles: readonly string[] = [
   'examples/hierarchy/hierarchy.test.ts',
   'src/command/demo/demo.test.ts',
   'test/browser/board.spec.ts',
+  'test/browser/demo-pairing.spec.ts',
   'test/browser/demo-private.spec.ts',
   'test/browser/demo.spec.ts',
   'test/browser/examples.spec.ts',

@@ -79,6 +79,7 @@ describe('text stays text', () => {
     'link.href = location.href',
     'location.replace(`?room=${value}`)',
     'location.assign(`/game#${value}`)',
+    'location.assign(`./${value}`)',
     'box.style.height = `${value}px`',
     "box.style.setProperty('--turn', `${90 * value}deg`)",
     'box.setAttribute(name, String(Number(value)))',

@@ -4,7 +4,7 @@ const defaults: readonly string[] = [
   'Press “Edit” and change this text. Every page that is open on this document shows it as you type. No server has the text: the pages keep it among themselves.',
   'Each paragraph has a lock, so one page edits it at a time. While another page edits it, “Wait to edit” puts you in line. You get the paragraph as soon as that page presses “Done” or closes.',
   'The pages elect one of them as their leader, and the leader puts all requests in order (with Raft). Close the leader’s tab: the others elect a new one within a second, and the order stays as it was.',
-  'A page may fall asleep while it holds a lock. So the grants of a lock are numbered, as in “3rd lock” below a paragraph that is being edited. Every write carries the number of its grant, the fencing token, and the room refuses a write with an old one.',
+  'A page may fall asleep while it holds a lock. So each time a paragraph is locked, the lock gets a larger number, the fencing token. Every write carries that number, and the room refuses a write with an old one.',
   'A change counts when a majority of the voters has it on disk. While no majority can be reached, this page says which members are missing. You can edit without them: your changes are merged when you meet again.',
   'The text is stored in the browsers of its readers. Close all the tabs and open one again: the text is still there.',
 ]

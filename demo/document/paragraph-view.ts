@@ -121,7 +121,7 @@ export class CardView {
     this.element.classList.toggle('loading', card.loading)
     this.element.ariaBusy = String(card.loading)
     setText(this.#text, card.text)
-    setText(this.#grant, card.grant ? `${ordinal(card.grant.number)} lock` : '')
+    setText(this.#grant, card.grant ? `locked for the ${ordinal(card.grant.number)} time` : '')
     if (card.grant) this.#grant.title = `Fencing token ${card.grant.token}: every write under this lock carries it`
     setText(this.#state, stateText(card))
     setText(this.#foot, footText(card))

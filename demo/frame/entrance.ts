@@ -1,14 +1,19 @@
 /** The way into a room, on every page: shows which room the link names and whether it is private, or why the link opens none. */
 import { byId, messageOf, setText } from './dom.js'
+import { hasServer, hideOtherHosting } from './hosting.js'
+import { splitFragment } from './pairing/link.js'
 import { type BrokenLink, newFragment, type RoomLink, readLink } from './room-link.js'
 import { connectShare } from './share.js'
 
 const access = {
   private: {
     word: 'Private',
-    meaning: 'Only people with the whole link can enter. The server learns neither name nor content.',
+    meaning: `Only people with the whole link can enter.${hasServer ? ' The server learns neither name nor content.' : ''}`,
   },
-  open: { word: 'Open', meaning: 'Anyone who knows the name of this room can enter. “New room” makes a private one.' },
+  open: {
+    word: 'Public',
+    meaning: `${hasServer ? 'Anyone who knows the name of this room' : 'Any paired device'} can enter. “New room” makes a private one.`,
+  },
 }
 
 const faults: Readonly<Record<BrokenLink['fault'], readonly [title: string, text: string]>> = {
@@ -18,8 +23,8 @@ const faults: Readonly<Record<BrokenLink['fault'], readonly [title: string, text
 
 /** The room of this page's link. Null if there is none: the page then says why, in place of its content. */
 export async function enterByLink(): Promise<RoomLink | null> {
-  // Another room is another page: nothing of this one is left behind in it.
-  addEventListener('hashchange', () => location.reload())
+  hideOtherHosting()
+  reloadForOtherRooms()
   for (const id of ['new-room', 'no-entry-new']) byId(id, HTMLButtonElement).addEventListener('click', openNewRoom)
   connectShare()
   const link = await readLink(location.hash).catch(showFailure)
@@ -27,6 +32,17 @@ export async function enterByLink(): Promise<RoomLink | null> {
   if ('fault' in link) return showFault(link)
   showRoom(link)
   return link
+}
+
+/** Another room is another page: nothing of this one is left behind in it. An invitation to this room needs no reload. */
+function reloadForOtherRooms(): void {
+  const { hash } = location
+  addEventListener('hashchange', (event) => {
+    if (splitFragment(location.hash).room === hash) return
+    // The next page takes the invitation, if there is one.
+    event.stopImmediatePropagation()
+    location.reload()
+  })
 }
 
 function openNewRoom(): void {

@@ -105,7 +105,7 @@ export class SignalingSwitch {
     this.#state.dataset['running'] = String(running)
     this.#stop.disabled = running !== true
     this.#start.disabled = running !== false
-    this.#status.hint(running ? '' : 'The signaling server is away, so only tabs of this browser can be found.')
+    this.#status.hint(running ? '' : 'The signaling server is away, but “Pair a device” works without it.')
     if (before !== undefined) this.#log.add(`The signaling server is ${word}`)
   }
 }

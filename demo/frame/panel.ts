@@ -133,7 +133,7 @@ class MemberRow {
   readonly #avatar = el('span', { class: 'avatar' })
   readonly #name = el('span', { class: 'member-name' })
   readonly #you = el('span', { class: 'you', text: 'you', hidden: true })
-  readonly #crown = el('span', { class: 'crown', text: 'leader', hidden: true })
+  readonly #crown = el('span', { class: 'crown', text: 'Raft leader', hidden: true })
   readonly #role = el('span', { class: 'member-role' })
   readonly #link = el('span', { class: 'member-link' })
   readonly #rtt = el('span', { class: 'member-rtt' })

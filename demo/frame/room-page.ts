@@ -5,7 +5,10 @@ import { byId } from './dom.js'
 import { enterByLink } from './entrance.js'
 import { EventLog } from './event-log.js'
 import { connectFaults, connectLinksSwitch, SignalingSwitch } from './faults.js'
+import { hasServer } from './hosting.js'
 import { MemberNews } from './member-news.js'
+import { takeInvitation } from './pairing/address.js'
+import { Devices } from './pairing/devices.js'
 import { Panel } from './panel.js'
 import { chip, claimPerson, Directory, type Person } from './person.js'
 import { connectRecovery } from './recovery.js'
@@ -45,6 +48,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   const { rooms, show, render, describe, pause, needsMajority = true, partition = 'pause' } = content
   rememberWorkers()
   connectSkipLink()
+  const invitation = takeInvitation()
   byId('another', HTMLAnchorElement).href = location.href
   const link = await enterByLink()
   if (link === null) return
@@ -52,7 +56,9 @@ export async function openRoomPage(content: Content): Promise<void> {
   const status = new StatusLine(pause, needsMajority, partition === 'continue')
   const directory = new Directory()
   const log = new EventLog(directory)
-  new SignalingSwitch(log, status)
+  if (hasServer) new SignalingSwitch(log, status)
+  else status.hint('Pair a device that has it.')
+  const devices = new Devices(log, status)
   const links = connectLinksSwitch()
   const self = await claimPerson()
   const showSelf = (peerId: string) => {
@@ -63,12 +69,14 @@ export async function openRoomPage(content: Content): Promise<void> {
 
   let room: Room<Person>
   try {
-    const signaling = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
+    const server = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
     const { name, ...secret } = await roomBehind(link, rooms)
     // 'local': the page shows the room from the first moment, also while the room has no majority.
     room = await join<Person>(name, {
       ...secret,
-      signaling,
+      signaling: hasServer ? [server, devices.transport] : devices.transport,
+      // The inviter has the room.
+      create: invitation === null,
       links,
       state: self,
       until: 'local',
@@ -95,6 +103,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   if (needsMajority) tellOfResets(room, log, () => status.missing)
   if (describe) listUnmerged(room, log, describe)
   if (needsMajority && partition === 'pause') connectRecovery({ room, directory, log })
+  devices.connect(room, invitation)
   connectFaults({ room, log, finish })
 }
 
@@ -121,7 +130,8 @@ function tellOfRoom(room: Room<Person>, directory: Directory, log: EventLog): vo
       log.add('No leader at the moment')
       return
     }
-    const say = () => `${directory.isSelf(leader) ? 'You lead' : `${directory.name(leader)} leads`} in term ${term}`
+    const say = () =>
+      `${directory.isSelf(leader) ? 'This page' : directory.name(leader)} is Raft’s leader in term ${term}`
     log.add(say, leader)
   })
   let { status: before } = room

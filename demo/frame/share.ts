@@ -1,9 +1,7 @@
 /** "Copy link": the address of this room for another tab or browser, and a QR code of it for a phone. */
-import { encodeQR } from 'qr'
 import { byId, setText } from './dom.js'
-
-/** The light margin that scanners need, in modules of the code (ISO/IEC 18004). */
-const quietZone = 4
+import { hasServer } from './hosting.js'
+import { showQrCode } from './qr-code.js'
 
 export function connectShare(): void {
   byId('copy-link', HTMLButtonElement).addEventListener('click', () => shareLink(location.href))
@@ -15,12 +13,12 @@ export function shareLink(link: string): void {
   const address = byId('share-address', HTMLInputElement)
   const code = byId('share-code', HTMLImageElement)
   // A phone can open the page by http, but its browser then has neither Web Locks nor WebCrypto, and `join` fails.
-  const isForPhones = new URL(link).protocol === 'https:'
+  const isForPhones = hasServer && new URL(link).protocol === 'https:'
   address.value = link
-  if (isForPhones) code.src = `data:image/svg+xml,${encodeURIComponent(codeOf(link))}`
+  if (isForPhones) showQrCode(code, link)
   code.hidden = !isForPhones
   byId('share-scan', HTMLElement).hidden = !isForPhones
-  byId('share-needs-https', HTMLElement).hidden = isForPhones
+  byId('share-needs-https', HTMLElement).hidden = isForPhones || !hasServer
   byId('share', HTMLDialogElement).showModal()
   address.select()
   void copy(link)
@@ -35,8 +33,4 @@ async function copy(text: string): Promise<void> {
   } catch {
     setText(title, 'Copy this link')
   }
-}
-
-function codeOf(text: string): string {
-  return encodeQR(text, 'svg', { border: quietZone })
 }

@@ -64,6 +64,11 @@ export class StatusLine {
     return status === 'no-quorum' || (status === 'joining' && this.#reason !== null && this.#reason !== 'loading')
   }
 
+  /** Whether this browser lacks the room, and finds no peer that has it. */
+  get findsNoMember(): boolean {
+    return this.lacksPeers && this.#reason === 'no-member'
+  }
+
   /** The names of the members that the room waits for, or has last waited for, with commas between them. */
   get missing(): string {
     return this.#missing.map((peerId) => this.#directory?.name(peerId) ?? peerId).join(', ')
@@ -125,10 +130,9 @@ export class StatusLine {
     this.#ledAt = performance.now()
     const { length } = members.current
     const away = members.current.filter(({ connected }) => !connected).length
-    const who = this.#directory?.isSelf(leader) ? 'You lead' : `${this.#directory?.name(leader)} leads`
-    const count = length === 1 ? 'no other member yet: open a second tab' : `${length} members`
-    const links = length === 1 ? '' : away === 0 ? ', all connected' : `, ${away} not connected to this page`
-    return { tone: 'calm', text: `${who} · ${count}${links}` }
+    if (length === 1) return { tone: 'calm', text: 'No other member yet: open a second tab, or pair a device.' }
+    const links = away === 0 ? 'all connected' : `${away} not connected to this page`
+    return { tone: 'calm', text: `${length} members, ${links}` }
   }
 
   #lacking(): Line {

@@ -22,11 +22,15 @@ const failOnServerError: WorkboxPlugin = {
   },
 }
 
+/** Hosts serve one page as `game.html` and `game`, or as `index.html` and its folder. */
+const pageOf = ({ pathname }: URL): string => pathname.replace(/(index)?\.html$/, '')
+
 precache(manifest.files)
 // The first route that matches answers, so the pages come before the stored files.
 for (const page of manifest.pages) {
   const plugins = [failOnServerError, new PrecacheFallbackPlugin({ fallbackURL: page }) as WorkboxPlugin]
-  registerRoute(({ url }) => url.pathname === page, new NetworkOnly({ networkTimeoutSeconds, plugins }))
+  const own = pageOf(new URL(page, location.href))
+  registerRoute(({ url }) => pageOf(url) === own, new NetworkOnly({ networkTimeoutSeconds, plugins }))
 }
 addRoute()
 

@@ -2,7 +2,7 @@
 import type { Page } from '@playwright/test'
 import { roomBehind } from '../../demo/frame/room-link.js'
 import { roomAddress } from '../../src/index.js'
-import { test as base, enter, expect, smallTargets } from './demo.js'
+import { test as base, enter, expect, play, smallTargets } from './demo.js'
 import { findIn, startWiretap, type Wiretap } from './wiretap.js'
 
 const test = base.extend<{ tap: Wiretap; newBrowser: () => Promise<Page> }>({
@@ -44,14 +44,6 @@ function wallIn(): void {
     constructor() {
       super({ iceTransportPolicy: 'relay' })
     }
-  }
-}
-
-async function play(pages: readonly Page[], turns: readonly number[]): Promise<void> {
-  for (const page of pages) await expect(page.getByTestId(/^player-/)).toHaveCount(pages.length)
-  for (const turn of turns) {
-    for (const [i, page] of pages.entries()) await page.getByTestId(`field-${24 * i}`).click()
-    for (const page of pages) await expect(page.getByTestId('turn')).toHaveText(`Turn ${turn + 1} of 12`)
   }
 }
 
@@ -99,11 +91,11 @@ test('[K6][K8] the server learns no name, SDP or value of a relayed game, and a 
   // This tab shares Ann's disk, too.
   const namesake = await enter(await ann.context().newPage(), `${tap.url}game#${link.name}`)
   // The document goes on alone some time after it has given up.
-  await expect(stranger.locator('#status-text')).toContainText(/No connection|No majority|You lead/, {
+  await expect(stranger.locator('#status-text')).toContainText(/No connection|No majority|No other member/, {
     timeout: 60_000,
   })
   await play([ann, bob], [3])
-  await expect(namesake.getByTestId('access')).toHaveText('Open')
+  await expect(namesake.getByTestId('access')).toHaveText('Public')
   await expect(namesake.getByTestId('turn')).toHaveText('Turn 1 of 12')
   await expect(namesake.getByTestId(/^member-/)).toHaveCount(1)
   await expect(stranger.getByTestId(/^member-/).filter({ hasNotText: 'this page' })).toHaveCount(0)
@@ -132,7 +124,7 @@ test('[K12] a private link is kept between the pages and never stored; a cut one
 }) => {
   await page.setViewportSize({ width: 390, height: 844 })
   await enter(page, `${tap.url}board#kept`)
-  await expect(page.getByTestId('access')).toHaveText('Open')
+  await expect(page.getByTestId('access')).toHaveText('Public')
   const { name, secret, fragment } = await newRoom(page)
   await page.getByTestId('add').fill('Milk')
   await page.getByTestId('add').press('Enter')
@@ -179,5 +171,5 @@ test('[K12] a private link is kept between the pages and never stored; a cut one
   await page.goto(`${tap.url}game#room=7`)
   await page.getByRole('link', { name: 'Open it' }).click()
   await expect(page.locator('#room-name')).toHaveText('room=7')
-  await expect(page.getByTestId('access')).toHaveText('Open')
+  await expect(page.getByTestId('access')).toHaveText('Public')
 })

@@ -42,7 +42,7 @@ for (const place of ['three tabs of one browser', 'three browsers'] as const) {
       await a.getByTestId('edit-1').click()
       await a.getByTestId('input-1').fill('Written by the first.')
       for (const page of [b, c]) await expect(page.getByTestId('text-1')).toHaveText('Written by the first.')
-      await expect(b.getByTestId('grant-1')).toHaveText('1st lock')
+      await expect(b.getByTestId('grant-1')).toHaveText('locked for the 1st time')
       await b.getByTestId('edit-1').click()
       await expect(c.getByTestId('queue-1')).not.toBeEmpty()
 
@@ -51,7 +51,7 @@ for (const place of ['three tabs of one browser', 'three browsers'] as const) {
       await a.getByTestId('done-1').click()
       await b.getByTestId('input-1').fill('Then by the second, without a server.')
       await expect(c.getByTestId('text-1')).toHaveText('Then by the second, without a server.')
-      await expect(c.getByTestId('grant-1')).toHaveText('2nd lock')
+      await expect(c.getByTestId('grant-1')).toHaveText('locked for the 2nd time')
 
       await c.getByTestId('edit-1').click()
       await expect(a.getByTestId('queue-1')).not.toBeEmpty()

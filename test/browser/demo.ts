@@ -87,12 +87,25 @@ export async function enter(page: Page, demo: string): Promise<Page> {
   return page
 }
 
+/** Each page picks a field in each of these turns of the game. */
+export async function play(pages: readonly Page[], turns: readonly number[]): Promise<void> {
+  // The network lab calls this too, without the time-out of playwright.config.ts.
+  const soon = expect.configure({ timeout: 30_000 })
+  for (const page of pages) await soon(page.getByTestId(/^player-/)).toHaveCount(pages.length)
+  for (const turn of turns) {
+    for (const [i, page] of pages.entries()) await page.getByTestId(`field-${24 * i}`).click()
+    for (const page of pages) await soon(page.getByTestId('turn')).toHaveText(`Turn ${turn + 1} of 12`)
+  }
+}
+
 /** What a finger has to hit and is less than 44 px high or wide. */
 export function smallTargets(page: Page): Promise<string[]> {
-  return page.locator('main :is(button, summary, input, textarea), .intro :is(a, button)').evaluateAll((elements) =>
-    elements
-      .filter((element) => element.checkVisibility())
-      .filter((element) => Math.min(element.clientWidth, element.clientHeight) + 2 < 44)
-      .map((element) => element.outerHTML),
-  )
+  return page
+    .locator(':is(main, #pairing) :is(button, summary, input, textarea), .intro :is(a, button)')
+    .evaluateAll((elements) =>
+      elements
+        .filter((element) => element.checkVisibility())
+        .filter((element) => Math.min(element.clientWidth, element.clientHeight) + 2 < 44)
+        .map((element) => element.outerHTML),
+    )
 }

@@ -32,7 +32,7 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   expect([...failed]).toEqual(['/signaling'])
   for (const unvisited of ['game', 'document']) {
     await page.goto(`${url}?from=mail`)
-    await page.locator(`a[href="/${unvisited}"]`).click()
+    await page.locator(`a[href="./${unvisited}"]`).click()
     await expect(page.locator('#me .chip-name')).not.toBeEmpty()
   }
   await page.getByTestId('edit-1').click()
