@@ -77,6 +77,7 @@ function launch({ sandbox, keyHash }: Surroundings, { name }: Namespace): Promis
     args: [
       ...chromiumArgs,
       '--no-proxy-server',
+      '--use-fake-device-for-media-stream',
       `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${serverAddress}, EXCLUDE *.local`,
       `--ignore-certificate-errors-spki-list=${keyHash}`,
     ],

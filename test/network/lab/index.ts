@@ -1,5 +1,6 @@
 /** A small internet in network namespaces: one server, and homes behind NAT. */
 import process from 'node:process'
+import { createHalls, type Hall } from './hall.js'
 import { createHome, type Home, type HomePage } from './home.js'
 import type { RouterOptions } from './router.js'
 import { Sandbox } from './sandbox.js'
@@ -12,6 +13,7 @@ export type { Home, HomePage }
 export interface Lab {
   readonly server: Server
   home(name: string, options?: RouterOptions): Promise<Home>
+  readonly hall: Hall
   /** Prints the claim and whether it holds. The situation goes on either way. */
   expect(holds: boolean, claim: string): void
 }
@@ -37,6 +39,7 @@ export async function situation(body: (lab: Lab) => Promise<void>, options: Situ
     await body({
       server,
       home: (name, router) => createHome({ sandbox, internet, keyHash: server.keyHash }, name, router),
+      hall: createHalls(sandbox),
       expect(holds, claim) {
         results.push(holds)
         console.log(`${holds ? 'ok' : 'FAILED'}: ${claim}`)

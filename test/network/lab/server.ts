@@ -34,7 +34,7 @@ export interface ServerOptions {
   readonly signalArgs?: readonly string[]
   /** The text of coturn's configuration, or false for no coturn. Default: STUN and TURN on port 3478, with `turnSecret`. */
   readonly coturn?: string | false
-  /** Serves the demo too: `/game`, `/board`, `/document`. */
+  /** Serves the demo too: `/game`, `/board`, `/document`, and its build for static hosts in `/static/`. */
   readonly demo?: boolean
   /** The server has a private address, which the internet maps to `serverAddress`, as in a cloud. Needs `coturn: false`. */
   readonly isBehindNat?: boolean
@@ -146,6 +146,7 @@ export class Server {
     await buildSite(join(sandbox.folder, 'site/lab'), ['test/network/lab/page.ts'])
     if (!this.#options.demo) return
     for (const [path, { body }] of await buildDemo()) sandbox.write(`site${path === '/' ? '/index.html' : path}`, body)
+    for (const [path, { body }] of await buildDemo('static')) sandbox.write(`site/static${path}`, body)
     // The demo's pages ask their own server whether its signaling is switched on.
     sandbox.write('site/signaling', JSON.stringify({ running: true }))
   }

@@ -1,0 +1,33 @@
+/** A hall's Wi-Fi: one network for several homes' browsers, with no line to the internet. */
+import type { Home } from './home.js'
+import type { Namespace, Sandbox } from './sandbox.js'
+
+export interface HallOptions {
+  /** Whether the access point names itself as the default route, as most do also without internet. Default: true. */
+  readonly defaultRoute?: boolean
+  /** False drops multicast, so that no `.local` name resolves. Default: true. */
+  readonly multicast?: boolean
+}
+
+/** Moves the homes' browsers into a new hall. They are unplugged from their routers and from an earlier hall. */
+export type Hall = (homes: readonly Home[], options?: HallOptions) => void
+
+export function createHalls(sandbox: Sandbox): Hall {
+  const joined = new Set<Namespace>()
+  let halls = 0
+  return (homes, { defaultRoute = true, multicast = true } = {}) => {
+    const network = `10.9.${++halls}`
+    const point = sandbox.namespace(`hall${halls}`)
+    point.ip('link add air type bridge mcast_snooping 0', `addr add ${network}.1/24 dev air`, 'link set air up')
+    for (const [i, home] of homes.entries()) {
+      const { namespace } = home
+      home.unplug()
+      if (joined.has(namespace)) namespace.ip('link delete wlan0')
+      joined.add(namespace)
+      point.ip(`link add port${i} type veth peer name wlan0 netns ${namespace.name}`, `link set port${i} master air up`)
+      if (!multicast) point.ip(`link set port${i} type bridge_slave mcast_flood off`)
+      namespace.ip(`addr add ${network}.${i + 2}/24 dev wlan0`, 'link set wlan0 up')
+      if (defaultRoute) namespace.ip(`route add default via ${network}.1`)
+    }
+  }
+}
