@@ -77,7 +77,7 @@ export const layers: readonly Layer[] = [
       'machine/instruction.ts',
       'machine/token-base.ts',
       'host/failure.ts',
-      'host/variables/variables.ts',
+      'host/late-parts.ts',
       'shared/**',
     ],
     mayTypes: ['bridge/protocol.ts', 'bridge/messages.ts', 'raft/**', 'machine/**', 'host/**', ...contracts],

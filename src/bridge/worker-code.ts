@@ -1,14 +1,14 @@
 /** The worker's side of its second script: asks the page for the text, and runs it. */
-import type { LateCode } from '../host/late-code.js'
 import { Late } from '../shared/late.js'
 import type { WorkerNews } from './protocol.js'
+import type { WorkerCode } from './worker-late.js'
 
 /** `import()`. The page adds this function to a worker that lacks its second script (`start.ts`). */
 declare const comityImport: ((url: string) => Promise<unknown>) | undefined
 
 let hasAsked = false
 
-export const workerCode: Late<LateCode> = new Late(() => {
+export const workerCode: Late<WorkerCode> = new Late(() => {
   if (!hasAsked) self.postMessage({ comity: 'late' } satisfies WorkerNews)
   hasAsked = true
 })

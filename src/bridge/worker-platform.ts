@@ -1,12 +1,10 @@
 /** The storage, locks, clock and links of one life in a real worker, for its `TabPeer`. */
 import { Host } from '../host/host.js'
+import type { LateCode } from '../host/late-code.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import type { Network } from '../network/link.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
 import { randomText } from '../storage/identities.js'
-import { IndexedDbVariables } from '../storage/indexeddb-variables.js'
-import { MemoryVariables } from '../storage/memory-variables.js'
-import { OpeningVariables } from '../storage/opening-variables.js'
 import type { TabPlatform } from '../tabs/platform.js'
 import { claim } from './worker-claim.js'
 import { workerCode } from './worker-code.js'
@@ -35,11 +33,15 @@ export function workerPlatform(
     locks,
     clock,
     claim: (request) => claim(request, scope),
-    openVariables: (room, storage) =>
-      storage === 'indexeddb' ? new OpeningVariables(IndexedDbVariables.open(room, signal)) : new MemoryVariables(),
+    variables: late.map(({ Variables, openVariables }) => ({
+      Variables,
+      openVariables: (room, storage) => openVariables(room, storage, signal),
+    })),
     createHost: (wiring, room, { links: kind, linkKey }) => {
       signal.throwIfAborted()
       const { peerId, incarnation, resident } = wiring.self
+      // A newcomer gets frames for the late code at once, and its line is idle while the links come up.
+      if (!wiring.stored.lineage) late.need(() => {})
       const host: Host = new Host({
         ...wiring,
         listener: {
@@ -50,7 +52,7 @@ export function workerPlatform(
           },
         },
         clock,
-        late,
+        late: late.map((code): LateCode => code),
         soon: (run) => scope.soon(run),
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
         relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),

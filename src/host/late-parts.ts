@@ -1,4 +1,4 @@
-/** Presence and channels as the other parts of a host see them. Until their code is there, what arrives for them waits. */
+/** Presence, channels and variables as the other parts see them. Until their code is there, what arrives for them waits. */
 import type { Declaration } from '../bridge/messages.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Clock } from '../shared/instant.js'
@@ -7,10 +7,13 @@ import type { Channels } from './channels/channels.js'
 import type { ChannelNotice } from './channels/messages.js'
 import type { PageLife } from './presence/message.js'
 import type { Presence } from './presence/presence.js'
+import type { VariablesNotice } from './variables/messages.js'
+import type { Neighbours, Variables } from './variables/variables.js'
 import type { ChannelItem } from './wire/frame.js'
 
 export type PresencePart = Pick<Presence, keyof Presence>
 export type ChannelsPart = Pick<Channels, keyof Channels>
+export type VariablesPart = Pick<Variables, keyof Variables>
 
 export function latePresence(late: Late<Presence>, clock: Clock): PresencePart {
   return (
@@ -45,6 +48,23 @@ export function lateChannels(late: Late<Channels>): ChannelsPart {
       parted: (peerId: PeerId) => late.whenHere((channels) => channels.parted(peerId)),
       departed: (peerId: PeerId) => late.whenHere((channels) => channels.departed(peerId)),
       tick: () => late.value?.tick(),
+    }
+  )
+}
+
+export function lateVariables(late: Late<Variables>): VariablesPart {
+  return (
+    late.value ?? {
+      notice: (notice: VariablesNotice) => late.need((variables) => variables.notice(notice)),
+      receive(from: PeerId, body: Uint8Array): boolean {
+        if (late.value) return late.value.receive(from, body)
+        late.need((variables) => variables.receive(from, body))
+        return true
+      },
+      attach: (neighbours: Neighbours) => late.whenHere((variables) => variables.attach(neighbours)),
+      met: (peerId: PeerId) => late.whenHere((variables) => variables.met(peerId)),
+      compareWithDisk: () => late.value?.compareWithDisk(),
+      stop: () => late.value?.stop(),
     }
   )
 }

@@ -13,8 +13,8 @@ import type { Lineage, Storage, StoredState } from '../storage/storage.js'
 import type { MergeRecords } from './carry/records.js'
 import type { Shared } from './history/losses.js'
 import type { LateCode } from './late-code.js'
+import type { VariablesPart } from './late-parts.js'
 import type { SnapshotSizes } from './log/state-machine.js'
-import type { Variables } from './variables/variables.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Peer, Self } from './wire/peers.js'
 
@@ -69,7 +69,7 @@ export interface HostOptions {
   /** The lives whose pages have left a note of their orderly end in this browser (S11). */
   readonly noted?: () => readonly Pick<Peer, 'peerId' | 'incarnation'>[]
   /** The page's variables. They use the links of this host. */
-  readonly variables?: Variables
+  readonly variables?: VariablesPart
   /** Smaller ones let tests make snapshots in small rooms. */
   readonly snapshotSizes?: SnapshotSizes
   /**

@@ -18,6 +18,7 @@ import type { PeerPort } from '../client/page/platform.js'
 import { Host } from '../host/host.js'
 import { lateCode } from '../host/late-code.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
+import { Variables } from '../host/variables/variables.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
@@ -26,7 +27,7 @@ import { keeperIdOf } from '../shared/keeper.js'
 import { Late } from '../shared/late.js'
 import { randomText } from '../storage/new-identity.js'
 import { claimIdentity } from '../tabs/identity.js'
-import type { HostWiring, TabStorage } from '../tabs/platform.js'
+import type { HostWiring, TabStorage, VariablesCode } from '../tabs/platform.js'
 import { TabPeer } from '../tabs/tab-peer.js'
 import { LocalLocks } from './locks.js'
 import type { Place } from './place.js'
@@ -71,7 +72,7 @@ export class NodeWorker implements PeerPort, LinksPort {
       locks: this.#locks,
       clock: this.#tasks,
       claim: (request) => this.#claim(request),
-      openVariables: () => place.variables,
+      variables: Late.of<VariablesCode>({ Variables, openVariables: () => place.variables }),
       createHost: (wiring, room, { linkKey }) => this.#createHost(wiring, room, linkKey),
       peerGone: () => {},
       machineVersion: () => foundingVersion(productAbilities),

@@ -4,8 +4,10 @@ import type { BeginRequest, ClaimRequest, WorkerMessage } from '../bridge/protoc
 import type { Merges } from '../host/carry/records.js'
 import type { Host } from '../host/host.js'
 import type { HostOptions } from '../host/options.js'
+import type { Variables } from '../host/variables/variables.js'
 import type { Self } from '../host/wire/peers.js'
 import type { Clock } from '../shared/instant.js'
+import type { Late } from '../shared/late.js'
 import type { StorageFault } from '../shared/storage-fault.js'
 import type { SharedRecord } from '../storage/storage.js'
 import type { VariableStorage } from '../storage/variables.js'
@@ -32,12 +34,18 @@ export interface TabStorage {
 /** The options of a host, without its time, late code, links and randomness. The platform adds those. */
 export type HostWiring = Omit<HostOptions, 'clock' | 'soon' | 'late' | 'networks' | 'relays' | 'seed' | 'randomText'>
 
+export interface VariablesCode {
+  readonly Variables: typeof Variables
+  readonly openVariables: (room: string, storage: TabStorage['storage']) => VariableStorage
+}
+
 export interface TabPlatform {
   readonly locks: LockService
   readonly clock: Clock
   /** Opens the browser's storage, and calls `claimIdentity` on it. */
   claim(request: ClaimRequest): Promise<TabStorage>
-  openVariables(room: string, storage: TabStorage['storage']): VariableStorage
+  /** No lock needs variables, so a browser's worker loads their code after its start. */
+  readonly variables: Late<VariablesCode>
   /** Returns a host that is not started yet. */
   createHost(wiring: HostWiring, room: string, request: Pick<BeginRequest, 'links' | 'linkKey'>): Host
   /** Ends the links of all hosts in this worker to a tab that was proven dead. */

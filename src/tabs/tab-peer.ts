@@ -7,8 +7,8 @@ import type { Answers, Call, CallType, HostEvent, HostStatus, Notice, Reply, Suc
 import type { BeginRequest, Claimed, ClaimRequest, RegistrarApi, WorkerApi } from '../bridge/protocol.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import type { Host } from '../host/host.js'
+import { lateVariables, type VariablesPart } from '../host/late-parts.js'
 import type { VariablesNotice } from '../host/variables/messages.js'
-import { Variables } from '../host/variables/variables.js'
 import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
@@ -23,7 +23,7 @@ import { DeathWatch } from './death-watch.js'
 import { leaveHistory, type Settled, settleRoom, storeRoomId, type TabContext } from './identity.js'
 import { BrowserMerges } from './merges.js'
 import { Notes } from './notes.js'
-import type { HostWiring, TabPlatform, TabStorage } from './platform.js'
+import type { HostWiring, TabPlatform, TabStorage, VariablesCode } from './platform.js'
 import { startResident } from './resident.js'
 import { StrayLogs } from './stray-logs.js'
 
@@ -45,7 +45,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #carrying: Promise<void> | null = null
   readonly #ended = new AbortController()
   #host: Host | null = null
-  #variables: Variables | null = null
+  #variables: VariablesPart | null = null
   /** Rejects `begin` while there is no host yet that could report a failure of the disk. */
   #failBegin: (error: unknown) => void = () => {}
   #watch: DeathWatch | null = null
@@ -167,16 +167,21 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   /** Variables work without the room, since an offline page may never find it. */
   #startVariables(storage: TabStorage['storage']): void {
-    this.#variables = new Variables({
-      storage: this.#platform.openVariables(this.#room, storage),
-      clock: this.#platform.clock,
-      tell: (event) => this.#platform.post({ comity: 'variables', event }),
-      onFailed: (error) => {
-        const failure = storageFailure(error, "the room's variables cannot be reached")
-        if (this.#host) this.#host.fail(failure)
-        else this.#failBegin(new HostFailure(failure))
-      },
-    })
+    const create = ({ Variables, openVariables }: VariablesCode) =>
+      new Variables({
+        storage: openVariables(this.#room, storage),
+        clock: this.#platform.clock,
+        tell: (event) => this.#platform.post({ comity: 'variables', event }),
+        onFailed: (error) => {
+          const failure = storageFailure(error, "the room's variables cannot be reached")
+          if (this.#host) this.#host.fail(failure)
+          else this.#failBegin(new HostFailure(failure))
+        },
+      })
+    const unlessEnded = (run: () => void): void => {
+      if (!this.#ended.signal.aborted) run()
+    }
+    this.#variables = lateVariables(this.#platform.variables.map(create, unlessEnded))
   }
 
   #start(

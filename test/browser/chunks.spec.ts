@@ -23,6 +23,10 @@ function statesIn({ page }: Tab): Promise<unknown[]> {
   return page.evaluate(() => [...window.kit.room.presence.current.values()].sort())
 }
 
+function variablesIn({ page }: Tab): Promise<unknown[]> {
+  return page.evaluate(() => ['of ann', 'of bob'].map((name) => window.kit.room.variable<number>(name).current))
+}
+
 for (const [name, code] of [
   ['network', 'signaling'],
   ['start', 'worker-blocked'],
@@ -48,26 +52,35 @@ test('a lock does not wait for the second script, and calls and frames that do a
     const chat = window.kit.room.channel('chat')
     chat.peers.subscribe(({ length }) => length > 0 && void chat.send('hello'))
     await window.kit.room.presence.declare('ann')
+    await window.kit.room.variable('of ann').set(1)
   })
   let allow = (): void => {}
   let warned: Promise<unknown> | undefined
   const bob = await meadow.open(async ({ page }) => {
     allow = await refuse(page, lateChunk)
-    warned = page.waitForEvent('console', (message) => /could not be loaded.*Presence/.test(message.text()))
+    warned = page.waitForEvent('console', (message) => /could not be loaded.*Variables/.test(message.text()))
   })
   await bob.page.evaluate(() => {
     const { room } = window.kit
     void room.presence.declare('bob')
+    const setting = room.variable('of bob').set(2)
     const message = new Promise((resolve) => room.channel('chat').listen(resolve))
-    window.lateAnswers = Promise.all([message, room.export().then(({ length }) => length > 0)])
+    window.lateAnswers = Promise.all([
+      message,
+      room.export().then(({ length }) => length > 0),
+      setting.then(() => 'saved'),
+    ])
   })
   expect(await bob.acquire('door')).toMatchObject({ ok: true })
   await warned
   expect(await statesIn(ann)).toEqual(['ann'])
 
   allow()
-  expect(await bob.page.evaluate(() => window.lateAnswers)).toEqual(['hello', true])
-  for (const tab of [ann, bob]) await expect.poll(() => statesIn(tab)).toEqual(['ann', 'bob'])
+  expect(await bob.page.evaluate(() => window.lateAnswers)).toEqual(['hello', true, 'saved'])
+  for (const tab of [ann, bob]) {
+    await expect.poll(() => statesIn(tab)).toEqual(['ann', 'bob'])
+    await expect.poll(() => variablesIn(tab)).toEqual([1, 2])
+  }
   expect(await bob.lockState('door')).toBe('held')
 })
 

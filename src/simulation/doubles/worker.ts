@@ -1,6 +1,7 @@
 import type { ClaimRequest, WorkerMessage } from '../../bridge/protocol.js'
 import { Host } from '../../host/host.js'
 import { lateCode } from '../../host/late-code.js'
+import { Variables } from '../../host/variables/variables.js'
 import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../../network/peer-relay.js'
@@ -10,7 +11,7 @@ import { lifeOf } from '../../shared/life.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
 import type { LockService, PeerLife } from '../../tabs/browser.js'
 import { claimIdentity } from '../../tabs/identity.js'
-import type { HostWiring, TabStorage } from '../../tabs/platform.js'
+import type { HostWiring, TabStorage, VariablesCode } from '../../tabs/platform.js'
 import { TabPeer } from '../../tabs/tab-peer.js'
 import type { SimBrowser } from './browser.js'
 import type { SimNetwork } from './network.js'
@@ -47,7 +48,10 @@ export class SimWorker {
       locks,
       clock: thread.clock,
       claim: (request) => this.#claim(request, locks),
-      openVariables: (_room, storage) => (storage === 'memory' ? new MemoryVariables() : browser.variables),
+      variables: Late.of<VariablesCode>({
+        Variables,
+        openVariables: (_room, storage) => (storage === 'memory' ? new MemoryVariables() : browser.variables),
+      }),
       createHost: (wiring, _room, { linkKey }) => this.#createHost(wiring, linkKey),
       peerGone: (life) => this.#peerGone(life),
       machineVersion: (self) => foundingVersion(this.#abilities(self)),
