@@ -39,7 +39,8 @@ export async function completeWorkers(): Promise<void> {
   isLoading = true
   for (let wait = retryFirst; listeners.size > 0; wait = Math.min(2 * wait, retryMax)) {
     await loadLateSource().catch(({ message }: Error) => {
-      if (wait === retryFirst) console.warn(`comity: ${message}. Variables, presence, channels and backups wait for it`)
+      if (wait === retryFirst)
+        console.warn(`comity: ${message}. Variables, presence, channels, backups and relays wait for it`)
       return new Promise((resolve) => setTimeout(resolve, wait))
     })
   }

@@ -1,6 +1,7 @@
 /** The entry of the worker's second script, which has the code that no lock needs. */
 import { lateCode } from '../host/late-code.js'
 import { Variables } from '../host/variables/variables.js'
+import { relayCode } from '../network/peer-relay-code.js'
 import { IndexedDbVariables } from '../storage/indexeddb-variables.js'
 import { MemoryVariables } from '../storage/memory-variables.js'
 import { OpeningVariables } from '../storage/opening-variables.js'
@@ -12,7 +13,7 @@ function openVariables(room: string, storage: 'indexeddb' | 'memory', signal: Ab
   return storage === 'indexeddb' ? new OpeningVariables(IndexedDbVariables.open(room, signal)) : new MemoryVariables()
 }
 
-const code = { ...lateCode, Variables, openVariables }
+const code = { ...lateCode, ...relayCode, Variables, openVariables }
 
 export type WorkerCode = typeof code
 

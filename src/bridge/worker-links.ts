@@ -8,6 +8,7 @@ import { BroadcastNetwork } from '../network/broadcast-channel.js'
 import type { Network } from '../network/link.js'
 import { MemoryHub } from '../network/memory.js'
 import { PeerRelayNetwork, patienceMs } from '../network/peer-relay.js'
+import type { LateRelayCode } from '../network/peer-relay-code.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import { lifeOf } from '../shared/life.js'
 import type { BeginRequest } from './protocol.js'
@@ -50,12 +51,14 @@ export class WorkerLinks {
 
 /** Links over other peers. `patience`: how long a direct link may take before they are used, ms. */
 export function relaysOf(
+  code: LateRelayCode,
   peerId: PeerId,
   incarnation: Incarnation,
   linkKey: Uint8Array | null,
   patience: number = patienceMs,
 ): PeerRelayNetwork {
   return new PeerRelayNetwork({
+    code,
     peerId,
     incarnation,
     linkKey,

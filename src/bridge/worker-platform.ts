@@ -55,8 +55,8 @@ export function workerPlatform(
         late: late.map((code): LateCode => code),
         soon: (run) => scope.soon(run),
         networks: links.networksOf(room, peerId, incarnation, kind, resident ? [] : [channels]),
-        relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
-        ...(!resident && { fallback: serverRelay.open(peerId, incarnation, linkKey) }),
+        relays: relaysOf(workerCode, peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
+        ...(!resident && { fallback: serverRelay.open(workerCode, peerId, incarnation, linkKey) }),
         seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
         randomText,
       })

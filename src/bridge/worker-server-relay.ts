@@ -1,5 +1,6 @@
 /** Connects the page's signaling sockets with the network of its host, which starts later. */
 import type { ServerRoutes } from '../network/carried.js'
+import type { LateRelayCode } from '../network/peer-relay-code.js'
 import { ServerRelayNetwork } from '../network/server-relay.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import type { ServerRelayMessage, WorkerMessage } from './protocol.js'
@@ -17,8 +18,9 @@ export class WorkerServerRelay {
   }
 
   /** The network of the page's own host. */
-  open(peerId: PeerId, incarnation: Incarnation, linkKey: Uint8Array | null): ServerRelayNetwork {
+  open(code: LateRelayCode, peerId: PeerId, incarnation: Incarnation, linkKey: Uint8Array | null): ServerRelayNetwork {
     this.#network = new ServerRelayNetwork({
+      code,
       peerId,
       incarnation,
       linkKey,

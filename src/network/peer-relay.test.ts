@@ -2,10 +2,12 @@ import { bytesToHex } from '@noble/hashes/utils.js'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { describeLinkContract } from '../../test/contract/link-contract.js'
+import { Late } from '../shared/late.js'
 import { bodyBytesMax, type Carrier, windowBytes } from './carried.js'
 import type { DownReason, Lane, Link, LinkListener, Network } from './link.js'
 import { laneBytesMax } from './outbox.js'
 import { openWithinMs, PeerRelayNetwork, patienceMs, supersededAfterMs, unheardMs } from './peer-relay.js'
+import { type RelayCode, relayCode } from './peer-relay-code.js'
 import { readRelayMessage, readSealed, writeRelayMessage, writeSealed } from './peer-relay-message.js'
 import { type Party, RelayIdentity } from './peer-relay-seal.js'
 
@@ -60,8 +62,9 @@ class Web {
     for (const peerId of ['a', 'b']) this.join(peerId, 1)
   }
 
-  join(peerId: string, counter: number): void {
+  join(peerId: string, counter: number, code = Late.of(relayCode)): void {
     const network = new PeerRelayNetwork({
+      code,
       peerId,
       incarnation: { counter, nonce: `nonce ${counter}` },
       secret: secretOf(`${peerId}${counter}${this.name}`),
@@ -135,6 +138,7 @@ async function pairForContract(linkKey: Uint8Array | null) {
   let offset = 0
   const end = (peerId: string, other: string): Network => {
     const network = new PeerRelayNetwork({
+      code: Late.of(relayCode),
       peerId,
       incarnation: { counter: 1, nonce: 'n' },
       secret: secretOf(peerId),
@@ -558,5 +562,42 @@ describe('the seal', () => {
     const ann = new RelayIdentity(secretOf('ann'), null)
     const zero = { ...party('b', ann), publicKey: new Uint8Array(32) }
     expect(ann.seal(party('a', ann), zero)).toBeNull()
+  })
+})
+
+describe('a peer that lacks the code of relays', () => {
+  function lacking(...peerIds: string[]) {
+    const web = new Web()
+    const asked = { times: 0 }
+    const code = new Late<RelayCode>(() => asked.times++)
+    for (const peerId of peerIds) web.join(peerId, 1, code)
+    return { web, asked, code }
+  }
+
+  it('asks for it once, and only when a direct link is overdue and a relay is there', () => {
+    const { web, asked, code } = lacking('a', 'b')
+    web.pass(patienceMs - 100)
+    expect(asked.times).toBe(0)
+    web.routes = []
+    web.pass(1_000)
+    expect(asked.times).toBe(0)
+    web.routes = ['c']
+    web.pass(1_000)
+    expect([asked.times, web.seen]).toEqual([2, []])
+    code.arrive(relayCode)
+    web.pass(100)
+    expect([web.end('a').log, web.end('b').log]).toEqual([['up'], ['up']])
+  })
+
+  it('asks for it when another peer opens a link, and answers without a second attempt of that peer', () => {
+    const { web, asked, code } = lacking('b')
+    // The peer b sees no need for a relay itself.
+    web.direct.add('b')
+    web.pass(patienceMs + 200)
+    expect([asked.times, web.end('a').log]).toEqual([1, []])
+    code.arrive(relayCode)
+    web.pass(100)
+    expect([web.end('a').log, web.end('b').log]).toEqual([['up'], ['up']])
+    expect(web.seen.filter(({ body }) => readRelayMessage(body)?.type === 'open')).toHaveLength(1)
   })
 })

@@ -17,9 +17,10 @@ import type { Incarnation } from '../raft/entry.js'
 import { neighboursMax } from '../shared/room-size.js'
 import { type CarriedNetwork, type Carrier, windowBytes } from './carried.js'
 import type { DownReason, Lane, LinkListener, SealedLane } from './link.js'
-import { PeerRelayLink } from './peer-relay-link.js'
-import { type Introduction, type RelayMessage, readRelayMessage, writeRelayMessage } from './peer-relay-message.js'
-import { isEqual, type Party, RelayIdentity } from './peer-relay-seal.js'
+import type { LateRelayCode, RelayCode } from './peer-relay-code.js'
+import type { PeerRelayLink } from './peer-relay-link.js'
+import type { Introduction, RelayMessage } from './peer-relay-message.js'
+import type { Party, RelayIdentity } from './peer-relay-seal.js'
 
 /** How long two peers may take to connect directly before they use a relay, ms. */
 export const patienceMs = 2_000
@@ -57,6 +58,8 @@ export interface Medium {
 const throughPeer: Medium = { kind: 'peer-relay', windowBytes, openWithinMs, isReliable: false }
 
 export interface PeerRelayOptions {
+  /** The network asks for it when it first has to open or answer a link. */
+  readonly code: LateRelayCode
   /** Default: a third peer. */
   readonly medium?: Medium
   readonly peerId: string
@@ -87,8 +90,11 @@ interface Remote {
 export class PeerRelayNetwork implements CarriedNetwork {
   readonly #options: PeerRelayOptions
   readonly #medium: Medium
-  readonly #identity: RelayIdentity
   readonly #remotes = new Map<string, Remote>()
+  /** The last body of each peer from the time before the code had arrived. Only an `open` can matter then. */
+  readonly #early = new Map<string, { readonly via: string; readonly body: Uint8Array }>()
+  #hasAskedForCode = false
+  #ownIdentity: RelayIdentity | null = null
   #carrier: Carrier | null = null
   #listener: LinkListener | null = null
   #isClosed = false
@@ -96,7 +102,18 @@ export class PeerRelayNetwork implements CarriedNetwork {
   constructor(options: PeerRelayOptions) {
     this.#options = options
     this.#medium = options.medium ?? throughPeer
-    this.#identity = new RelayIdentity(options.secret, options.linkKey)
+  }
+
+  /** Read only after `#needCode` has returned true. */
+  get #code(): RelayCode {
+    const { value } = this.#options.code
+    if (!value) throw new Error('the code of relays has not been loaded')
+    return value
+  }
+
+  get #identity(): RelayIdentity {
+    this.#ownIdentity ??= new this.#code.RelayIdentity(this.#options.secret, this.#options.linkKey)
+    return this.#ownIdentity
   }
 
   get #patience(): number {
@@ -126,6 +143,10 @@ export class PeerRelayNetwork implements CarriedNetwork {
   tick(): void {
     const carrier = this.#carrier
     if (!carrier || this.#isClosed) return
+    if (this.#options.code.value) {
+      for (const [from, { via, body }] of this.#early) this.receive(via, from, 'control', body)
+      this.#early.clear()
+    }
     const wanted = new Set(carrier.wanted())
     for (const peerId of wanted) {
       if (!carrier.isLinked(peerId)) this.#openIfMissing(carrier, this.#remote(peerId))
@@ -150,12 +171,27 @@ export class PeerRelayNetwork implements CarriedNetwork {
   }
 
   receive(via: string, from: string, lane: SealedLane, body: Uint8Array): void {
-    const message = readRelayMessage(body)
+    if (!this.#needCode()) {
+      const hasRoom = this.#early.has(from) || this.#early.size < neighboursMax
+      if (lane === 'control' && hasRoom) this.#early.set(from, { via, body: body.slice() })
+      return
+    }
+    const message = this.#code.readRelayMessage(body)
     if (!message || this.#isClosed || !this.#carrier || from === this.#options.peerId || from === via) return
     if (message.type === 'open') this.#onOpen(this.#carrier, via, from, message)
     else if (message.type === 'accept') this.#onAccept(this.#carrier, via, from, message)
     else if (lane === 'goodbye') this.#remotes.get(from)?.current?.receiveGoodbye(message.number, message.sealed)
     else this.#onSealed(this.#carrier, via, from, lane, message)
+  }
+
+  /** True if the code is there. Otherwise asks for it, once. */
+  #needCode(): boolean {
+    const { code } = this.#options
+    if (!code.value && !this.#hasAskedForCode) {
+      this.#hasAskedForCode = true
+      code.need(() => {})
+    }
+    return code.value !== null
   }
 
   #openIfMissing(carrier: Carrier, remote: Remote | null): void {
@@ -165,11 +201,16 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (remote.opening && now - remote.opening.at >= this.#medium.openWithinMs) remote.opening = null
     if (remote.opening || remote.unproven || now - remote.missingSince < this.#patience) return
     const via = nextRoute(carrier.routesTo(remote.peerId), remote.lastVia)
-    if (via === null) return
+    if (via === null || !this.#needCode()) return
     const nonce = this.#identity.newNonce()
     remote.opening = { via, nonce, at: now }
     remote.lastVia = via
-    carrier.send(via, remote.peerId, 'control', writeRelayMessage({ type: 'open', ...this.#introduction(nonce) }))
+    carrier.send(
+      via,
+      remote.peerId,
+      'control',
+      this.#code.writeRelayMessage({ type: 'open', ...this.#introduction(nonce) }),
+    )
   }
 
   #endIfOver(carrier: Carrier, remote: Remote, isWanted: boolean): void {
@@ -207,14 +248,14 @@ export class PeerRelayNetwork implements CarriedNetwork {
     remote.opening = null
     remote.answeredAt = now
     remote.unproven = link
-    const accept = writeRelayMessage({ type: 'accept', ...this.#introduction(nonce), echo: message.nonce })
+    const accept = this.#code.writeRelayMessage({ type: 'accept', ...this.#introduction(nonce), echo: message.nonce })
     carrier.send(via, from, 'control', accept)
   }
 
   #onAccept(carrier: Carrier, via: string, from: string, message: RelayMessage & { readonly type: 'accept' }): void {
     const remote = this.#remotes.get(from)
     const opening = remote?.opening
-    if (!remote || opening?.via !== via || !isEqual(opening.nonce, message.echo)) return
+    if (!remote || opening?.via !== via || !this.#code.isEqual(opening.nonce, message.echo)) return
     const link = this.#link(carrier, via, from, opening.nonce, message, true)
     if (!link) return
     remote.opening = null
@@ -233,8 +274,8 @@ export class PeerRelayNetwork implements CarriedNetwork {
     const remote = this.#remotes.get(from)
     if (!remote) return
     const { current, unproven } = remote
-    if (current?.via === via && isEqual(current.tag, tag)) current.receive(lane, number, sealed, carrier.now)
-    else if (unproven?.via === via && isEqual(unproven.tag, tag)) {
+    if (current?.via === via && this.#code.isEqual(current.tag, tag)) current.receive(lane, number, sealed, carrier.now)
+    else if (unproven?.via === via && this.#code.isEqual(unproven.tag, tag)) {
       // Only a side that has the keys brings the new link up and ends the old one.
       if (!unproven.isNext(lane, number, sealed)) return
       if (this.#options.linkKey && !unproven.isOpener) unproven.ready()
@@ -269,7 +310,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
     if (!seal || !listener) return null
     const transmit = (lane: Lane, body: Uint8Array) => carrier.send(via, peerId, lane, body)
     const onEnded = (link: PeerRelayLink, reason: DownReason) => this.#ended(link, reason)
-    return new PeerRelayLink({
+    return new this.#code.PeerRelayLink({
       ...this.#medium,
       peerId,
       via,

@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest'
+import { Late } from '../shared/late.js'
 import type { Reach, ServerPacket } from './carried.js'
 import type { Link } from './link.js'
 import { supersededAfterMs, unheardMs } from './peer-relay.js'
+import { relayCode } from './peer-relay-code.js'
 import { ServerRelayNetwork, serverPatienceMs } from './server-relay.js'
 
 /** Two peers and their server. Each greets over a new link, as hosts do. */
@@ -32,6 +34,7 @@ class Pair {
   #end(peerId: string) {
     const [log, links, frames]: [string[], Link[], string[]] = [[], [], []]
     const network = new ServerRelayNetwork({
+      code: Late.of(relayCode),
       peerId,
       incarnation: { counter: 1, nonce: 'n' },
       secret: Buffer.alloc(32, peerId),

@@ -29,7 +29,8 @@ const throughServer: Medium = {
 }
 
 /** `secret` must not be that of another network, since both would draw the same nonces. */
-export interface ServerRelayOptions extends Pick<PeerRelayOptions, 'peerId' | 'incarnation' | 'secret' | 'linkKey'> {
+export interface ServerRelayOptions
+  extends Pick<PeerRelayOptions, 'code' | 'peerId' | 'incarnation' | 'secret' | 'linkKey'> {
   /** A monotonic clock, ms. */
   readonly now: () => number
   readonly send: (packet: ServerPacket) => void

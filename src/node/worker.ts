@@ -22,6 +22,7 @@ import { Variables } from '../host/variables/variables.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { patienceMs, residentPatienceMs } from '../network/peer-relay.js'
+import { relayCode } from '../network/peer-relay-code.js'
 import type { Failure } from '../shared/failure.js'
 import { keeperIdOf } from '../shared/keeper.js'
 import { Late } from '../shared/late.js'
@@ -175,6 +176,7 @@ export class NodeWorker implements PeerPort, LinksPort {
   #createHost(wiring: HostWiring, room: string, linkKey: Uint8Array | null): Host {
     if (this.#tasks.isOver) throw new Error('this worker has ended')
     const { peerId, incarnation, resident } = wiring.self
+    const code = Late.of(relayCode)
     const host = new Host({
       ...wiring,
       late: Late.of(lateCode),
@@ -182,8 +184,8 @@ export class NodeWorker implements PeerPort, LinksPort {
       soon: (run) => this.#tasks.soon(run),
       // With `webrtc` there is no BroadcastChannel, which only other tabs would need.
       networks: this.#links.networksOf(room, peerId, incarnation, 'webrtc', resident ? [] : [this.#channels]),
-      relays: relaysOf(peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
-      ...(!resident && { fallback: this.#serverRelay.open(peerId, incarnation, linkKey) }),
+      relays: relaysOf(code, peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
+      ...(!resident && { fallback: this.#serverRelay.open(code, peerId, incarnation, linkKey) }),
       seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
       randomText,
     })

@@ -52,6 +52,22 @@ test('[F4] two browsers without WebRTC between them share a room through the ser
   expect(await b.acquire('paragraph', { timeout: 10_000 })).toMatchObject({ ok: true })
 })
 
+test('a newcomer whose only way is a relay waits for its code, says so, and joins when that loads', async ({
+  serve,
+}) => {
+  const meadow = await serve({})
+  const a = await meadow.open(wallIn)
+  const b = await meadow.open(async ({ page }) => {
+    let isRefused = true
+    await page.route(/\/late-worker-source/, (route) => (isRefused ? route.abort() : route.continue()))
+    page.on('console', (message) => {
+      if (/could not be loaded.*relays/.test(message.text())) isRefused = false
+    })
+  })
+  await expectLink(b, a, 'server-relay')
+  await expectWrite(b, a, 'relayed')
+})
+
 test(
   '[F4] a relayed lock outlives a restart of the server, and its end once a direct link is up',
   onlyInAll,

@@ -5,6 +5,7 @@ import { Variables } from '../../host/variables/variables.js'
 import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../../network/peer-relay.js'
+import { relayCode } from '../../network/peer-relay-code.js'
 import type { Failure } from '../../shared/failure.js'
 import { Late } from '../../shared/late.js'
 import { lifeOf } from '../../shared/life.js'
@@ -125,6 +126,7 @@ export class SimWorker {
       soon: (run) => this.thread.post(0, 'settles', run),
       networks: [surgery.network?.(network, self) ?? network],
       relays: new PeerRelayNetwork({
+        code: Late.of(relayCode),
         ...{ peerId, incarnation, secret: this.#secretOf(self) },
         linkKey,
         patience: self.resident ? residentPatienceMs : patienceMs,
