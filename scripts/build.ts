@@ -89,7 +89,7 @@ function referToDisposables(): void {
 }
 
 async function writeWorker(): Promise<string> {
-  const { code, map, sources, inputs } = await bundleWorker({ minify: true, map: true })
+  const { code, map, sources, inputs } = await bundleWorker({ minify: true, ships: true })
   if (map === undefined) fail('the worker has no source map')
   const ofPage = inputs.find((input) => /\/node_modules\/simple-peer\/|\/src\/client\//.test(input))
   if (ofPage !== undefined) fail(`the worker holds ${ofPage}, which needs a page`)

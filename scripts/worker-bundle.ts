@@ -7,6 +7,7 @@ import { basename, join, resolve } from 'node:path'
 import remapping from '@jridgewell/remapping'
 import { encodedMap, FlattenMap } from '@jridgewell/trace-mapping'
 import { type BuildOptions, type Plugin as BundlePlugin, build } from 'esbuild'
+import { minify_sync } from 'terser'
 import { minifySync, normalizePath, type Plugin } from 'vite'
 import { root } from './tree.js'
 import { type Script, splitWorker, workerEntries } from './worker-split.js'
@@ -16,8 +17,8 @@ const target = ['es2022', 'chrome108', 'firefox115', 'safari16.4']
 
 export interface WorkerBundleOptions {
   readonly minify: boolean
-  /** Also makes the source map of a minified worker, for a file in `dist/`. */
-  readonly map?: boolean
+  /** For the files of `dist/`: also makes the source map of a minified worker, and takes seconds to make it smaller. */
+  readonly ships?: boolean
   readonly plugins?: BundlePlugin[]
 }
 
@@ -33,20 +34,24 @@ export interface WorkerBundle extends Script {
  * Bundles the worker. The result runs as a module and as a classic worker alike: it imports and exports nothing.
  * A worker that is not minified has all its code in the first script, so that one inline source map covers it.
  */
-export async function bundleWorker({ minify, map, plugins = [] }: WorkerBundleOptions): Promise<WorkerBundle> {
+export async function bundleWorker({
+  minify,
+  ships = false,
+  plugins = [],
+}: WorkerBundleOptions): Promise<WorkerBundle> {
   const options: BuildOptions = {
     absWorkingDir: root,
     bundle: true,
     platform: 'browser',
     target,
-    sourcemap: map === true && 'external',
+    sourcemap: ships && 'external',
     legalComments: 'none',
     logLevel: 'error',
     plugins,
   }
   const scripts = await (minify ? splitWorker(options) : bundleReadably(options))
-  const first = minify ? minifyAgain(scripts.first) : scripts.first
-  const late = minify ? minifyAgain(scripts.late) : scripts.late
+  const shrink = (script: Script): Script => (minify ? minifyAgain(ships ? compress(script) : script) : script)
+  const [first, late] = [shrink(scripts.first), shrink(scripts.late)]
   const lateText = `\n${late.code}`
   return {
     code: first.code + lateText,
@@ -82,6 +87,14 @@ function joinMaps(first: string, lines: number, second: string): string {
 /** The lines that pass the shared code from one script to the other are in no source file. */
 const isGlue = /^(<stdin>|shared\.js)$/
 const emptyMap = '{"version":3,"sources":[],"names":[],"mappings":""}'
+
+/** Terser saves 3 KB after gzip, mostly by putting functions into their only callers. */
+function compress({ code: script, map: firstMap }: Script): Script {
+  const sourceMap = firstMap !== undefined && { content: firstMap, includeSources: true }
+  const { code, map } = minify_sync(script, { ecma: 2020, compress: { passes: 2, sequences: false }, sourceMap })
+  if (code === undefined) throw new Error('terser gave no output for the worker')
+  return { code, map: typeof map === 'string' ? map : undefined }
+}
 
 /** Vite's minifier (oxc) makes esbuild's output about 4 KB smaller after gzip. */
 function minifyAgain({ code: script, map: firstMap }: Script): Script {
