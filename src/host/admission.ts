@@ -54,7 +54,8 @@ export class Admission {
   ask(peers: readonly Peer[]): void {
     const { options, raft, history, turns } = this.#parts
     if (!history.lineage || options.self.resident || (this.#isMember && raft.leader !== null)) return
-    this.#askedAt = turns.now.monotonic
+    // Later calls do not put off the next round, or a peer that keeps reconnecting would be the only one asked.
+    if (!Number.isFinite(this.#askedAt)) this.#askedAt = turns.now.monotonic
     for (const { peerId, founded } of peers)
       if (founded) this.#parts.peers.send(peerId, { type: 'admit', learnerOnly: this.isLearnerOnly })
   }
@@ -70,6 +71,7 @@ export class Admission {
     const isMember = this.#isMember
     if (isMember && raft.leader !== null) this.#askedAt = monotonic
     if (monotonic - this.#askedAt < (isMember ? pingEvery : 4 * housekeepingEvery)) return
+    if (this.#parts.history.lineage) this.#askedAt = monotonic
     this.ask(inTurn(peers.all(), ++this.#round))
   }
 
