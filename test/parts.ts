@@ -19,8 +19,10 @@ export const moreFiles: readonly string[] = [
   'test/browser/webkit.spec.ts',
   // These need mosquitto, or wait for the claims of foundings.
   'src/nostr/nostr.test.ts',
-  'src/reducer/reducer.test.ts',
   'test/recipes/meeting.test.ts',
+  // These play thousands of actions in simulated rooms.
+  'src/reducer/model.test.ts',
+  'src/reducer/reducer.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted.test.ts',
