@@ -1,9 +1,11 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { replicate } from '../../src/reducer/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { createNetwork } from '../../src/testing/index.js'
+import { blockOf, evaluate, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const saving = blockOf('README.md', 'locks.request')
-const turns = blockOf('README.md', 'playTurn')
+const turns = blockOf('README.md', 'replicate(table')
 const editing = blockOf('README.md', 'board.variable')
 
 it('saves under the lock, and the text outlives a reload of all tabs', async () => {
@@ -27,19 +29,21 @@ it('writes nothing for a page that leaves while it waits, and frees the lock aft
   expect(await story.settle(c.page.room.store.get('paragraph-3'))).toBeUndefined()
 })
 
-it('a quick player waits for a slow one in each turn, and a player whose turn throws frees its place', async () => {
-  const { story, a, b, c } = await threeTabs('readme, turns')
-  await expect(story.run(c, turns, { isOver: () => false, playTurn: failing() })).rejects.toBe(failure)
-  const played: string[] = []
-  const play = (tab: SimTab, name: string, ms: number) => {
-    const playTurn = async (turn: number) => {
-      await tab.page.thread.sleep(ms)
-      played.push(`${name} ${turn}`)
-    }
-    return story.start(tab, turns, { isOver: () => played.includes(`${name} 2`), playTurn })
+it('two tabs roll in turns, and a double click rolls once', async () => {
+  await using network = createNetwork()
+  const open = async (playerName: string) => {
+    const page = { draw: vi.fn(), showError: vi.fn(), button: { onclick: async () => {} } }
+    await evaluate(turns, { ...page, playerName, replicate, join: network.page('laptop').join })
+    return page
   }
-  for (const player of [play(a, 'quick', 10), play(b, 'slow', 2_000)]) await story.end(player)
-  expect(played).toEqual(['quick 1', 'slow 1', 'quick 2', 'slow 2'])
+  const [ada, ben] = [await open('Ada'), await open('Ben')]
+  await Promise.all([ada.button.onclick(), ada.button.onclick()])
+  await ben.button.onclick()
+  await network.settle()
+  expect(ada.showError.mock.calls).toMatchObject([[{ message: 'It is not your turn' }]])
+  const face = expect.toBeOneOf([1, 2, 3, 4, 5, 6])
+  expect(ada.draw).toHaveBeenLastCalledWith({ fields: { Ada: face, Ben: face }, last: 'Ben' })
+  expect(ben.draw.mock.lastCall).toEqual(ada.draw.mock.lastCall)
 })
 
 it('a title that is typed offline outlives a reload, and reaches the other browser later', async () => {
