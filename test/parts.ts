@@ -98,6 +98,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/slow-links.test.ts',
   'test/scenario/succession.test.ts',
   'test/scenario/three.test.ts',
+  'test/scenario/update.test.ts',
   'test/scenario/yjs.test.ts',
   'test/simulation/goodbyes.test.ts',
   'test/simulation/nights.test.ts',

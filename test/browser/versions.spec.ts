@@ -80,6 +80,30 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
     })
 
     test(
+      'updates compete with the swaps of a leader of 0.3.0, and none is lost',
+      unless(meeting === 'three browsers'),
+      async ({ meet }) => {
+        const meadow = await meet(meeting)
+        const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
+        const tabs = [await meadow.open(), await meadow.open()]
+        const swapping = old.page.evaluate(async () => {
+          const { store } = window.kit.room
+          for (let done = 0; done < 10; ) {
+            const { value = 0, revision = 0 } = (await store.get<number>('count')) ?? {}
+            if (await store.compareAndSet('count', { revision }, value + 1)) done++
+          }
+        })
+        const updating = tabs.map(({ page }) =>
+          page.evaluate(async () => {
+            for (let i = 0; i < 10; i++) await window.kit.room.store.update<number>('count', (count = 0) => count + 1)
+          }),
+        )
+        await Promise.all([swapping, ...updating])
+        for (const tab of [old, ...tabs]) expect(await tab.get('count')).toBe(30)
+      },
+    )
+
+    test(
       'a tab of 0.3.0 joins a room that was founded today',
       unless(meeting === 'three browsers'),
       async ({ meet }) => {
