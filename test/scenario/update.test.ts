@@ -90,7 +90,7 @@ describe('with a copy that is out of date', () => {
 describe('with contention', () => {
   it.each([
     ['250 ms away', 250, {}],
-    ['1.5 s away', 1_500, {}],
+    ['3 s away', 3_000, {}],
     ['beside a leader of wire 5 and machine 4', 250, { protocol: [protocol[0]] as const, canApply: 4 }],
   ])('a page %s is not starved by two near ones', async (_, distance, old) => {
     const abilities = ({ browserId }: { browserId: string }) => (browserId === 'a' ? old : {})
@@ -133,8 +133,7 @@ describe('with contention', () => {
     await story.until(() => turn.current.holder === story.peerOf(far))
     story.cutOff(far, [leader, near])
     const count = loop.count()
-    await story.until(() => loop.count() > count + 2, 3_500)
-    expect(defaultSettings.timing.lease).toBeGreaterThan(3_500)
+    await story.until(() => loop.count() > count + 2, defaultSettings.timing.lease / 3)
   })
 
   it('goes on without a turn in a room that has no lock left', async () => {

@@ -21,8 +21,8 @@ import type { Revised } from './store.js'
 /** Conflicts after which an update asks for its turn. A single one is common, and a retry is faster. */
 const conflictsBeforeTurn = 2
 /**
- * The longest turn of an update without a conflict, ms: three round trips of a slow link. A silent
- * page delays the others only by its turn. Each conflict adds as much, so a turn grows to fit any link.
+ * A turn ends after this many ms plus the time of three writes, so that a silent page delays the
+ * others for less than its lease. Before the first write it covers a round trip of most links.
  */
 const turnMs = 1_000
 
@@ -49,6 +49,8 @@ export class Updates {
   readonly #lines = new Map<string, Promise<void>>()
   /** The locks of turns that this page has released, and that its copy may still show. */
   readonly #releasing = new Set<string>()
+  /** How long the last write took, ms. */
+  #writeMs = 0
 
   constructor(scope: Scope) {
     this.#scope = scope
@@ -87,6 +89,7 @@ export class Updates {
   /** Resolves with null if the call was given up before a write succeeded. */
   async #run(update: Update, progress: Progress): Promise<Revised<unknown> | null> {
     const scope = this.#scope
+    const { clock } = scope.connection
     const { key, fence, ephemeral, bounds } = update
     const name = `comity:update:${key}`.slice(0, lockNameMax)
     const readCopy = (): Promise<StoreRecord | null> => scope.view('store', key, 'local', 'wait')
@@ -99,7 +102,7 @@ export class Updates {
       for (let conflicts = 0; !progress.isGivenUp; ) {
         if ((isContended || conflicts >= conflictsBeforeTurn) && turn?.state !== 'held') {
           this.#release(turn)
-          const options = { ...bounds, maxHold: turnMs * (conflicts + 1) }
+          const options = { ...bounds, maxHold: turnMs + 3 * this.#writeMs }
           // In a room that has no lock left, the update goes on without a turn.
           turn = await new RoomLocks(scope).acquire(name, options).catch(() => null)
           found = await readCopy()
@@ -117,6 +120,7 @@ export class Updates {
         }
         if (progress.isGivenUp) break
         progress.isWriting = true
+        const sentAt = clock.now().monotonic
         const { succeeded, revision, results } = await scope.write(
           {
             type: 'store.transact',
@@ -128,6 +132,7 @@ export class Updates {
           },
           bounds.whenNoQuorum,
         )
+        this.#writeMs = clock.now().monotonic - sentAt
         if (succeeded) return { value: decodeValue(value), revision }
         progress.isWriting = false
         found = results[0]?.type === 'get' ? results[0].record : null
