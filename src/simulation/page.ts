@@ -40,7 +40,7 @@ export class SimPage {
     })
     const { linkKey } = sim.options
     const joining = {
-      ...checkJoin(sim.room, { ...browser.joinOptions, linger: 0 }),
+      ...checkJoin(sim.room, { user: sim.userOf(thread.name), ...browser.joinOptions, linger: 0 }),
       keys: linkKey && { address: sim.room, localName: sim.room, signalKey: linkKey, linkKey },
       settings: sim.options.settings,
       learnerOnly: browser.isLearnerOnly,

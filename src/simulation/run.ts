@@ -1,5 +1,6 @@
 import { ballot } from '../machine/ballot/ballot.js'
 import { barrier } from '../machine/barrier/barrier.js'
+import { isRemembered } from '../machine/barrier/values.js'
 import { election } from '../machine/election/election.js'
 import type { MachineState } from '../machine/machine.js'
 import { queue } from '../machine/queue/queue.js'
@@ -76,6 +77,7 @@ export async function runSeed(seed: string | number, options: RunOptions = {}): 
   const plan = drawPlan(String(seed), options.keeper)
   const sim = new Simulation(String(seed), { ...plan.options, surgery }, new Trace(options.print ?? null))
   const workload = new Workload(sim, { ...plan, ...options.users })
+  sim.userOf = (page) => workload.userOf(page)
   sim.onpage = (page, tab) => {
     if (!tab.browser.isKeeper) workload.start(page, tab)
   }
@@ -221,7 +223,7 @@ function leftovers(machine: MachineState): string[] {
   const counts = {
     locks: machine.locks.resources.size,
     semaphores: machine.semaphores.byName.size,
-    barriers: barrier.in(machine).size,
+    barriers: [...barrier.in(machine).values()].filter((one) => one.seats.length > 0 || !isRemembered(one)).length,
     elections: election.in(machine).size,
     ballots: ballot.in(machine).open.size,
     'requests for tasks': waits.length,

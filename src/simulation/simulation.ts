@@ -79,6 +79,8 @@ export class Simulation implements Stage {
   readonly gaps = new GapBooks()
   /** Called for each new page, so that a workload can use it. */
   onpage: ((page: SimPage, tab: SimTab) => void) | null = null
+  /** The option `user` of the page with this name, unless its browser has one. */
+  userOf: (page: string) => string | undefined = () => undefined
 
   constructor(seed: string, options: Partial<SimulationOptions> = {}, trace?: Trace) {
     this.options = { ...defaultOptions, ...options }

@@ -13,6 +13,7 @@ export type PageJoinOptions = Pick<
   JoinOptions<string>,
   | 'signaling'
   | 'links'
+  | 'user'
   | 'channels'
   | 'linger'
   | 'until'

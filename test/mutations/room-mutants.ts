@@ -1877,6 +1877,28 @@ const modelled: readonly RoomMutant[] = [
   },
   {
     ...bySimulation,
+    name: 'model: each tab of a user has a vote',
+    file: 'machine/ballot/ballot.ts',
+    find: 'const name = count ? user : peerId',
+    replace: 'const name = peerId',
+  },
+  {
+    ...bySimulation,
+    name: 'model: two tabs of a user pass a barrier',
+    file: 'machine/barrier/phase.ts',
+    find: "const arrived = partiesIn(barrier, 'arrived')",
+    replace: "const arrived = seatsIn(barrier, 'arrived')",
+  },
+  {
+    ...bySimulation,
+    tests: { files: ['src/testing/turns.test.ts'] },
+    name: "a user's second value replaces the first",
+    file: 'machine/barrier/phase.ts',
+    find: 'if (first) seat.value = first',
+    replace: 'if (value) seat.value = value',
+  },
+  {
+    ...bySimulation,
     name: 'model: a task never comes to rest',
     file: 'machine/queue/queue.ts',
     find: 'task.holder === null && !isResting(task)',

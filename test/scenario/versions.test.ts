@@ -308,6 +308,16 @@ describe('[F5] the version of the machine', () => {
       name: 'IncompatiblePeerError',
       message: expect.stringMatching(/^options.user needs .* earlier release/),
     })
+    for (const { room } of [first.page, second.page]) {
+      await story.settle(room.ballots.respond('k', () => ({ vote: 'accept' })))
+      for (const call of [
+        () => room.barrier('b', { parties: 1, count: 'users' }).join(),
+        () => room.barrier('b', { parties: 1, timeout: Infinity }).wait(),
+        () => room.barrier('b', { parties: 1 }).wait({ value: 1 }),
+        () => room.ballots.propose('k', 1, { count: 'users' }),
+      ])
+        await expect(story.settle<unknown>(call())).rejects.toThrow(/needs machine version 5, .* earlier release/)
+    }
     await lockEach(story, [first, second, old])
     old.close()
     await story.until(() => first.page.room.members.current.length === 2, 4 * lease, 'the older one removed')

@@ -4,12 +4,20 @@ import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
 import { runSeed } from '../../src/simulation/run.js'
 import { allPrimitives } from '../../src/simulation/users/workload.js'
 
-const situations = ['election leader beaten', 'ballot accepted', 'ballot key-changed', 'task rests', 'booking refused']
+const situations = [
+  'election leader beaten',
+  'ballot accepted',
+  'ballot key-changed',
+  'task rests',
+  'booking refused',
+  'ballot second tab',
+  'barrier value',
+]
 
 /** The test ends as soon as all situations have occurred, which usually takes far fewer seeds. */
 const seedsMax = 20
 
-it('elections, ballots, queues and calendars follow their models under faults', async () => {
+it('barriers, elections, ballots, queues and calendars follow their models under faults', async () => {
   const table = new CoverageTable()
   for (let seed = 1; seed <= seedsMax && table.missing(situations).length > 0; seed++) {
     const { violation, coverage } = await runSeed(seed, { users: allPrimitives })

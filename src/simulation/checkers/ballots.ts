@@ -29,8 +29,9 @@ interface Ballot {
   readonly endsAt: number
   /** The key's revision when the ballot opened; 0 if the key did not exist. */
   readonly revision: number
+  /** Peers, or users if the proposal counts them. */
   readonly voters: ReadonlySet<string>
-  readonly votes: Vote[]
+  readonly votes: (Vote & { readonly voter: string })[]
   verdict: Verdict | null
 }
 
@@ -42,6 +43,7 @@ export class BallotChecker {
   readonly #world: World
   readonly #passes: PassesFence
   readonly #newestNumber: () => number | undefined
+  readonly #userOf: (caller: Caller) => string
   readonly #all: Ballot[] = []
   readonly #open = new Set<Ballot>()
   readonly #revisions = new Map<string, number>()
@@ -51,7 +53,13 @@ export class BallotChecker {
    * `passes` judges a fence as it was before the entry. `newestNumber` returns the number of the
    * ballot that opened last, which no answer contains.
    */
-  constructor(world: World, passes: PassesFence, newestNumber: () => number | undefined) {
+  constructor(
+    world: World,
+    passes: PassesFence,
+    newestNumber: () => number | undefined,
+    userOf: (caller: Caller) => string,
+  ) {
+    this.#userOf = userOf
     this.#world = world
     this.#passes = passes
     this.#newestNumber = newestNumber
@@ -102,15 +110,19 @@ export class BallotChecker {
     else if (command.type === 'ballot.vote') {
       const { peerId } = caller
       const ballot = [...this.#open].find(({ number }) => number === command.ballot)
-      if (!ballot || !silentIn(ballot).includes(peerId)) return
-      ballot.votes.push({ peerId, vote: command.vote, rationale: command.rationale })
+      const voter = ballot?.proposal.count ? this.#userOf(caller) : peerId
+      if (!ballot || !silentIn(ballot).includes(voter)) return
+      ballot.votes.push({ peerId, voter, vote: command.vote, rationale: command.rationale })
       if (possibleDecisions(ballot).size === 1) this.#decide(ballot, step)
     }
   }
 
   #proposed(proposer: Caller, proposal: Propose, { time }: Step): void {
     const { key, parties, timeout } = proposal
-    const voters = new Set(this.#responders.filter(({ prefix }) => key.startsWith(prefix)).map(({ peerId }) => peerId))
+    const responders = this.#responders.filter(({ prefix }) => key.startsWith(prefix))
+    const voters = new Set(responders.map((one) => (proposal.count ? this.#userOf(one) : one.peerId)))
+    if (voters.size < new Set(responders.map(({ peerId }) => peerId)).size)
+      this.#world.coverage.hit('ballot second tab')
     if (voters.size < parties) this.#convict(`a ballot on ${key} needs ${parties} voters, and has ${voters.size}`)
     const ballot: Ballot = {
       proposer,
@@ -173,7 +185,7 @@ export class BallotChecker {
 }
 
 function silentIn({ voters, votes }: Ballot): string[] {
-  return [...voters].filter((voter) => !votes.some(({ peerId }) => peerId === voter))
+  return [...voters].filter((voter) => !votes.some((one) => one.voter === voter))
 }
 
 /** The decision if exactly these votes are added. */

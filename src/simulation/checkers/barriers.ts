@@ -1,13 +1,15 @@
 import type { Instruction, SessionId } from '../../machine/command.js'
-import type { MachineState } from '../../machine/machine.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
+import { type MachineState, userOf } from '../../machine/state.js'
 import type { FenceCheck } from '../../machine/store/command.js'
 import type { World } from '../doubles/world.js'
 
 interface Party {
   readonly name: string
   readonly session: SessionId
+  /** The name under which verdicts list it: its user if the barrier counts users. */
   readonly peerId: string
+  readonly countsUsers: boolean
   /** Whether the party leaves after one phase. */
   readonly isOnce: boolean
   /** The arrivals that a phase needs. */
@@ -62,12 +64,13 @@ export class BarrierChecker {
       if (!this.#applied.has(key)) {
         this.#applied.add(key)
         if (command.type === 'barrier.join' || command.type === 'barrier.wait') {
-          const { name, parties, share } = command
+          const { name, parties, share, count } = command
           this.#parties.set(key, {
             name,
             session,
             // The entry that answers it may also end its session.
-            peerId: this.#machine.sessions.get(session)?.peerId ?? '',
+            peerId: count ? userOf(this.#machine, session) : (this.#machine.sessions.get(session)?.peerId ?? ''),
+            countsUsers: count === 'users',
             isOnce: command.type === 'barrier.wait',
             enough: share === null ? parties : 1,
           })
@@ -99,8 +102,8 @@ export class BarrierChecker {
 
   /** `told` contains the answers of this entry. */
   #hear(told: readonly { readonly key: string; readonly outcome: Outcome }[]): void {
-    /** How many parties received a new result that counts them. */
-    const counted = new Map<Verdict, number>()
+    /** The parties or users that received a new result that counts them. */
+    const counted = new Map<Verdict, Set<string>>()
     for (const { key, outcome } of told) {
       const arrival = this.#arrivals.get(key)
       const party = this.#parties.get(arrival?.party ?? key)
@@ -117,7 +120,7 @@ export class BarrierChecker {
       // A party that asks again gets the answer that it missed, whose next phase may be over too.
       if (!known || outcome.late) this.#opened(party.name, outcome.next)
       const verdict = known ?? this.#passed(party, outcome)
-      if (!known) counted.set(verdict, 0)
+      if (!known) counted.set(verdict, new Set())
       if (outcome.arrived.join() !== verdict.arrived.join() || outcome.missing.join() !== verdict.missing.join())
         this.#world.convict('barrier', `phase ${outcome.phase} of ${party.name} has two verdicts`)
       if (outcome.late) continue
@@ -126,10 +129,9 @@ export class BarrierChecker {
         this.#world.convict('barrier', `${party.peerId} was in time for phase ${own}, and heard of ${outcome.phase}`)
       if (!this.#verdicts.get(party.name)?.get(own)?.arrived.includes(party.peerId))
         this.#world.convict('barrier', `phase ${own} of ${party.name} does not count ${party.peerId}`)
-      const count = counted.get(verdict)
-      if (count !== undefined && own === outcome.phase) counted.set(verdict, count + 1)
+      if (own === outcome.phase) counted.get(verdict)?.add(party.countsUsers ? party.peerId : key)
     }
-    for (const [{ arrived }, count] of counted)
+    for (const [{ arrived }, { size: count }] of counted)
       if (arrived.length !== count)
         this.#world.convict('barrier', `${arrived.length} arrivals were counted, and ${count} parties heard so`)
   }

@@ -3,6 +3,7 @@ import type { Command } from '../../machine/command.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import { applyEntry, createMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
+import { userOf } from '../../machine/state.js'
 import type { Configuration, Entry } from '../../raft/entry.js'
 import { encode } from '../../shared/codec.js'
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
@@ -12,6 +13,7 @@ import { hashBytes, hashText } from '../doubles/prng.js'
 import type { HostRecord } from '../doubles/worker.js'
 import type { World } from '../doubles/world.js'
 import { BallotChecker } from './ballots.js'
+import { BarrierValuesChecker } from './barrier-values.js'
 import { BarrierChecker } from './barriers.js'
 import { ChangeBooks } from './changes.js'
 import { ElectionChecker } from './elections.js'
@@ -47,6 +49,7 @@ export class LogChecker {
   readonly ballots: BallotChecker
   readonly queues: QueueChecker
   readonly changes = new ChangeBooks()
+  readonly #barrierValues: BarrierValuesChecker
   readonly #steps = new StepReader()
   readonly #fencedKeys: FencedKeys
   readonly #world: World
@@ -71,12 +74,18 @@ export class LogChecker {
     this.#world = world
     this.#diskOf = diskOf
     this.barriers = new BarrierChecker(world, this.machine)
+    this.#barrierValues = new BarrierValuesChecker(world, this.machine)
     this.elections = new ElectionChecker(world)
     this.queues = new QueueChecker(world)
     const passes: PassesFence = (fence, session) =>
       this.locks.passes(fence.name, fence.token) ||
       [this.barriers, this.elections, this.queues].some((checker) => checker.passes(fence, session))
-    this.ballots = new BallotChecker(world, passes, () => [...ballot.in(this.machine).open.keys()].at(-1))
+    this.ballots = new BallotChecker(
+      world,
+      passes,
+      () => [...ballot.in(this.machine).open.keys()].at(-1),
+      ({ session }) => userOf(this.machine, session),
+    )
     this.locks = new LockChecker(world, this.machine, passes)
     this.#fencedKeys = new FencedKeys(world, this.locks)
   }
@@ -263,6 +272,7 @@ export class LogChecker {
     if (!hasEnded) this.ballots.applied(step)
     this.locks.applied(entry, instruction, applied)
     this.barriers.applied(instruction, applied)
+    this.#barrierValues.applied(step)
     this.elections.applied(step)
     if (!hasEnded) this.queues.applied(step, this.machine.version)
     this.#fencedKeys.changed(changes)

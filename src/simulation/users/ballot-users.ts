@@ -3,7 +3,7 @@ import type { Proposal, Verdict, Vote } from '../../client/ballots/verdict.js'
 import type { Prng } from '../doubles/prng.js'
 import type { SimPage } from '../page.js'
 import type { Simulation } from '../simulation.js'
-import { goesOn, type UserTools, waitOptions } from './user-tools.js'
+import { abortAfter, goesOn, type UserTools, waitOptions } from './user-tools.js'
 
 /** So few keys that ballots on the same key overlap. */
 const keys = ['motion a', 'motion b'] as const
@@ -89,7 +89,9 @@ export class BallotUsers {
       parties: prng.pick([1, 1, 2, 3]),
       timeout: prng.pick([300, 2_000, 6_000]),
       ...(fence && { fence }),
+      ...(prng.chance(0.4) && { count: 'users' as const }),
       ...waitOptions(page, prng),
+      ...(prng.chance(0.1) && { timeout: Infinity, signal: abortAfter(page, 6_000) }),
     })
     this.#check(page, value, verdict)
   }

@@ -11,6 +11,7 @@ import { FenceUsers } from './fence-users.js'
 import { LockUsers } from './lock-users.js'
 import { QueueUsers } from './queue-users.js'
 import { SemaphoreUsers } from './semaphore-users.js'
+import { useTurns } from './turn-users.js'
 import { User } from './user.js'
 import { WatchUsers } from './watch-users.js'
 
@@ -77,6 +78,8 @@ export class Workload {
   readonly #specialists = new Map<string, Specialists>()
   readonly watchUsers: WatchUsers | null
   readonly ballotUsers: BallotUsers | null
+  /** Whether a barrier or a ballot of this run counts users. */
+  readonly #countsUsers: boolean
   #isOver = false
   #values = 0
   readonly #users = new Set<User>()
@@ -87,12 +90,14 @@ export class Workload {
 
   constructor(sim: Simulation, options: WorkloadOptions) {
     this.#sim = sim
+    this.#countsUsers = options.usesBarrier || options.usesBallots
     this.watchUsers = options.watchesStore ? new WatchUsers(sim) : null
     this.ballotUsers = options.usesBallots ? new BallotUsers(sim) : null
     if (options.usesSemaphore) this.#specialists.set('sharer', new SemaphoreUsers(sim, options.resizesSemaphore))
     if (options.usesLocks) this.#specialists.set('tenant', new LockUsers(sim))
     if (options.writesFenced) this.#specialists.set('fencer', new FenceUsers(sim))
     if (options.usesBarrier) this.#specialists.set('player', { use: useBarrier })
+    if (options.usesBarrier) this.#specialists.set('mover', { use: useTurns })
     if (options.usesElection) this.#specialists.set('candidate', new ElectionUsers(sim))
     if (this.ballotUsers) this.#specialists.set('voter', this.ballotUsers)
     if (options.usesQueue) this.#specialists.set('taker', new QueueUsers(sim))
@@ -105,6 +110,12 @@ export class Workload {
       pauseMs: prng.pick([30, 100, 300]),
       names: prng.pick([['alpha'], ['alpha', 'beta'], ['alpha', 'beta', 'gamma']]),
     }
+  }
+
+  /** The option `user` of the page with this name. Pages share users within a browser and across browsers. */
+  userOf(page: string): string | undefined {
+    const prng = this.#sim.world.prng.fork(`user of ${page}`)
+    return this.#countsUsers && prng.chance(0.8) ? prng.pick(['ada', 'ada', 'bob']) : undefined
   }
 
   start(page: SimPage, tab: SimTab): void {
