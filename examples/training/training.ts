@@ -1,9 +1,9 @@
 /**
  * Data-parallel training. In each epoch every worker trains the model on its partition of the data.
- * After a barrier the average of the results becomes the next model. Workers may come and go: the
- * data is divided again for each epoch.
+ * A barrier carries the results to all workers, and their average is the next model. Workers may come
+ * and go: the data is divided again for each epoch.
  */
-import type { Fence, Room } from 'comity'
+import type { Room } from 'comity'
 
 /** The value of the key `model`. It has one item in `history` for each finished epoch. */
 export type Model = { weights: number[]; history: { loss: number; workers: number }[] }
@@ -22,34 +22,35 @@ export interface Training {
  * `StaleFenceError` if the others have gone on without this tab: then call it again.
  */
 export async function train(room: Room, training: Training): Promise<void> {
-  // A stage waits for all workers that have joined. `parties` is only their least number.
-  await using party = await room.pipeline('epoch', ['train', 'average'], { parties: 1 }).join()
+  // An epoch waits for all workers that have joined. `parties` is only their least number.
+  await using party = await room.barrier<Model>('epoch', { parties: 1 }).join()
+  const load = async (): Promise<Model> =>
+    (await room.store.get<Model>('model'))?.value ?? { weights: training.initial, history: [] }
+  // The stored model is for the chart, and for a start after all workers have left. The fence refuses an old one.
+  const save = (model: Model): Promise<unknown> => room.store.set('model', model, { fence: party })
+
+  let model = await load()
   let workers: readonly string[] = []
-  for (;;) {
-    const found = await room.store.get<Model>('model')
-    const model = found?.value ?? { weights: training.initial, history: [] }
-    if (model.history.length >= training.epochs) return
+  while (model.history.length < training.epochs) {
+    // A new worker has no partition in its first epoch, and only learns the model.
     const index = workers.indexOf(room.peerId)
-    if (party.stage === 'average') await average(room, training, model, found?.revision ?? 0, party)
-    else if (index >= 0) {
-      const weights = await training.fit(model.weights, index, workers.length)
-      // The fence refuses a result that comes after its stage.
-      await room.store.set(`result/${index}`, weights, { fence: party })
-    }
-    // All workers get the same list, so their partitions do not overlap.
-    workers = (await party.arrive()).arrived
+    const [weights] = await Promise.all([
+      index >= 0 && training.fit(model.weights, index, workers.length),
+      index === 0 && save(model),
+    ])
+    const { arrived, values } = await party.arrive(weights ? { value: { ...model, weights } } : {})
+    // All workers get the same values and the same list, so their models agree and their partitions do not overlap.
+    model = average(training, [...(values?.values() ?? [])]) ?? (await load())
+    workers = arrived
   }
+  await save(model)
 }
 
-/** Every worker tries this and the first one succeeds, so any worker may close. */
-async function average(room: Room, training: Training, model: Model, revision: number, fence: Fence): Promise<void> {
-  const results = await room.store.entries<number[]>('result/')
+/** The next model, or null without a result. */
+function average(training: Training, results: readonly Model[]): Model | null {
+  const [first] = results
+  if (!first) return null
   const workers = results.length
-  if (workers === 0) return
-  const weights = model.weights.map((_, i) => results.reduce((sum, { value }) => sum + (value[i] ?? 0), 0) / workers)
-  const history = [...model.history, { loss: training.loss(weights), workers }]
-  await room.store.transact({
-    compare: [{ key: 'model', revision }],
-    then: [{ set: 'model', value: { weights, history }, fence }, ...results.map(({ key }) => ({ delete: key }))],
-  })
+  const weights = first.weights.map((_, i) => results.reduce((sum, one) => sum + (one.weights[i] ?? 0), 0) / workers)
+  return { weights, history: [...first.history, { loss: training.loss(weights), workers }] }
 }

@@ -153,7 +153,7 @@ test('the ready check passes with all, fails after its time, and does not wait f
   const { ben } = await meet()
   await press('Ready')
   await screen.findByText('1 of 2 ready')
-  await ben.barrier('ready/2', { parties: 2 }).wait()
+  await ben.barrier('ready/2', { parties: 2, count: 'users' }).wait()
   await screen.findByText('✓ All are ready')
 
   await press('Ready')
@@ -165,6 +165,17 @@ test('the ready check passes with all, fails after its time, and does not wait f
   await screen.findByText('1 of 2 ready')
   await ben.leave()
   await screen.findByText('✓ All are ready')
+})
+
+test('the ready check counts a person with two tabs once', async () => {
+  const { ben, secret } = await meet()
+  const again = await network.page().join(roomName, { secret, user: ben.user })
+  const ready = [ben, again].map((tab) => tab.barrier('ready/2', { parties: 2, count: 'users' }).wait())
+  await act(network.settle)
+  await screen.findByText('1 of 2 ready')
+  await press('Ready')
+  await screen.findByText('✓ All are ready')
+  await Promise.all(ready)
 })
 
 test('a backup restores title and text as a new note, and another file is refused', async () => {

@@ -1,16 +1,22 @@
-import { BarrierBrokenError } from 'comity'
+import { BarrierBrokenError, type Member } from 'comity'
 import { useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useMemo, useState } from 'react'
 
 /** How long the first person waits for the last one, ms. */
 const timeout = 60_000
 
+/** A person with two tabs counts once, and a keeper is no person. */
+function countPeople(members: readonly Member[]): number {
+  const users = members.flatMap(({ user, connected, keeper }) => (user && connected && !keeper ? [user] : []))
+  return Math.max(1, new Set(users).size)
+}
+
 /** Passes for all people at once, when each of them is ready. */
 export function ReadyCheck(): ReactNode {
   const room = useRoom()
-  const parties = useObservable(room.presence, (people) => Math.max(1, people.size))
+  const parties = useObservable(room.members, countPeople)
   // The name has the number, so those who are ready move to another barrier when a person comes or goes.
-  const barrier = useMemo(() => room.barrier(`ready/${parties}`, { parties, timeout }), [room, parties])
+  const barrier = useMemo(() => room.barrier(`ready/${parties}`, { parties, timeout, count: 'users' }), [room, parties])
   const ready = useObservable(barrier.observe(), (view) => view.parties.length)
   const [isReady, setReady] = useState(false)
   const [outcome, setOutcome] = useState('')
