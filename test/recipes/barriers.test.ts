@@ -5,77 +5,80 @@ import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } f
 
 const page = 'docs/barriers.md'
 
-/** A player of a game of three turns. Its orders are its name and the number of the turn. */
-function sit(
-  story: RecipeStory,
-  tab: SimTab,
-  player: string,
-  think: (turn: number, signal: AbortSignal) => unknown = () => {},
-) {
-  const turns: string[] = []
-  const plan = async (signal: AbortSignal) => {
-    await think(turns.length + 1, signal)
-    return player + (turns.length + 1)
+/** Tabs of these users, each in a browser of its own. */
+async function people<const T extends readonly string[]>(seed: string, ...users: T) {
+  const story = new RecipeStory(seed, { ...withLease(10_000), registrar: true })
+  const tabs: SimTab[] = []
+  for (const user of users) {
+    const browser = story.sim.createBrowser()
+    browser.joinOptions = { user }
+    const tab = story.sim.openTab(browser)
+    await story.until(() => tab.page.room.status === 'ready')
+    tabs.push(tab)
   }
-  const play = (orders: string[]) => turns.push(orders.join(' '))
-  return story.start<string[]>(
-    tab,
-    blockOf(page, 'isOver()'),
-    { player, plan, play, turns, isOver: () => turns.length >= 3 },
-    'turns',
-  )
+  await story.pass(3_000)
+  return { story, tabs: tabs as { [K in keyof T]: SimTab } }
 }
 
-const stuckIn = (stuck: number) => (turn: number, signal: AbortSignal) =>
-  turn === stuck && new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
-const wholeGame = ['a1 b1', 'a2 b2', 'a3 b3']
+it('a ready check waits for the second person, however long and however many tabs the first one has', async () => {
+  const { story, tabs } = await people('ready', 'ada', 'ada', 'bob')
+  const ready = (tab: SimTab) => story.start(tab, blockOf(page, "'rematch'"), {}, 'arrived')
+  const early = [ready(tabs[0]), ready(tabs[0]), ready(tabs[1])]
+  await story.pass(40_000)
+  for (const call of [ready(tabs[2]), ...early]) expect(await story.end(call)).toEqual(['ada', 'bob'])
+})
 
-it('three tabs pass together, and an arrival ends with a reload or leave()', async () => {
-  const story = new RecipeStory('start')
-  const [a, b, c, d] = (await story.open(4)) as [SimTab, SimTab, SimTab, SimTab]
-  const start = (tab: SimTab) => story.start(tab, blockOf(page, "'start'"), {}, '[party.phase, arrived.length, late]')
-  start(a)
-  const leaving = start(d)
+it('an arrival ends with a reload or leave()', async () => {
+  const { story, tabs } = await people('gone', 'ada', 'bob', 'eve', 'dan')
+  const [ada, bob, eve, dan] = tabs
+  const ready = (tab: SimTab) => story.start<string[]>(tab, blockOf(page, "'rematch'"), {}, 'arrived')
+  ready(ada)
   await story.pass(500)
-  await story.reload(a)
-  await story.leave(d)
+  await story.reload(ada)
+  const leaving = ready(dan)
+  await story.pass(500)
+  await story.leave(dan)
   await expect(story.end(leaving)).rejects.toMatchObject({ name: 'RoomLeftError' })
   await story.pass(500)
-  for (const started of [a, b, c].map(start)) expect(await story.end(started)).toEqual([2, 3, false])
+  for (const call of [bob, eve].map(ready)) expect([...(await story.end(call))].sort()).toEqual(['bob', 'eve'])
 })
 
-it('a game goes on where it was when all players come back', async () => {
-  const { story, a, b, c } = await threeTabs('game')
-  const show = vi.fn()
-  await story.run(c, blockOf(page, 'observe()'), { show })
-  sit(story, a, 'a')
-  sit(story, b, 'b', stuckIn(2))
+it('players get both moves at once, and a spectator sees them only then, also after all have reloaded', async () => {
+  const { story, tabs } = await people('game', 'ada', 'bob', 'eve')
+  const [ada, bob, eve] = tabs
+  const [show, play] = [vi.fn(), vi.fn()]
+  const watch = () => story.run(eve, blockOf(page, 'observe()'), { show })
+  const choose = (tab: SimTab, move: string) =>
+    story.start(tab, blockOf(page, 'function choose'), { play }, `await choose('${move}')`)
+  await watch()
+  const first = choose(ada, 'rock')
   await story.pass(1_000)
-  expect(show).toHaveBeenLastCalledWith(2, expect.arrayContaining([`${story.peerOf(b)}: due`]), expect.any(Number))
-  await story.reload(a, b, c)
-  for (const player of [sit(story, a, 'a'), sit(story, b, 'b')]) expect(await story.end(player)).toEqual(wholeGame)
-})
-
-it('a game waits beyond its time-out for a player that has left or failed', async () => {
-  const { story, a, b, c } = await threeTabs('replacement')
-  const [staying, leaving] = [sit(story, a, 'a'), sit(story, b, 'b', stuckIn(2))]
+  expect(show).toHaveBeenLastCalledWith(['ada'], undefined)
+  await story.end(choose(bob, 'paper'))
+  await story.end(first)
+  const moves = new Map(Object.entries({ ada: 'rock', bob: 'paper' }))
+  expect(play.mock.calls).toEqual(Array(2).fill([moves, play.mock.calls[0]?.[1]]))
+  await story.reload(ada, bob, eve)
+  show.mockClear()
+  await watch()
   await story.pass(1_000)
-  await story.leave(b)
-  await expect(story.end(leaving)).rejects.toMatchObject({ name: 'PartyLostError', reason: 'left' })
-  await expect(story.end(sit(story, c, 'b', failing()))).rejects.toBe(failure)
-  await story.pass(31_000)
-  for (const player of [staying, sit(story, c, 'b')]) expect(await story.end(player)).toEqual(wholeGame)
+  expect(show).toHaveBeenLastCalledWith([], moves)
 })
 
-it('a late player sees the turn that it missed, and plays on', async () => {
-  const { story, a, b, c } = await threeTabs('late player')
-  const slow = (tab: SimTab, first: number) => (turn: number) => tab.page.thread.sleep(turn === 1 ? first : 2_000)
-  const players = [
-    sit(story, a, 'a', slow(a, 500)),
-    sit(story, b, 'b', slow(b, 500)),
-    sit(story, c, 'c', slow(c, 31_000)),
-  ]
-  for (const player of players) expect(await story.end(player)).toEqual(['a1 b1', 'a2 b2 c2', 'a3 b3 c3'])
+it('a late worker gets the results of the step that it missed, and works on', async () => {
+  const { story, a, b, c } = await threeTabs('late worker')
+  const start = (tab: SimTab, id: number, first: number) => {
+    const steps: string[] = []
+    const work = async (phase: number) => {
+      await tab.page.thread.sleep(phase === 1 ? first : 2_000)
+      return 10 * phase + id
+    }
+    const combine = (values: number[], late: boolean) => steps.push(`${values.sort()}${late ? ' late' : ''}`)
+    return story.start(tab, blockOf(page, "'step'"), { work, combine, steps, isDone: () => steps.length >= 2 }, 'steps')
+  }
+  const [one, other, slow] = [start(a, 1, 500), start(b, 2, 500), start(c, 3, 31_000)]
+  for (const worker of [one, other]) expect(await story.end(worker)).toEqual(['11,12', '21,22,23'])
+  expect(await story.end(slow)).toEqual(['11,12 late', '21,22,23'])
 })
 
 it('training averages only the results of one round, while a worker fails, lags, reloads and leaves', async () => {

@@ -8,7 +8,7 @@ const page = 'docs/choosing.md'
 it('each call works or waits without a majority as its row says, and succeeds when the majority is back', async () => {
   const story = new RecipeStory('choosing', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  story.watch(b.page.room.barrier('start', { parties: 2 }).wait())
+  story.watch(b.page.room.barrier('start', { parties: 2, count: 'users' }).wait())
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
   story.cutOff(a, [b, c])
   await story.until(() => a.page.room.status === 'no-quorum')

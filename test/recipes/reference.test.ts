@@ -6,7 +6,7 @@ import { intentsMax } from '../../src/client/presence/page-intents.js'
 import { stateBytesMax } from '../../src/client/presence/presence.js'
 import * as comity from '../../src/index.js'
 import { ballotsMax, respondersMax } from '../../src/machine/ballot/limits.js'
-import { barrierNameMax, partiesMax, stageNameMax } from '../../src/machine/barrier/limits.js'
+import { barrierNameMax, partiesMax, phaseBytesMax, stageNameMax } from '../../src/machine/barrier/limits.js'
 import { counterNameMax, countersMax } from '../../src/machine/counter/limits.js'
 import { candidatesMax, electionNameMax, electionsMax } from '../../src/machine/election/limits.js'
 import { lockNameMax } from '../../src/machine/lock/command.js'
@@ -149,6 +149,7 @@ it('has the values of the fixed limits', () => {
     semaphoreHolders: semaphore.semaphoreHoldersMax,
     counters: countersMax,
     parties: partiesMax,
+    phaseBytes: phaseBytesMax,
     elections: electionsMax,
     candidates: candidatesMax,
     ballots: ballotsMax,
