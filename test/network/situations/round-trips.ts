@@ -78,6 +78,22 @@ function update(follower: HomePage): Promise<number> {
   })
 }
 
+/** The time from the follower's move, which is the last one, to the values of both players, ms. */
+async function turn(leader: HomePage, follower: HomePage): Promise<number> {
+  const options = { parties: 2, count: 'users', timeout: Infinity } as const
+  await leader.evaluate(async (options) => {
+    void lab.room.barrier('turn', options).wait({ value: 'rock' })
+    // Commands keep their order, so the arrival is committed before this write.
+    await lab.room.store.set('arrived', 'turn')
+  }, options)
+  return follower.evaluate(async (options) => {
+    const began = performance.now()
+    const { values } = await lab.room.barrier('turn', options).wait({ value: 'paper' })
+    if (values.size !== 2) throw new Error(`the turn has ${values.size} values`)
+    return performance.now() - began
+  }, options)
+}
+
 /** Opens the reducer in a page. A dispatch gives its time, ms. */
 function openReducer(page: HomePage): Promise<JSHandle<Dispatcher>> {
   return page.evaluateHandle(async () => {
@@ -132,6 +148,7 @@ async function callsAmong(
   await row('a `set`', () => set(follower))
   await row('a read', () => read(follower))
   await row('an `update`', () => update(follower))
+  await row('a turn with values', () => turn(leader, follower))
   const own = await openReducer(follower)
   const dispatch = (): Promise<number> => own.evaluate((reducer) => reducer.dispatch())
   await row('a dispatch', dispatch)
