@@ -110,7 +110,7 @@ export const layers: readonly Layer[] = [
     files: ['signaling/**'],
     may: ['shared/**'],
     mayTypes: [],
-    packages: ['valibot', 'lib0'],
+    packages: ['lib0'],
   },
   {
     name: 'bridge, worker side',

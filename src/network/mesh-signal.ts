@@ -3,41 +3,42 @@
  * are validated before simple-peer reads them, since it destroys itself on any that it cannot read.
  */
 
-import * as v from 'valibot'
+import * as s from '../shared/shape.js'
 import { signalTextMax } from './limits.js'
 
 const version = 1
-const connectionId = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))
-const sdp = v.pipe(v.string(), v.maxLength(64 * 1024))
-const candidate = v.pipe(
-  v.object({
-    candidate: v.pipe(v.string(), v.maxLength(4 * 1024)),
-    sdpMLineIndex: v.nullable(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(65_535))),
-    sdpMid: v.nullable(v.pipe(v.string(), v.maxLength(256))),
-  }),
+const connectionId = s.where<string>((id) => typeof id === 'string' && /^[0-9a-f]{32}$/.test(id))
+const sdp = s.text(64 * 1024)
+const candidateFields = s.object({
+  candidate: s.text(4 * 1024),
+  sdpMLineIndex: s.nullable(s.integer(0, 65_535)),
+  sdpMid: s.nullable(s.text(256)),
+})
+const candidate: typeof candidateFields = (value) => {
+  const read = candidateFields(value)
   // RTCIceCandidate throws if both are missing.
-  v.check(({ sdpMLineIndex, sdpMid }) => sdpMLineIndex !== null || sdpMid !== null),
-)
+  if (read.sdpMLineIndex === null && read.sdpMid === null) throw new s.Mismatch()
+  return read
+}
 
 /** The signals of simple-peer that are used. Connections are never renegotiated. */
-const signalSchema = v.variant('type', [
-  v.object({ type: v.literal('offer'), sdp }),
-  v.object({ type: v.literal('answer'), sdp }),
-  v.object({ type: v.literal('candidate'), candidate }),
-])
-export type Signal = v.InferOutput<typeof signalSchema>
+const signalSchema = s.variant('type', {
+  offer: { sdp },
+  answer: { sdp },
+  candidate: { candidate },
+})
+export type Signal = s.Of<typeof signalSchema>
 
-const messageSchema = v.variant('kind', [
+const messageSchema = s.variant('kind', {
   /** A signal of one attempt. Signals of other attempts are outdated. */
-  v.object({ v: v.literal(version), kind: v.literal('signal'), connectionId, signal: signalSchema }),
+  signal: { v: s.literal(version), connectionId, signal: signalSchema },
   /** Sent by the side that does not dial, while it has no connection. */
-  v.object({ v: v.literal(version), kind: v.literal('want') }),
-])
-export type MeshMessage = v.InferOutput<typeof messageSchema>
+  want: { v: s.literal(version) },
+})
+export type MeshMessage = s.Of<typeof messageSchema>
 
 export function parseSignal(signal: unknown): Signal | undefined {
-  const parsed = v.safeParse(signalSchema, signal, { abortEarly: true })
-  return parsed.success ? parsed.output : undefined
+  return s.fitting(signalSchema, signal)
 }
 
 export function signalText(id: string, signal: Signal): string {
@@ -48,38 +49,34 @@ export function wantText(): string {
   return JSON.stringify({ v: version, kind: 'want' } satisfies MeshMessage)
 }
 
-const faultSchema = v.picklist(['no-ice-servers', 'udp-blocked', 'turn-refused', 'turn-unreachable', 'blocked'])
+const faults = ['no-ice-servers', 'udp-blocked', 'turn-refused', 'turn-unreachable', 'blocked'] as const
 /** An obstacle to connections that a page can find at its own end. */
-export type OwnFault = v.InferOutput<typeof faultSchema>
+export type OwnFault = (typeof faults)[number]
 
 /** Asks whether a page that no link reaches is there, and its reply. Released pages ignore both. */
-const probeSchema = v.variant('kind', [
-  v.object({ v: v.literal(version), kind: v.literal('probe') }),
-  v.object({
-    v: v.literal(version),
-    kind: v.literal('here'),
-    hasRoom: v.boolean(),
-    fault: v.fallback(v.nullable(faultSchema), null),
-  }),
-])
+const probeSchema = s.variant('kind', {
+  probe: { v: s.literal(version) },
+  here: {
+    v: s.literal(version),
+    hasRoom: s.boolean,
+    fault: (given: unknown) => faults.find((fault) => fault === given) ?? null,
+  },
+})
 
 /** A probe, or with `reply` the reply to one. */
 export function probeText(reply?: { hasRoom: boolean; fault: OwnFault | null }): string {
   return JSON.stringify({ v: version, kind: reply ? 'here' : 'probe', ...reply })
 }
 
-export function parseProbe(text: string): v.InferOutput<typeof probeSchema> | undefined {
+export function parseProbe(text: string): s.Of<typeof probeSchema> | undefined {
   return parseText(probeSchema, text)
 }
 
 /** The goodbye of a closing page (M1): a frame for the receiver's worker, in base64. Release 0.3.0 ignores it. */
-const goodbyeSchema = v.object({
-  v: v.literal(version),
-  kind: v.literal('goodbye'),
-  frame: v.pipe(
-    v.string(),
-    v.transform((text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0))),
-  ),
+const goodbyeSchema = s.object({
+  v: s.literal(version),
+  kind: s.literal('goodbye'),
+  frame: (base64) => Uint8Array.from(atob(s.text()(base64)), (character) => character.charCodeAt(0)),
 })
 
 export function goodbyeText(frame: Uint8Array): string {
@@ -95,11 +92,10 @@ export function parseMeshMessage(text: string): MeshMessage | undefined {
   return parseText(messageSchema, text)
 }
 
-function parseText<T>(schema: v.GenericSchema<unknown, T>, text: string): T | undefined {
+function parseText<T>(schema: s.Shape<T>, text: string): T | undefined {
   if (text.length > signalTextMax) return undefined
   try {
-    const parsed = v.safeParse(schema, JSON.parse(text), { abortEarly: true })
-    return parsed.success ? parsed.output : undefined
+    return schema(JSON.parse(text))
   } catch {
     return undefined
   }
@@ -108,16 +104,11 @@ function parseText<T>(schema: v.GenericSchema<unknown, T>, text: string): T | un
 /**
  * The field that messages of all versions have. It tells which version wrote an unknown message.
  */
-const anySchema = v.looseObject({ v: v.pipe(v.number(), v.safeInteger(), v.minValue(0)) })
+const anySchema = s.object({ v: s.integer() })
 
 export function foreignVersion(text: string): number | undefined {
-  if (text.length > signalTextMax) return undefined
-  try {
-    const parsed = v.safeParse(anySchema, JSON.parse(text))
-    return parsed.success && parsed.output.v !== version ? parsed.output.v : undefined
-  } catch {
-    return undefined
-  }
+  const written = parseText(anySchema, text)?.v
+  return written === version ? undefined : written
 }
 
 export function newConnectionId(): string {

@@ -10,17 +10,16 @@
  * `lost`, and the number of all bytes that the channel has taken. The worker also sends `close`.
  */
 
-import * as v from 'valibot'
 import { bufferedHigh, bufferedLow, type Channel, type ChannelListener } from './channel.js'
 import { isBreak } from './channel-error.js'
 
-const toWorkerSchema = v.union([
-  v.instance(ArrayBuffer),
-  v.picklist(['open', 'close', 'lost']),
-  v.object({ taken: v.pipe(v.number(), v.safeInteger(), v.minValue(0)) }),
-])
-const toPageSchema = v.union([v.instance(ArrayBuffer), v.literal('close')])
-type ToWorker = v.InferOutput<typeof toWorkerSchema>
+type ToWorker = ArrayBuffer | 'open' | 'close' | 'lost' | { readonly taken: number }
+
+function isToWorker(data: unknown): data is ToWorker {
+  if (data instanceof ArrayBuffer || data === 'open' || data === 'close' || data === 'lost') return true
+  const taken = (data as { taken?: unknown } | null | undefined)?.taken
+  return Number.isSafeInteger(taken) && (taken as number) >= 0
+}
 
 /**
  * For the page. The channel belongs to the relay from now on. Call it in the task that created the
@@ -67,13 +66,11 @@ class Pump {
   }
 
   #fromWorker(data: unknown): void {
-    const message = v.safeParse(toPageSchema, data)
-    if (!message.success) return
-    if (message.output === 'close') {
+    if (data === 'close') {
       this.#end()
       this.#port.close()
-    } else if (!this.#isClosed) {
-      this.#send(message.output)
+    } else if (data instanceof ArrayBuffer && !this.#isClosed) {
+      this.#send(data)
     }
   }
 
@@ -153,10 +150,8 @@ export class PortChannel implements Channel {
     this.#port.postMessage('close')
   }
 
-  #onMessage(data: unknown): void {
-    const parsed = v.safeParse(toWorkerSchema, data)
-    if (!parsed.success) return
-    const message = parsed.output
+  #onMessage(message: unknown): void {
+    if (!isToWorker(message)) return
     if (message === 'close' || message === 'lost') {
       this.#onClose(message === 'lost' ? 'lost' : 'remote')
       this.#port.close()

@@ -4,7 +4,7 @@
  * other. `data` is opaque here: with a room secret it is encrypted, and `room` is a hash. This file
  * runs in pages and in Node. Binary frames are in `packet.ts`.
  */
-import * as v from 'valibot'
+import * as s from '../shared/shape.js'
 
 /**
  * Raised when a frame changes its meaning. Unknown fields are ignored, so a new field needs no new
@@ -64,125 +64,122 @@ export const refusalNames = Object.keys(refusals) as readonly Refusal[]
  */
 export const closeCodes = { normal: 1000, shutdown: 1001, unavailable: 1013, lost: 4000 } as const
 
-export const roomSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(roomLengthMax))
-export const idSchema = v.pipe(v.string(), v.minLength(1), v.maxLength(idLengthMax))
-const dataSchema = v.pipe(v.string(), v.maxBytes(dataBytesMax))
+export const roomSchema = s.text(roomLengthMax, 1)
+export const idSchema = s.text(idLengthMax, 1)
+const dataSchema = s.where<string>((data) => typeof data === 'string' && isSignalData(data))
 /** `relays`: the server passes packets on to and from this peer. */
-const peerSchema = v.object({ peerId: idSchema, browserId: idSchema, relays: v.optional(v.boolean()) })
-const iceSchema = v.object({
+const peerFields = { peerId: idSchema, browserId: idSchema, relays: s.optional(s.boolean) }
+const peerSchema = s.object(peerFields)
+const iceSchema = s.object({
   /** The UDP port at which this server answers STUN. The client knows the host, which a proxy hides from the server. */
-  stunPort: v.exactOptional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535))),
-  servers: v.array(
-    v.object({
-      urls: v.array(v.string()),
-      username: v.exactOptional(v.string()),
-      credential: v.exactOptional(v.string()),
+  stunPort: s.optional(s.integer(1, 65_535)),
+  servers: s.list(
+    s.object({
+      urls: s.list(s.text()),
+      username: s.optional(s.text()),
+      credential: s.optional(s.text()),
     }),
   ),
 })
-export type Ice = v.InferOutput<typeof iceSchema>
+export type Ice = s.Of<typeof iceSchema>
 
-const clientMessageSchema = v.variant('type', [
-  v.object({
-    type: v.literal('enter'),
-    version: v.literal(signalingVersion),
+const clientMessageSchema = s.variant('type', {
+  enter: {
+    version: s.literal(signalingVersion),
     room: roomSchema,
     peerId: idSchema,
     browserId: idSchema,
     /** The life of the peer's identity (F2). A lower one replaces a higher one only if it goes on dialing. */
-    incarnation: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
+    incarnation: s.optional(s.integer()),
     /**
      * The server life that this client knew before. A server with another id learns from it that it
      * has restarted (N1).
      */
-    lastServerId: v.optional(idSchema),
-    token: v.optional(v.pipe(v.string(), v.maxLength(tokenLengthMax))),
+    lastServerId: s.optional(idSchema),
+    token: s.optional(s.text(tokenLengthMax)),
     /**
      * Whether this client understands `forgotten`. An older client would treat that message as
      * malformed.
      */
-    knowsForgotten: v.optional(v.boolean()),
+    knowsForgotten: s.optional(s.boolean),
     /** Whether this client understands the message `ice`. */
-    knowsIce: v.optional(v.boolean()),
+    knowsIce: s.optional(s.boolean),
     /** Whether this client sends and takes packets. */
-    relays: v.optional(v.boolean()),
+    relays: s.optional(s.boolean),
     /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
-    shares: v.optional(v.boolean()),
-  }),
+    shares: s.optional(s.boolean),
+  },
   /**
    * Compare-and-set of the room's id (N1). `existing`: the room was founded before, and this peer
    * has it.
    */
-  v.object({ type: v.literal('register'), roomId: idSchema, existing: v.boolean() }),
-  v.object({ type: v.literal('signal'), to: idSchema, data: dataSchema }),
+  register: { roomId: idSchema, existing: s.boolean },
+  signal: { to: idSchema, data: dataSchema },
   /**
    * A page cannot see the pings of WebSocket itself. Without this one, a half-dead connection looks
    * alive for minutes.
    */
-  v.object({ type: v.literal('ping') }),
-  v.object({ type: v.literal('leave') }),
-])
-export type ClientMessage = v.InferOutput<typeof clientMessageSchema>
+  ping: {},
+  leave: {},
+})
+export type ClientMessage = s.Of<typeof clientMessageSchema>
 export type Enter = Extract<ClientMessage, { type: 'enter' }>
 
-const serverMessageSchema = v.variant('type', [
-  v.object({
-    type: v.literal('entered'),
+const serverMessageSchema = s.variant('type', {
+  entered: {
     /** Drawn at each start of the server. */
     serverId: idSchema,
     /** The others in the room. */
-    peers: v.pipe(v.array(peerSchema), v.maxLength(peersListMax)),
-    roomId: v.nullable(idSchema),
+    peers: s.list(peerSchema, peersListMax),
+    roomId: s.nullable(idSchema),
     /**
      * Whether this server sends `forgotten`. With an older server, a client has to enter again to
      * find out.
      */
-    tellsForgotten: v.optional(v.boolean()),
-    ice: v.optional(iceSchema),
-  }),
+    tellsForgotten: s.optional(s.boolean),
+    ice: s.optional(iceSchema),
+  },
   /** Replaces the `ice` of `entered` before its credentials expire. */
-  v.object({ type: v.literal('ice'), ice: iceSchema }),
+  ice: { ice: iceSchema },
   /**
    * The id that has won, which may differ from the one that the client asked for. Also sent without
    * a question, when another peer registers the room.
    */
-  v.object({ type: v.literal('registered'), roomId: idSchema }),
+  registered: { roomId: idSchema },
   /**
    * The server no longer holds an id for the room, since no peer that had the room has come back in
    * time (N1). The next peer to register an id founds the room anew.
    */
-  v.object({ type: v.literal('forgotten') }),
+  forgotten: {},
   /**
    * The answer to a `register` of a new id while the server settles. The client may ask again after
    * `ms`.
    */
-  v.object({
-    type: v.literal('wait'),
-    ms: v.pipe(v.number(), v.minValue(0), v.maxValue(waitMsMax)),
+  wait: {
+    ms: s.number(0, waitMsMax),
     /** Set if the server's keeper has the room and cannot open it: a sentence that says why. */
-    message: v.optional(v.pipe(v.string(), v.maxLength(messageLengthMax))),
-  }),
+    message: s.optional(s.text(messageLengthMax)),
+  },
   /** Sent again for a known peer that has come back on a new connection. */
-  v.object({ type: v.literal('peer-entered'), ...peerSchema.entries }),
-  v.object({ type: v.literal('peer-left'), peerId: idSchema }),
-  v.object({ type: v.literal('signal'), from: idSchema, data: dataSchema }),
-  v.object({ type: v.literal('pong') }),
+  'peer-entered': peerFields,
+  'peer-left': { peerId: idSchema },
+  signal: { from: idSchema, data: dataSchema },
+  pong: {},
   /** This client's packets exceed a quota of `max` bytes a second, and are passed on at that rate. */
-  v.object({ type: v.literal('slowed'), message: v.pipe(v.string(), v.maxLength(messageLengthMax)), max: v.number() }),
+  slowed: { message: s.text(messageLengthMax), max: s.number() },
   /**
    * Always the last frame of a connection. `code` is any string, since a newer server may have
    * reasons that this client does not know.
    */
-  v.object({
-    type: v.literal('error'),
-    code: v.pipe(v.string(), v.maxLength(idLengthMax)),
-    message: v.pipe(v.string(), v.maxLength(messageLengthMax)),
+  error: {
+    code: s.text(idLengthMax),
+    message: s.text(messageLengthMax),
     /** With `relay-quota`: the quota, bytes a second. */
-    max: v.optional(v.number()),
-  }),
-])
-export type ServerMessage = v.InferOutput<typeof serverMessageSchema>
-export type SignalingPeer = v.InferOutput<typeof peerSchema>
+    max: s.optional(s.number()),
+  },
+})
+export type ServerMessage = s.Of<typeof serverMessageSchema>
+export type SignalingPeer = s.Of<typeof peerSchema>
 
 export type Parsed<M> =
   | { ok: true; message: M }
@@ -196,20 +193,26 @@ export function parseServerMessage(text: string): Parsed<ServerMessage> {
   return parse(text, serverMessageSchema)
 }
 
-function parse<M extends ClientMessage | ServerMessage>(text: string, schema: v.GenericSchema<unknown, M>): Parsed<M> {
+function parse<M extends ClientMessage | ServerMessage>(text: string, schema: s.Shape<M>): Parsed<M> {
   let raw: unknown
   try {
     raw = JSON.parse(text)
   } catch {
     return { ok: false, code: 'malformed', reason: 'expected JSON' }
   }
-  const result = v.safeParse(schema, raw, { abortEarly: true, abortPipeEarly: true })
-  if (result.success) return { ok: true, message: result.output }
-  const path = v.getDotPath(result.issues[0]) ?? 'the frame'
+  try {
+    return { ok: true, message: schema(raw) }
+  } catch (error) {
+    if (!(error instanceof s.Mismatch)) throw error
+    return refusalOf(raw, error.path.join('.') || 'the frame')
+  }
+}
+
+function refusalOf(raw: unknown, path: string): Parsed<never> {
   if (path === 'version') {
     return { ok: false, code: 'version', reason: `expected signaling version ${signalingVersion}` }
   }
-  if (result.issues[0].type === 'max_bytes') {
+  if (path === 'data' && typeof (raw as { data?: unknown }).data === 'string') {
     return { ok: false, code: 'too-large', reason: `expected a signal of at most ${dataBytesMax} bytes` }
   }
   // Names the field but not its value, since the frame may carry a token.
@@ -221,5 +224,5 @@ function parse<M extends ClientMessage | ServerMessage>(text: string, schema: v.
  * far too long need not be encoded.
  */
 export function isSignalData(data: string): boolean {
-  return data.length <= dataBytesMax && v.is(dataSchema, data)
+  return data.length <= dataBytesMax && new TextEncoder().encode(data).length <= dataBytesMax
 }

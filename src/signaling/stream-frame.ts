@@ -3,7 +3,7 @@
  * socket of its own would. Stream 0 has no prefix, so the first room can enter before the page knows
  * whether the server shares. Runs in pages and in Node.
  */
-import * as v from 'valibot'
+import * as s from '../shared/shape.js'
 import { idLengthMax } from './protocol.js'
 
 /** The highest number of a stream: nine digits, which also fit into four bytes. */
@@ -18,17 +18,16 @@ const binaryPrefixBytes = 5
 /** A longer text is no control message, in characters: room for a reason that consists of escapes. */
 const controlLengthMax = 1_024
 
-const controlSchema = v.variant('type', [
+const controlSchema = s.variant('type', {
   /** The server's first frame if it shares the socket. `rooms`: how many streams may be open at once. */
-  v.object({ type: v.literal('shared'), rooms: v.pipe(v.number(), v.minValue(1)) }),
+  shared: { rooms: s.number(1) },
   /** Ends a stream, with the code and the reason with which a socket would end. It is not answered. */
-  v.object({
-    type: v.literal('close'),
-    code: v.pipe(v.number(), v.integer()),
-    reason: v.pipe(v.string(), v.maxLength(idLengthMax)),
-  }),
-])
-export type StreamControl = v.InferOutput<typeof controlSchema>
+  close: {
+    code: s.where<number>(Number.isInteger),
+    reason: s.text(idLengthMax),
+  },
+})
+export type StreamControl = s.Of<typeof controlSchema>
 
 export type Frame = string | Uint8Array
 
@@ -62,7 +61,7 @@ export function writeControl({ type, ...rest }: StreamControl): string {
 export function readControl(body: string): StreamControl | null {
   if (body.length > controlLengthMax || !/^\{"type":"(shared|close)"/.test(body)) return null
   try {
-    return v.parse(controlSchema, JSON.parse(body))
+    return controlSchema(JSON.parse(body))
   } catch {
     return null
   }

@@ -58,7 +58,6 @@ export default function Page() {
 const importMap = {
   comity: './node_modules/comity/dist/index.js',
   comlink: './node_modules/comlink/dist/esm/comlink.mjs',
-  valibot: './node_modules/valibot/dist/index.mjs',
 }
 
 export const tools = {

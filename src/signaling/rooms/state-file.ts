@@ -6,14 +6,18 @@ import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
-import { idSchema, roomSchema } from '../protocol.js'
+import { idLengthMax, roomLengthMax } from '../protocol.js'
 
 export type RoomIds = readonly (readonly [name: string, roomId: string])[]
 
 /** The least time between two writes, ms. Many rooms founded at once then cause few writes. */
 const writeEveryMs = 200
 
-const fileSchema = v.object({ comitySignaling: v.literal(1), rooms: v.array(v.tuple([roomSchema, idSchema])) })
+const name = (lengthMax: number) => v.pipe(v.string(), v.minLength(1), v.maxLength(lengthMax))
+const fileSchema = v.object({
+  comitySignaling: v.literal(1),
+  rooms: v.array(v.tuple([name(roomLengthMax), name(idLengthMax)])),
+})
 
 export class StateFile {
   readonly #path: string

@@ -4,6 +4,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import * as v from 'valibot'
+import { fitting } from '../../shared/shape.js'
 import { roomLengthMax, roomSchema, tokenLengthMax } from '../protocol.js'
 import type { Authorize, TokenOptions } from '../public.js'
 
@@ -33,7 +34,8 @@ export function createToken({ key, room, ttl }: TokenOptions): string {
   if (room !== null && typeof room !== 'string') {
     throw new TypeError(`room: expected a name, an address, or null for every room, got ${typeof room}`)
   }
-  if (room !== null && !v.is(roomSchema, room)) throw new RangeError(`room: expected 1 to ${roomLengthMax} characters`)
+  if (room !== null && fitting(roomSchema, room) === undefined)
+    throw new RangeError(`room: expected 1 to ${roomLengthMax} characters`)
   if (!Number.isFinite(ttl) || ttl <= 0) throw new RangeError(`ttl: expected a positive number of ms, got ${ttl}`)
   const claims = {
     aud: audience,

@@ -1,15 +1,20 @@
 /** The messages on a room's topic (N7). Those of a private room are sealed as a whole. */
 import { digest } from 'lib0/hash/sha256'
-import * as v from 'valibot'
+import * as s from '../../shared/shape.js'
 import { idSchema } from '../protocol.js'
 
 /** The longest message, characters. Public services take at least so many. */
 export const messageMax: number = 32 * 1024
 
-const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const natural = s.integer()
+const firstTwo = s.object({ 0: natural, 1: natural })
+const pair: s.Shape<[number, number]> = (value) => {
+  const read = firstTwo(Array.isArray(value) ? value : null)
+  return [read[0], read[1]]
+}
 
-const messageSchema = v.object({
-  comity: v.literal(1),
+const messageSchema = s.object({
+  comity: s.literal(1),
   from: idSchema,
   browserId: idSchema,
   incarnation: natural,
@@ -18,29 +23,28 @@ const messageSchema = v.object({
   /** Counts the messages of that life, so that an older one changes nothing. */
   number: natural,
   /** The id of the room that the sender has, or that it wants to found. */
-  has: v.nullable(idSchema),
-  claims: v.nullable(idSchema),
-  body: v.variant('type', [
-    v.object({ type: v.literal('hello') }),
-    v.object({ type: v.literal('bye') }),
+  has: s.nullable(idSchema),
+  claims: s.nullable(idSchema),
+  body: s.variant('type', {
+    hello: {},
+    bye: {},
     /** The answer to a stranger's hello. Its sender keeps nothing of that stranger. */
-    v.object({ type: v.literal('here'), to: idSchema }),
-    v.object({
-      type: v.literal('data'),
+    here: { to: idSchema },
+    data: {
       to: idSchema,
       /** The sender's stream, and its text from `offset` on. */
       stream: natural,
       offset: natural,
-      text: v.string(),
+      text: s.text(),
       /** The receiver's stream, and how much of it the sender has. */
-      acknowledges: v.nullable(v.tuple([natural, natural])),
+      acknowledges: s.nullable(pair),
       /** The sender repeats this until it is acknowledged. */
-      isUrgent: v.boolean(),
-    }),
-  ]),
+      isUrgent: s.boolean,
+    },
+  }),
 })
 
-export type Message = v.InferOutput<typeof messageSchema>
+export type Message = s.Of<typeof messageSchema>
 export type Body = Message['body']
 export type Data = Omit<Extract<Body, { type: 'data' }>, 'type' | 'to'>
 
@@ -73,8 +77,7 @@ export function writeMessage(message: Message, seal: Seal | null): string {
 export function readMessage(given: unknown, seal: Seal | null): Message | null {
   if (typeof given !== 'string' || given.length > messageMax) return null
   try {
-    const parsed = v.safeParse(messageSchema, JSON.parse((seal ? seal.open(everyPeer, everyPeer, given) : given) ?? ''))
-    return parsed.success ? parsed.output : null
+    return messageSchema(JSON.parse((seal ? seal.open(everyPeer, everyPeer, given) : given) ?? ''))
   } catch {
     return null
   }
