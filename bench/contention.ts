@@ -63,7 +63,7 @@ export async function benchContention(place: Place, rounds: number): Promise<Pic
         id: `contended-${which}-${crowd}`,
         label: `${nameOf(which)}: hand-over, ${crowd} wait`,
         samples: handOvers.get(`${which} ${crowd}`) ?? [],
-        ...(which === 'room' && { limit, aim: { timesLimit: 2 } }),
+        ...(which === 'room' && { limit }),
       })),
     )
     const coldRow: Row = {

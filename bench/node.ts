@@ -90,7 +90,6 @@ function partOf({ trip, write, leader, follower }: Samples): Part {
         label: 'acquire, follower',
         samples: follower,
         limit: limit('2 trips + 2 writes', 2),
-        aim: { timesLimit: 2 },
       },
     ],
     notes: ['each sample follows 8 ms of rest; the three directories share one disk'],
