@@ -27,6 +27,7 @@ export class StatusLine {
   #reason: Waiting['reason'] | null = null
   #failure: unknown = null
   #hint = ''
+  #isInvited = false
 
   /** `pause`: what it means for the person that the room has no majority. `continues`: the page can go on then. */
   constructor(pause: string, needsMajority: boolean, continues: boolean) {
@@ -86,6 +87,11 @@ export class StatusLine {
     this.#hint = text
   }
 
+  /** The page was opened by an invitation, so it is no fault that it finds no member yet. */
+  expectPairing(): void {
+    this.#isInvited = true
+  }
+
   render(): void {
     this.#shown = this.#line()
     const { tone, text, reload } = this.#shown
@@ -99,6 +105,8 @@ export class StatusLine {
     if (this.#failure !== null) return { tone: 'alarm', text: `${messageOf(this.#failure)}.`, reload: 'Reload' }
     const room = this.#room
     if (!room) return { tone: 'busy', text: 'Starting…' }
+    if (this.#isInvited && this.findsNoMember)
+      return { tone: 'apart', text: 'This page enters the room once it is paired with a device that is in it.' }
     const isApart = !navigator.onLine || room.status === 'joining' || room.status === 'no-quorum'
     if (isApart && !this.#needsMajority) return { tone: 'rest', text: `${this.#apart()} ${this.#pause}` }
     switch (room.status) {
@@ -130,7 +138,7 @@ export class StatusLine {
     this.#ledAt = performance.now()
     const { length } = members.current
     const away = members.current.filter(({ connected }) => !connected).length
-    if (length === 1) return { tone: 'calm', text: 'No other member yet: open a second tab, or pair a device.' }
+    if (length === 1) return { tone: 'calm', text: 'No other member yet: open a second tab or pair a device.' }
     const links = away === 0 ? 'all connected' : `${away} not connected to this page`
     return { tone: 'calm', text: `${length} members, ${links}` }
   }

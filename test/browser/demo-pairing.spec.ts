@@ -136,6 +136,7 @@ test('with the host gone, a laptop scans a phone’s answer, and the two play in
   await openInvitation(mobile, await invite(laptop))
   await expect(mobile).toHaveURL(laptop.url())
   await expect(mobile.getByTestId('pairing-code')).toBeInViewport({ ratio: 1 })
+  await expect(mobile.locator('#status-text')).toContainText('once it is paired')
   expect(await smallTargets(mobile)).toEqual([])
   await film(mobile, filming.file)
   expect(loaded.join()).not.toContain('scanner')
@@ -278,6 +279,8 @@ test.describe('under npm start', () => {
     const [ann, bob] = [await device(), await device()]
     await ann.goto(demo)
     await expect(ann.locator('#status-text')).toContainText('“Pair a device” works without it')
+    // People take longer to pair than the room looks for a member.
+    await expect(ann.getByTestId('status')).toHaveText('no-quorum')
     await pair(ann, bob)
     await expectMembers([ann, bob])
     await play([ann, bob], [1])

@@ -27,7 +27,8 @@ class ChromiumTab extends KitTab {
 const firefox = findFirefox()
 const noFirefox = 'NO FIREFOX on this machine: apt-get install firefox-esr, or set FIREFOX_PATH'
 
-const test = base.extend<{ chromium: () => Promise<ChromiumTab>; fox: () => Promise<KitTab> }>({
+const test = base.extend<{ chromium: () => Promise<ChromiumTab>; fox: () => Promise<KitTab>; hasMdns: boolean }>({
+  hasMdns: [true, { option: true }],
   chromium: async ({ browser }, use) => {
     const tabs: ChromiumTab[] = []
     await use(async () => {
@@ -37,10 +38,10 @@ const test = base.extend<{ chromium: () => Promise<ChromiumTab>; fox: () => Prom
     })
     for (const tab of tabs) await tab.close()
   },
-  fox: async ({ baseURL }, use) => {
+  fox: async ({ baseURL, hasMdns }, use) => {
     test.skip(firefox === null, noFirefox)
     // As a user has it. Without this, Firefox looks up none of the `.local` names in Chromium's codes.
-    const preferences = { 'media.peerconnection.ice.obfuscate_host_addresses': true }
+    const preferences = { 'media.peerconnection.ice.obfuscate_host_addresses': hasMdns }
     const browser = await launchFirefox(firefox?.path ?? '', preferences)
     await use(async () => load(await FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)))
     await browser.close()
@@ -119,6 +120,19 @@ test('Chromium and Firefox pair, and further devices pair with either and meet a
 
 test('Firefox waits for another Firefox for longer than its own 5 s', async ({ fox }) => {
   await pair(await fox(), await fox(), 15_000)
+})
+
+test.describe('a Firefox that resolves no `.local` name', () => {
+  test.use({ hasMdns: false })
+
+  test('answers and invites Chromium, with a pause between the scans', async ({ chromium, fox }) => {
+    const [ann, bob, cat] = [await chromium(), await fox(), await chromium()]
+    await join(ann)
+    await join(bob, { create: false })
+    await Promise.all([pair(ann, bob, 15_000), pair(bob, cat, 15_000)])
+    await allLinked([ann, bob])
+    await takeTurns([ann, bob])
+  })
 })
 
 test('a reloaded page says why it waits, and catches up after a new pairing', async ({ chromium }) => {

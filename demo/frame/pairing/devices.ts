@@ -41,6 +41,7 @@ export class Devices {
     }
     room.members.subscribe(() => this.#showLoss())
     addEventListener('hashchange', () => this.#answer(takeInvitation()))
+    if (code !== null) this.#status.expectPairing()
     this.#answer(code)
   }
 
@@ -72,7 +73,7 @@ export class Devices {
 
   /** With a server in `signaling`, only that server confirms a new room. While it is away, the inviter begins the room. */
   async #foundIfNoneHas(): Promise<void> {
-    while (this.#room?.status === 'joining' && this.#count > 0) {
+    while (this.#count > 0 && (this.#room?.status === 'joining' || this.#room?.status === 'no-quorum')) {
       await new Promise((resolve) => setTimeout(resolve, showWithin))
       // The room refuses this during its first 10 s, in which it looks for a member.
       if (this.#status.findsNoMember) await this.#room.recover({ acceptDataLoss: true }).catch(() => {})

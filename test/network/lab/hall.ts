@@ -13,7 +13,8 @@ export interface HallOptions {
 export type Hall = (homes: readonly Home[], options?: HallOptions) => void
 
 export function createHalls(sandbox: Sandbox): Hall {
-  const joined = new Set<Namespace>()
+  /** The hall that each browser is in. A device keeps its interface when it changes the Wi-Fi. */
+  const hallOf = new Map<Namespace, Namespace>()
   let halls = 0
   return (homes, { defaultRoute = true, multicast = true } = {}) => {
     const network = `10.9.${++halls}`
@@ -22,10 +23,14 @@ export function createHalls(sandbox: Sandbox): Hall {
     for (const [i, home] of homes.entries()) {
       const { namespace } = home
       home.unplug()
-      if (joined.has(namespace)) namespace.ip('link delete wlan0')
-      joined.add(namespace)
-      point.ip(`link add port${i} type veth peer name wlan0 netns ${namespace.name}`, `link set port${i} master air up`)
-      if (!multicast) point.ip(`link set port${i} type bridge_slave mcast_flood off`)
+      const before = hallOf.get(namespace)
+      hallOf.set(namespace, point)
+      const port = `port${[...hallOf.keys()].indexOf(namespace)}`
+      if (before) before.ip(`link set ${port} netns ${point.name}`)
+      else point.ip(`link add ${port} type veth peer name wlan0 netns ${namespace.name}`)
+      namespace.ip('addr flush dev wlan0')
+      point.ip(`link set ${port} master air up`)
+      if (!multicast) point.ip(`link set ${port} type bridge_slave mcast_flood off`)
       namespace.ip(`addr add ${network}.${i + 2}/24 dev wlan0`, 'link set wlan0 up')
       if (defaultRoute) namespace.ip(`route add default via ${network}.1`)
     }

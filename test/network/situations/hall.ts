@@ -4,10 +4,13 @@ import { expectPaired, paste, shownCode } from '../../browser/demo-pairing.js'
 import type { HallOptions } from '../lab/hall.js'
 import { type HomePage, origin, situation } from '../lab/index.js'
 
-/** `camera`: the pages that are told to allow it, since they have no address or their names do not resolve. */
-const cases: readonly { name: string; start: string; wifi: HallOptions; camera: readonly string[] }[] = [
+/**
+ * `wifi`: a new hall; without it the browsers stay in the last one. `camera`: the pages that are told to allow it, since
+ * they have no address or their names do not resolve.
+ */
+const cases: readonly { name: string; start: string; wifi?: HallOptions; camera: readonly string[] }[] = [
   { name: 'the static demo', start: '/static/game.html', wifi: {}, camera: [] },
-  { name: 'the demo of npm start', start: '/game', wifi: {}, camera: [] },
+  { name: 'the demo of npm start', start: '/game', camera: [] },
   { name: 'no default route', start: '/static/game.html', wifi: { defaultRoute: false }, camera: ['ann', 'bob'] },
   { name: 'no multicast', start: '/static/game.html', wifi: { multicast: false }, camera: ['ann'] },
 ]
@@ -55,7 +58,7 @@ await situation(
     }
     for (const [i, { name, start, wifi, camera }] of cases.entries()) {
       const [ann, bob] = visits[i] as [HomePage, HomePage]
-      hall(homes, wifi)
+      if (wifi) hall(homes, wifi)
       await ann.goto(`${origin}${start}#hall`)
       const fetched = await ann.evaluate(() => fetch('/lab/').then(({ status }) => status, String))
       expect(typeof fetched === 'string', `${name}: the server is out of reach (${fetched})`)
