@@ -36,6 +36,7 @@ export const moreFiles: readonly string[] = [
   'test/package/serve.test.ts',
   // Demos and examples.
   'examples/hierarchy/hierarchy.test.ts',
+  'test/package/chess.test.ts',
   'src/command/demo/demo.test.ts',
   'test/browser/board.spec.ts',
   'test/browser/demo-pairing.spec.ts',

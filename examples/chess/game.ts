@@ -1,0 +1,51 @@
+/** All that the game needs from Comity: a private room, and the rules as its state machine. */
+import { createSecret, join, type Room, type Waiting } from 'comity'
+import { type Replicated, replicate } from 'comity/reducer'
+import { type Action, colorOf, type Game, initial, isTimeUp, reduce } from './rules.js'
+
+/** Set by the build. */
+declare const SIGNALING_URL: string
+/** Time between two looks at the clocks, ms. Players do not notice a delay of that length. */
+const lookEvery = 250
+/** The most that a player gains by reloading the last voting page, ms. Each such interval costs a write. */
+const storeEvery = 2_000
+
+export interface Table {
+  readonly room: Room
+  readonly game: Replicated<Game, Action>
+  /** The key to the room, for the invite link. */
+  readonly secret: string
+}
+
+export interface Listeners {
+  readonly onWaiting: (why: Waiting) => void
+  readonly onError: (error: unknown) => void
+}
+
+/** Opens the game of an invitation's secret, or a new one for null. Rejects as `join` does. */
+export async function openTable(invitation: string | null, { onWaiting, onError }: Listeners): Promise<Table> {
+  const secret = invitation ?? (await createSecret('chess'))
+  const room = await join('chess', {
+    signaling: SIGNALING_URL,
+    secret,
+    create: invitation === null, // a guest waits for a member, and never founds an empty room
+    until: 'local', // the page can say why it waits, and offer `recover()`
+    role: 'learner', // a spectator has no vote, so the game goes on while it sleeps
+    onWaiting,
+  })
+  const game = replicate(room, 'game', { initial, reduce, onError })
+
+  // A seat belongs to `room.user`, which all tabs of a browser share. The pages of a player offer their vote.
+  const stop = game.subscribe(() => {
+    if (!colorOf(game.confirmed, room.user)) return
+    stop()
+    // The choice stays in force if the call rejects for want of a quorum.
+    room.setRole('voter').catch(() => {})
+  })
+
+  // Any page may say that the time is up. Players also tell the time now and then, so that the room stores it.
+  const tellTime = (): unknown => room.status === 'ready' && game.dispatch({ type: 'time' }).catch(() => {})
+  setInterval(() => isTimeUp(game.current, game.now()) && tellTime(), lookEvery)
+  setInterval(() => game.current.since !== null && colorOf(game.current, room.user) && tellTime(), storeEvery)
+  return { room, game, secret }
+}

@@ -1,0 +1,60 @@
+/** The sentences of the page. */
+import type { Color } from 'chess.js'
+import { RoomAuthError, SignalingError, type Waiting } from 'comity'
+import { colorNames, type Game, other, type Result, turnOf, type Wish } from './rules.js'
+
+export const waits: Readonly<Record<Waiting['reason'], string>> = {
+  loading: 'Loading the game…',
+  'no-member': 'The game is in the browsers of its players. It appears here when one of them opens it.',
+  'no-quorum': 'A player is out of reach. Moves wait until the connection is back.',
+  unreachable: 'Another person is online, but no connection comes up yet.',
+}
+
+const endings: Readonly<Record<Result['by'], string>> = {
+  checkmate: 'by checkmate',
+  resignation: 'by resignation',
+  time: 'on time',
+  stalemate: 'by stalemate',
+  material: 'because neither side can mate',
+  repetition: 'by threefold repetition',
+  fifty: 'by the fifty-move rule',
+  agreement: 'by agreement',
+}
+
+const wishes: Readonly<Record<Wish, string>> = { undo: 'to undo a move', draw: 'for a draw', rematch: 'for a rematch' }
+
+function nameOf(game: Game, color: Color): string {
+  return game.seats[color]?.name ?? colorNames[color]
+}
+
+/** Where the game stands for the player of `me`, or for a spectator if that is null. */
+export function describeGame(game: Game, me: Color | null): string {
+  const { seats, result, plies } = game
+  if (result?.winner)
+    return `${result.winner === me ? 'You win' : `${nameOf(game, result.winner)} wins`} ${endings[result.by]}`
+  if (result) return result.by === 'time' ? 'Draw: a lone king cannot win on time' : `Draw ${endings[result.by]}`
+  if (!seats.b) return me ? 'Waiting for an opponent' : `${nameOf(game, 'w')} invites you to play`
+  const turn = turnOf(game) === me ? 'Your move' : `${nameOf(game, turnOf(game))} to move`
+  return plies.at(-1)?.san.endsWith('+') ? `Check! ${turn}` : turn
+}
+
+/** Empty without an open offer. */
+export function describeOffer(game: Game, me: Color | null): string {
+  if (!game.offer) return ''
+  const { wish, by } = game.offer
+  if (by === me) return `You have asked ${nameOf(game, other(by))} ${wishes[wish]}.`
+  return `${nameOf(game, by)} asks ${wishes[wish]}.`
+}
+
+/** Minutes and seconds, rounded up, so that 0:00 means that the time is up. */
+export function describeTime(ms: number): string {
+  const seconds = Math.ceil(ms / 1_000)
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`
+}
+
+export function describeError(error: unknown): string {
+  if (error instanceof RoomAuthError && error.reason === 'secret')
+    return 'This link is incomplete. Ask for it again, or start a new game.'
+  if (error instanceof SignalingError) return `Other browsers cannot be found: ${error.message}.`
+  return error instanceof Error ? error.message : String(error)
+}
