@@ -242,6 +242,27 @@ it(
 )
 
 it(
+  'the last player reloads, and gains no time',
+  async () => {
+    const { ann, ben, cy } = await meet('10+0')
+    await move(ann, 'e2', 'e4')
+    await allShow([ben, cy], 'e4')
+    await ann.goto('about:blank')
+    await expect(ben.getByText('White, away')).toBeVisible()
+    const clock = ben.locator('#near-clock')
+    const before = (await secondsOn(clock)) - 15
+    await expect.poll(() => secondsOn(clock)).toBeLessThanOrEqual(before)
+    await ben.reload()
+    await says(ben, 'Your move')
+    // The page stores the time every two seconds, and the clock is rounded.
+    expect(await secondsOn(clock)).toBeLessThanOrEqual(before + 4)
+    await move(ben, 'e7', 'e5', 'tap')
+    await allShow([cy], 'e4 e5')
+  },
+  busy,
+)
+
+it(
   'a link that is cut, and a game whose players are away, are explained',
   async () => {
     const ann = await visit(site)
