@@ -23,6 +23,8 @@ async function count() {
     })
   }
   await refused(room.store.set('tally', -1, { fence: past }))
+  // Variables are in the worker's second script, which is a chunk of its own.
+  await room.variable('done').set(true)
   // A turn that two pages had at once would be missing here.
   await until(room.store.observe('tally'), (tally) => tally?.value === turns * pages)
   document.title = `tally ${turns * pages}`
