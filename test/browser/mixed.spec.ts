@@ -154,6 +154,13 @@ test('three tabs of one Firefox need no server: a lock goes around, and either m
   await meadow.split(others)
 })
 
+test('in Firefox the worker takes its second script while it holds a lock', async ({ meet, openFirefox }) => {
+  const tab = await openFirefox(await meet('one browser'))
+  expect((await tab.acquire('paragraph')).ok).toBe(true)
+  await tab.evaluate(async () => void (await window.kit.room.variable('title').set('saved')))
+  expect(await tab.lockState('paragraph')).toBe('held')
+})
+
 test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, openFirefox }) => {
   const meadow = await meet('three browsers')
   const options = { ...meadow.options, secret: '000102030405060708090a0b0c0d0e0fa1facc81' }

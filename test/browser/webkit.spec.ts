@@ -68,6 +68,15 @@ test('[K1] a secret gives the same address as in other engines, and opens its ro
   await tab.close()
 })
 
+test('the worker takes its second script while it holds a lock', async ({ open }) => {
+  const tab = await open()
+  await tab.join('second script')
+  expect((await tab.acquire('paragraph')).ok).toBe(true)
+  await tab.evaluate(async () => void (await window.kit.room.variable('title').set('saved')))
+  expect(await tab.lockState('paragraph')).toBe('held')
+  await tab.close()
+})
+
 test('`await using` gives a lock back, though the browser has no symbol for it', async ({ open }) => {
   const tab = await open()
   await tab.join('using')
