@@ -7,8 +7,6 @@ import { type Action, colorOf, type Game, initial, isTimeUp, reduce } from './ru
 declare const SIGNALING_URL: string
 /** Time between two looks at the clocks, ms. Players do not notice a delay of that length. */
 const lookEvery = 250
-/** The most that a player gains by reloading the last voting page, ms. Each such interval costs a write. */
-const storeEvery = 2_000
 
 export interface Table {
   readonly room: Room
@@ -43,9 +41,9 @@ export async function openTable(invitation: string | null, { onWaiting, onError 
     room.setRole('voter').catch(() => {})
   })
 
-  // Any page may say that the time is up. Players also tell the time now and then, so that the room stores it.
-  const tellTime = (): unknown => room.status === 'ready' && game.dispatch({ type: 'time' }).catch(() => {})
-  setInterval(() => isTimeUp(game.current, game.now()) && tellTime(), lookEvery)
-  setInterval(() => game.current.since !== null && colorOf(game.current, room.user) && tellTime(), storeEvery)
+  // Any page may say that the time is up. The rules decide whether that is true.
+  setInterval(() => {
+    if (room.status === 'ready' && isTimeUp(game.current, game.now())) game.dispatch({ type: 'time' }).catch(() => {})
+  }, lookEvery)
   return { room, game, secret }
 }

@@ -188,6 +188,19 @@ describe('the context', () => {
     expect(faces.reduce((all, count) => all + (count - 3_000 / 36) ** 2 / (3_000 / 36), 0)).toBeLessThan(100)
   })
 
+  it('has a time that a reload of the only page sets back by three seconds at most', async () => {
+    const ada = await open('ada', dice)
+    for (let second = 0; second < 30; second++) {
+      ada.game.now()
+      await network.advance(1_000)
+    }
+    const before = ada.game.now()
+    ada.page.close()
+    const again = await open('ada', dice)
+    expect(before - again.game.now()).toBeLessThanOrEqual(3_100)
+    expect(await run(again.room.store.entries())).toEqual([])
+  })
+
   it('has a time that a reload does not set back', async () => {
     const [ada, ben] = await three(dice)
     await run(ada.game.dispatch(null))

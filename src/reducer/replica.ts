@@ -67,11 +67,10 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     const { room, clock, prefix, step, initial, onError } = setup
     this.#setup = setup
     this.#mirror = new Mirror(prefix, step, initial, (error) => queueMicrotask(() => onError(error)))
-    this.#clock = new GameClock(
-      clock,
-      async () => (await room.metrics()).clusterTime,
-      () => ({ time: this.#mirror.history.last.point.time, shift: this.#mirror.history.last.shift }),
-    )
+    this.#clock = new GameClock(clock, room, () => ({
+      time: this.#mirror.history.last.point.time,
+      shift: this.#mirror.history.last.shift,
+    }))
     this.#outbox = new Outbox({
       author: this.#author,
       position: () => this.#writablePosition(),

@@ -39,7 +39,7 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
   /**
    * The `time` that an action would get now, ms: the room's clock. Pages differ by about the delay
    * between them. It is no date, and stands still while no page or keeper has the room open.
-   * When the last voter reloads, it goes on from the room's last write, so it can fall.
+   * A reload of the only voter sets it back by three seconds at most, if the app calls this often.
    */
   now(): number
   /**
