@@ -28,6 +28,8 @@ export class StatusLine {
   #failure: unknown = null
   #hint = ''
   #isInvited = false
+  /** Whether the room knows why a connection fails. Until then it may still come up. */
+  #hasCause = false
 
   /** `pause`: what it means for the person that the room has no majority. `continues`: the page can go on then. */
   constructor(pause: string, needsMajority: boolean, continues: boolean) {
@@ -53,7 +55,8 @@ export class StatusLine {
   }
 
   /** The room says why it is not ready. */
-  wait({ reason, missing }: Waiting): void {
+  wait({ reason, missing, cause }: Waiting): void {
+    this.#hasCause = cause !== undefined
     this.#reason = reason
     if (reason !== 'loading') this.#missing = missing
     this.render()
@@ -107,6 +110,8 @@ export class StatusLine {
     if (!room) return { tone: 'busy', text: 'Starting…' }
     if (this.#isInvited && this.findsNoMember)
       return { tone: 'apart', text: 'This page enters the room once it is paired with a device that is in it.' }
+    if (this.#isInvited && this.lacksPeers && this.#reason === 'unreachable' && !this.#hasCause)
+      return { tone: 'busy', text: 'Connecting to the members…' }
     const isApart = !navigator.onLine || room.status === 'joining' || room.status === 'no-quorum'
     if (isApart && !this.#needsMajority) return { tone: 'rest', text: `${this.#apart()} ${this.#pause}` }
     switch (room.status) {

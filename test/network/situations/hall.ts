@@ -48,7 +48,8 @@ await situation(
     const homes = await Promise.all([home('ann'), home('bob')])
     const visits: [HomePage, HomePage][] = []
     for (const { start } of cases) {
-      const pages = await Promise.all([homes[0].page(start), homes[1].page(start)])
+      // In rooms of their own: a Chromium that has used WebRTC on the cable answers for no `.local` name on the Wi-Fi.
+      const pages = await Promise.all([homes[0].page(`${start}#ann`), homes[1].page(`${start}#bob`)])
       for (const page of pages) {
         await page.emulateMedia({ reducedMotion: 'reduce' })
         await page.waitForFunction(() => navigator.serviceWorker.controller !== null)
