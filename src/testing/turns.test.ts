@@ -52,6 +52,23 @@ describe("a barrier with count: 'users'", () => {
     expect(await viewOf(ada)).toMatchObject({ phase: 2, parties: [], last: { phase: 1, arrived: ['ada', 'bob'] } })
   })
 
+  it('takes the next move from a listener that has just seen the phase pass', async () => {
+    const [ada, bob] = await tabsOf('ada', 'bob')
+    let moved = 0
+    turn(ada)
+      .observe()
+      .subscribe(({ phase }) => {
+        if (phase === moved) return
+        moved = phase
+        turn(ada)
+          .wait({ value: phase })
+          .catch(() => {})
+      })
+    await network.settle()
+    await turn(bob).wait()
+    expect(await viewOf(bob)).toMatchObject({ phase: 2, parties: [{ user: 'ada', state: 'arrived' }] })
+  })
+
   it('takes a new call right after an abort, with its value', async () => {
     const [ada, bob] = await tabsOf('ada', 'bob')
     const undo = new AbortController()

@@ -81,17 +81,21 @@ function update(follower: HomePage): Promise<number> {
 /** The time from the follower's move, which is the last one, to the values of both players, ms. */
 async function turn(leader: HomePage, follower: HomePage): Promise<number> {
   const options = { parties: 2, count: 'users', timeout: Infinity } as const
-  await leader.evaluate(async (options) => {
-    void lab.room.barrier('turn', options).wait({ value: 'rock' })
+  const first = await leader.evaluateHandle(async (options) => {
+    const passed = lab.room.barrier('turn', options).wait({ value: 'rock' })
     // Commands keep their order, so the arrival is committed before this write.
     await lab.room.store.set('arrived', 'turn')
+    return { passed }
   }, options)
-  return follower.evaluate(async (options) => {
+  const took = await follower.evaluate(async (options) => {
     const began = performance.now()
     const { values } = await lab.room.barrier('turn', options).wait({ value: 'paper' })
     if (values.size !== 2) throw new Error(`the turn has ${values.size} values`)
     return performance.now() - began
   }, options)
+  // A call while this one still waits would be the same arrival.
+  await first.evaluate(async ({ passed }) => void (await passed))
+  return took
 }
 
 /** Opens the reducer in a page. A dispatch gives its time, ms. */
