@@ -5,7 +5,7 @@ import { createNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const saving = blockOf('README.md', 'locks.request')
-const turns = blockOf('README.md', 'replicate(table')
+const turns = blockOf('README.md', "(table, 'race'")
 const editing = blockOf('README.md', 'board.variable')
 
 it('saves under the lock, and the text outlives a reload of all tabs', async () => {
