@@ -23,7 +23,7 @@ it('a lone page shows its last title and why it waits, until the other returns',
   const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
   await evaluate(blockOf(page, 'showWaiting'), { ...shown, join })
   await story.pass(3_000)
-  expect(shown.showWaiting.mock.calls).toEqual([['no-quorum', [a.page.peerId]]])
+  expect(shown.showWaiting.mock.calls).toEqual([['Waiting for the others to come back', [a.page.peerId]]])
   expect([shown.showTitle.mock.calls, shown.hideWaiting.mock.calls]).toEqual([[['old']], []])
   visit(story, {}, a)
   await story.until(() => shown.hideWaiting.mock.calls.length > 0)

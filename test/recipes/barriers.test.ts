@@ -47,7 +47,7 @@ it('players get both moves at once, and a spectator sees them only then, also af
   const { story, tabs } = await people('game', 'ada', 'bob', 'eve')
   const [ada, bob, eve] = tabs
   const [show, play] = [vi.fn(), vi.fn()]
-  const watch = () => story.run(eve, blockOf(page, 'observe()'), { show })
+  const watch = () => story.run(eve, blockOf(page, 'show(ready'), { show })
   const choose = (tab: SimTab, move: string) =>
     story.start(tab, blockOf(page, 'function choose'), { play }, `await choose('${move}')`)
   await watch()
@@ -63,6 +63,34 @@ it('players get both moves at once, and a spectator sees them only then, also af
   await watch()
   await story.pass(1_000)
   expect(show).toHaveBeenLastCalledWith([], moves)
+})
+
+it('everyone who is here votes, from any tab, and a latecomer is offered the next round', async () => {
+  const { story, tabs } = await people('poker', 'ada', 'ada', 'bob', 'eve', 'dan')
+  const [ada, secondTab, bob, eve, dan] = tabs
+  const sit = async (tab: SimTab) => {
+    const showCards = vi.fn()
+    const seated = story.start<(points: number) => Promise<unknown>>(
+      tab,
+      blockOf(page, "'estimate'"),
+      { showCards },
+      'vote',
+    )
+    await story.pass(500)
+    const vote = async (points: number) => {
+      story.watch((await story.end(seated))(points))
+      await story.pass(500)
+    }
+    return { vote, shown: () => showCards.mock.lastCall }
+  }
+  const [a, a2, b, e] = [await sit(ada), await sit(secondTab), await sit(bob), await sit(eve)]
+  for (const person of [a, b]) await person.vote(3)
+  const d = await sit(dan)
+  expect([a2, d, e].map(({ shown }) => shown())).toEqual([false, false, true].map((canVote) => [canVote, undefined]))
+  await e.vote(5)
+  expect(d.shown()).toEqual([true, new Map(Object.entries({ ada: 3, bob: 3, eve: 5 }))])
+  for (const person of [a2, b, e, d]) await person.vote(8)
+  expect(a.shown()).toEqual([true, new Map(Object.entries({ ada: 8, bob: 8, eve: 8, dan: 8 }))])
 })
 
 it('a late worker gets the results of the step that it missed, and works on', async () => {

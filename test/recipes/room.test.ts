@@ -12,11 +12,12 @@ it('joins with valid options, as the same peer after a reload', async () => {
   expect(await story.run(a, block('other members see it'), {}, '[room.status, room.peerId]')).toEqual(['ready', peerId])
 })
 
-it('shows the state of each member, until its page closes', async () => {
+it('shows each person once, until their page closes', async () => {
   await using network = createNetwork()
   const [ann, ben] = [network.page(), network.page()]
   const room = await ann.join('r', { state: 'Ann' })
   await ben.join('r', { state: 'Ben' })
+  await network.page(ann.browser).join('r', { state: 'Ann' })
   let people: string[] = []
   await evaluate(block('showPeople'), { room, showPeople: (states: string[]) => (people = states.sort()) })
   await network.settle()
