@@ -40,6 +40,7 @@ const lives = vi.hoisted(() => {
   return lives
 })
 vi.mock('../bridge/client.js', () => ({
+  completeWorker: () => {},
   startWorker: async () => {
     await workers.start()
     const port = new TestWorkerPort()

@@ -19,6 +19,7 @@ describe('open', () => {
       incarnation: { counter: 3, nonce: 'nonce 3' },
       attempt: 1,
       browserId: 'browser',
+      user: 'browser',
       state: null,
       lease: defaultSettings.timing.lease,
       lastNumber: 0,
