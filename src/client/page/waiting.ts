@@ -95,6 +95,8 @@ export class WaitWatch {
   #download: Pick<Waiting, 'progress'> = {}
   /** When the present worker began to run, ms of monotonic time. */
   #workerAt = 0
+  /** When the page was last seen to found the room over a transport. Its first election follows. */
+  #claimingAt = 0
 
   constructor(options: WaitWatchOptions) {
     this.#options = options
@@ -196,6 +198,8 @@ export class WaitWatch {
   }: Surroundings): Waiting {
     if (objection) return { reason: 'no-member', missing: [], message: objection }
     const { status, clock } = this.#options.connection
+    const { monotonic } = clock.now()
+    if (isClaiming) this.#claimingAt = monotonic
     if (!hasIdentity || isClaiming || (status?.phase === 'joining' && status.raftLeader))
       return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
@@ -207,7 +211,7 @@ export class WaitWatch {
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     if (others.length + pagesShown > 0) return { reason: 'no-quorum', missing }
-    return { reason: clock.now().monotonic < this.#workerAt + showWithin ? 'loading' : 'no-member', missing }
+    return { reason: monotonic < Math.max(this.#workerAt, this.#claimingAt) + showWithin ? 'loading' : 'no-member', missing }
   }
 
   #goOnIfDue(wait: Wait, lease: number, now: number): void {

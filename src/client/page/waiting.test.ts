@@ -1,0 +1,32 @@
+import { afterEach, expect, it, vi } from 'vitest'
+import type { RoomConnection } from './connection.js'
+import { WaitWatch } from './waiting.js'
+
+afterEach(() => vi.useRealTimers())
+
+it('a founder whose claim has just ended is loading, and misses members only two seconds later', () => {
+  vi.useFakeTimers({ now: 0 })
+  const clock = {
+    now: () => ({ monotonic: Date.now(), wall: Date.now() }),
+    after(ms: number, run: () => void) {
+      const timer = setTimeout(run, ms)
+      return { cancel: () => clearTimeout(timer) }
+    },
+  }
+  const watch = new WaitWatch({
+    connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
+    surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: Date.now() < 3_000 }),
+    leaseIfContinuing: () => null,
+    goOn: async () => {},
+    warn: () => {},
+    isLeft: () => false,
+  })
+  const reasons: string[] = []
+  watch.listen(({ reason }) => reasons.push(reason))
+  watch.start(false)
+  watch.workerStarted()
+  vi.advanceTimersByTime(4_500)
+  expect(reasons).toEqual(['loading'])
+  vi.advanceTimersByTime(1_000)
+  expect(reasons).toEqual(['loading', 'no-member'])
+})
