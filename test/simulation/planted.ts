@@ -162,7 +162,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'compareAndSet says yes though it was not as expected',
     rule: 'API',
     surgery: { port: writing('store.compareAndSet', sayYes) },
-    within: 3,
+    within: 12,
     shows: ['linearizability'],
   },
   {

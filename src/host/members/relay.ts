@@ -89,6 +89,8 @@ export class Relay implements Carrier {
     this.#allowances.delete(peerId)
     for (const key of [...this.#held.keys()]) if (key.split('>').includes(peerId)) this.#held.delete(key)
     this.#network?.routesChanged()
+    // At once, since neighbours pass this peer's variables on only to peers that it has no link to.
+    this.#links.tick()
   }
 
   tick(): void {

@@ -67,7 +67,9 @@ it('shows the state of a primitive under a name, and again after each change', (
   expect(told()).toEqual(['1: null'])
   for (const name of ['b', 'a'])
     watches.happened(context.script.send(ann, { type: 'barrier.join', name, ...options, lease: 1_000 }))
-  expect(told()).toEqual(['1: {"phase":1,"parties":[{"peerId":"ann","state":"due"}],"endsAt":null,"clusterTime":0}'])
+  expect(told()).toEqual([
+    '1: {"phase":1,"parties":[{"peerId":"ann","user":"browser","state":"due"}],"last":null,"endsAt":null,"clusterTime":0}',
+  ])
   watches.happened(context.script.send(ann, { type: 'barrier.release', request: 1 }))
   expect(told()).toEqual([])
 })
