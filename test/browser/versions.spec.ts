@@ -23,8 +23,9 @@ async function workerOf(abilities: string): Promise<string> {
 }
 
 const imports = `
-  import { machineVersion, versionNeeded } from '../../machine/version.js'
+  import { baseVersion, machineVersion, versionNeeded } from '../../machine/version.js'
   import { protocol } from './versions.js'
+  export const foundingVersion = ({ canApply }) => Math.min(canApply, baseVersion)
   const [oldest, today] = [protocol[0], protocol.at(-1)]
 `
 /** The next one: it speaks one version more, and can apply one more. */
