@@ -211,7 +211,10 @@ export class WaitWatch {
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     if (others.length + pagesShown > 0) return { reason: 'no-quorum', missing }
-    return { reason: monotonic < Math.max(this.#workerAt, this.#claimingAt) + showWithin ? 'loading' : 'no-member', missing }
+    return {
+      reason: monotonic < Math.max(this.#workerAt, this.#claimingAt) + showWithin ? 'loading' : 'no-member',
+      missing,
+    }
   }
 
   #goOnIfDue(wait: Wait, lease: number, now: number): void {
