@@ -14,6 +14,7 @@ import {
   lastIndex,
   lastTime,
   mayBeVoter,
+  possibleConfigurations,
   termAt,
 } from './log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
@@ -391,6 +392,11 @@ export class Raft {
   /** The configuration in force: the newest one in the log, committed or not. */
   get configuration(): Configuration {
     return configurationOf(this.#state.log)
+  }
+
+  /** The newest configuration that this peer knows to be committed. */
+  get committedConfiguration(): Configuration {
+    return possibleConfigurations(this.#state.log)[0] ?? this.configuration
   }
 
   /** True while the configuration in force is not known to be committed. */

@@ -85,6 +85,24 @@ describe('[M7] a keeper', () => {
     })
   })
 
+  it.each([0, 40, 400])(
+    'goes on if the last browser closes as soon as its members no longer list the other, with disks that stall %i ms',
+    async (stallMs) => {
+      const story = new KeptRoom(`listed ${stallMs}`)
+      const [ann, bob] = await story.gather(2)
+      await story.write(ann, 'last night')
+      for (const { browser } of [bob, story.keeper])
+        for (const disk of browser.disks.values()) disk.condition.stallMs = stallMs
+      ann.close()
+      await story.until(() => bob.page.room.members.current.length === 2, 5_000, 'two members')
+      bob.close()
+      await story.until(() => story.voters.length === 1, 5_000, 'the keeper as the only voter')
+      const next = story.visit()
+      await story.write(next, 'morning', 10_000)
+      expect(await story.keysOf(next)).toEqual(['last night', 'morning'])
+    },
+  )
+
   describe('whose voters fall silent at once', () => {
     async function deserted(seed: string) {
       const story = new KeptRoom(seed)

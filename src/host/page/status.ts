@@ -136,7 +136,12 @@ export class RoomStatus {
     const { raft, peers, self, machine } = this.#context
     const { configuration } = raft
     const sessions = new Map(listSessions(machine).map((session) => [session.peerId, session]))
-    const members = [...votersOf(configuration), ...configuration.learners].map((peerId): MemberRecord => {
+    // A voter stays listed until its removal is committed: until then the room needs each other vote.
+    // Without a quorum, as after a restart, the commit index may be far behind.
+    const agreed = raft.hasQuorum ? votersOf(raft.committedConfiguration) : []
+    const listed = [...votersOf(configuration), ...configuration.learners]
+    const leaving = agreed.filter((peerId) => !listed.includes(peerId))
+    const members = [...leaving, ...listed].map((peerId): MemberRecord => {
       const session = sessions.get(peerId)
       const link = peerId === self.peerId ? null : peers.link(peerId)
       const isReachable = peers.isReachable(peerId)
@@ -144,7 +149,7 @@ export class RoomStatus {
         peerId,
         browserId: session?.browserId ?? peers.peer(peerId)?.browserId ?? '',
         user: session?.user,
-        role: isVoter(configuration, peerId) ? 'voter' : 'learner',
+        role: isVoter(configuration, peerId) || leaving.includes(peerId) ? 'voter' : 'learner',
         connected: peerId === self.peerId || isReachable,
         link: isReachable && link ? link.kind : null,
         rtt: isReachable ? peers.rtt(peerId) : null,
