@@ -65,7 +65,17 @@ const { values } = readOptions({
 const root = fileURLToPath(new URL('../..', import.meta.url))
 // Below node_modules, because that is where Node looks for packages; with the process id, because two may run at once.
 const copy = join(root, `node_modules/.cache/comity/mutations.${process.pid}`)
-/** The same for browser tests. Elsewhere: what lies below node_modules Playwright does not compile. */
+/** What the copy has: the tests that run in it, and all that they import. */
+const copied = [
+  'src',
+  'scripts/tree.ts',
+  'test/contract',
+  'test/released/builds.ts',
+  'test/scenario',
+  'test/simulation',
+  'test/thorough.ts',
+]
+/** The copy for browser tests. Playwright compiles nothing below node_modules. */
 const site = join(tmpdir(), `comity-mutations.${process.pid}`)
 const report = join(copy, 'report.json')
 const testsOfCore: Tests = { files: ['src/raft/'] }
@@ -134,8 +144,7 @@ async function main(): Promise<boolean> {
     return stale.length === 0
   }
   mkdirSync(copy, { recursive: true })
-  for (const path of ['src', 'test/scenario', 'test/contract', 'test/simulation', 'test/thorough.ts'])
-    cpSync(join(root, path), join(copy, path), { recursive: true })
+  for (const path of copied) cpSync(join(root, path), join(copy, path), { recursive: true })
   writeFileSync(join(copy, 'vitest.config.mjs'), vitestConfig)
   writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(tsconfig))
   return (await judgeAll(chosen)) && stale.length === 0

@@ -295,6 +295,19 @@ describe('[F5] the version of the machine', () => {
     await lockEach(story, tabs)
   })
 
+  it('stays while an older member is away, so that it can return', async () => {
+    const codes = new Codes()
+    const story = new Story('older and away', codes.options)
+    const older = { canApply: baseVersion - 1 }
+    const [old, ...others] = (await codes.open(story, older, {}, {})) as [SimTab, SimTab, SimTab]
+    old.crash()
+    await story.pass(3 * lease)
+    await lockEach(story, others)
+    expect(versionOf(story)).toBe(older.canApply)
+    old.reload()
+    await story.until(() => old.page.room.status === 'ready', 15_000, 'the older one back')
+  })
+
   it('admits a page of 0.3.0 until a page names its user, and refuses that user beside such a page', async () => {
     const codes = new Codes()
     const story = new Story('on demand', codes.options)
