@@ -169,7 +169,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a page is not told of the permits that it lost',
     rule: 'S10',
     surgery: { port: hidingLossOf('semaphore') },
-    within: 120,
+    faults: { block: 100 },
+    users: { usesSemaphore: true, usesLocks: true },
+    within: 12,
     shows: ['belief'],
   },
   {

@@ -117,6 +117,12 @@ export class LogChecker {
     return this.#sizes.get(token) ?? null
   }
 
+  /** True if this history has granted permits under that token, and they are no longer held. */
+  hasEndedPermits(token: number): boolean {
+    const semaphores = [...this.machine.semaphores.byName.values()]
+    return this.#sizes.has(token) && !semaphores.some(({ held }) => held.some((hold) => hold.token === token))
+  }
+
   entryAt(index: number): Entry | undefined {
     return this.#entries[index - 1]
   }

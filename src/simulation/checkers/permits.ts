@@ -1,5 +1,6 @@
 import type { Permit } from '../../client/semaphore/permit.js'
 import type { World } from '../doubles/world.js'
+import type { CheckersByHistory } from '../history-checkers.js'
 import { historyKey } from '../history-key.js'
 import type { SimPage } from '../page.js'
 
@@ -10,16 +11,18 @@ interface Holding {
 
 /**
  * At no moment of true time may pages read `held` for more permits than existed when the newest of
- * them were granted.
+ * them were granted, or for permits that the room has taken back.
  */
 export class PermitChecker {
   readonly #world: World
+  readonly #checkers: CheckersByHistory
   readonly #sizeOf: (page: SimPage, permit: Permit) => number
   #holdings: Holding[] = []
 
   /** `sizeOf` returns the semaphore's size at that grant. */
-  constructor(world: World, sizeOf: (page: SimPage, permit: Permit) => number) {
+  constructor(world: World, checkers: CheckersByHistory, sizeOf: (page: SimPage, permit: Permit) => number) {
     this.#world = world
+    this.#checkers = checkers
     this.#sizeOf = sizeOf
   }
 
@@ -28,11 +31,12 @@ export class PermitChecker {
   }
 
   check(): void {
-    if (this.#holdings.length < 2) return
     this.#holdings = this.#holdings.filter(
       ({ page, permit }) => !page.thread.isDead && permit.state !== 'lost' && permit.state !== 'released',
     )
     const certain = this.#holdings.filter(({ permit }) => permit.state === 'held')
+    for (const holding of certain) this.#checkRoom(holding)
+    if (certain.length < 2) return
     // Permits are limited within one history (N2).
     for (const history of new Set(certain.map(historyOf))) {
       const holdings = certain.filter((holding) => historyOf(holding) === history)
@@ -44,6 +48,13 @@ export class PermitChecker {
       const holders = holdings.map(({ page, permit }) => `${page.thread.name} (${permit.count} under ${permit.id})`)
       this.#world.convict('belief', `of ${size} permits ${sum} are held at once, by ${holders.join(' and ')}`)
     }
+  }
+
+  /** While a page reads `held`, the room has not ended the hold (S4). */
+  #checkRoom({ page, permit }: Holding): void {
+    const record = page.worker?.record
+    if (record?.host.lineage && this.#checkers.of(record).log.hasEndedPermits(permit.id))
+      this.#world.convict('belief', `${page.thread.name} reads held for permits under ${permit.id}, which has ended`)
   }
 }
 

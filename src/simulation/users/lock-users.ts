@@ -36,7 +36,7 @@ export class LockUsers {
 
   constructor(sim: Simulation) {
     this.#sim = sim
-    this.#permits = new PermitChecker(sim.world, () => permitCount)
+    this.#permits = new PermitChecker(sim.world, sim.checkers, () => permitCount)
     sim.world.check(() => this.#permits.check())
   }
 

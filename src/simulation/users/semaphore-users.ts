@@ -20,7 +20,7 @@ export class SemaphoreUsers {
   constructor(sim: Simulation, resizes: boolean) {
     this.#sim = sim
     this.#resizes = resizes
-    this.#checker = new PermitChecker(sim.world, (page, permit) => this.#seatsAt(page, permit))
+    this.#checker = new PermitChecker(sim.world, sim.checkers, (page, permit) => this.#seatsAt(page, permit))
     sim.world.check(() => this.#checker.check())
   }
 
