@@ -215,14 +215,31 @@ test('a lost lock makes the section read-only, and a click asks again', async ({
 
 test('a holder is read-only after the crash of the leader, and edits again after a recovery', async ({ open }) => {
   const [a, b] = [await open(), await open()]
-  await edit(b)
-  await b.keyboard.type('Kept')
-  // Playwright sends no goodbye here.
-  await a.context().close()
-  await expect(statusOf(b)).toHaveText('Read-only until the room answers', { timeout: 60_000 })
-  await expect(textOf(b)).toHaveAttribute('contenteditable', 'false')
-  await press(b, 'Go on without it')
-  await expect(statusOf(b)).toHaveText('Free: click to edit')
-  await edit(b)
-  expect(await textOf(b).evaluate(written)).toBe('Kept')
+  // Either page may lead by the time of the crash, so each holds a section.
+  const seats = [
+    { page: a, name: 'Agenda' },
+    { page: b, name: 'Decisions' },
+  ] as const
+  for (const { page, name } of seats) {
+    await edit(page, name)
+    await page.keyboard.type('Kept')
+  }
+  const isFirstLeading = await a.evaluate(async (library) => {
+    const { join } = (await import(library)) as typeof import('../../src/index.js')
+    const room = await join(location.pathname + location.search)
+    // A read needs the leader, so this page knows it afterwards.
+    await room.store.get('leader')
+    return room.leader === room.peerId
+  }, '/comity/index.js')
+  const [leader, { page, name }] = isFirstLeading ? [a, seats[1]] : [b, seats[0]]
+  const crashed = leader.waitForEvent('crash')
+  // It never answers.
+  ;(await leader.context().newCDPSession(leader)).send('Page.crash').catch(() => {})
+  await crashed
+  await expect(statusOf(page, name)).toHaveText('Read-only until the room answers', { timeout: 60_000 })
+  await expect(textOf(page, name)).toHaveAttribute('contenteditable', 'false')
+  await press(page, 'Go on without it')
+  await expect(statusOf(page, name)).toHaveText('Free: click to edit')
+  await edit(page, name)
+  expect(await textOf(page, name).evaluate(written)).toBe('Kept')
 })
