@@ -242,8 +242,10 @@ describe('a connection', () => {
     platform.last.receive({ type: 'registered', roomId: 'mine' })
     platform.last.fail()
     platform.advance(1_000)
+    // The server keeps an id only while a connection that has registered it is open.
     platform.last.enter('mine', 's2')
-    expect(platform.last.sent.map(({ type }) => type)).toEqual(['enter'])
+    platform.last.receive({ type: 'registered', roomId: 'mine' })
+    expect(platform.last.sent.map(({ type }) => type)).toEqual(['enter', 'register'])
   })
 
   it('[N1] does not register the id of a room that won over its own, since it does not have that room yet', async () => {

@@ -113,6 +113,8 @@ export class Channel {
   #tellsForgotten = false
   /** The `register` that is under way, also while the server makes it wait. */
   #asked: { existing: boolean } | null = null
+  /** The id that this connection has registered. The server keeps an id only while such a connection is open (N1). */
+  #ownId: string | null = null
   /** Why the server last made a founding wait, if it said so. */
   #objection: string | undefined
 
@@ -164,11 +166,12 @@ export class Channel {
   }
 
   /**
-   * Whether `register` may be sent: the server is up and holds no id, and no equally strong request
-   * is under way.
+   * Whether `register` may be sent: the server is up, and no equally strong request is under way. The
+   * server holds no id, or does not know yet that this peer has the room of that id too.
    */
-  canRegister(existing: boolean): boolean {
-    return this.up && this.#heldId === null && (this.#asked === null || (existing && !this.#asked.existing))
+  canRegister(existing: boolean, roomId: string): boolean {
+    const isNews = this.#heldId === null || (existing && this.#heldId === roomId && this.#ownId !== roomId)
+    return this.up && isNews && (this.#asked === null || (existing && !this.#asked.existing))
   }
 
   get registering(): boolean {
@@ -232,6 +235,7 @@ export class Channel {
   register(roomId: string, existing: boolean): void {
     this.#cancelWait()
     this.#asked = { existing }
+    this.#ownId = roomId
     this.#send({ type: 'register', roomId, existing })
   }
 
@@ -381,9 +385,11 @@ export class Channel {
         break
       case 'forgotten':
         this.#heldId = null
+        this.#ownId = null
         this.#listener.registration()
         break
       case 'wait':
+        this.#ownId = null
         this.#objection = message.message
         this.#cancelWait = this.#platform.setTimer(() => {
           this.#endWait()
@@ -470,6 +476,7 @@ export class Channel {
     this.#outbox.reset()
     this.#peers.clear()
     this.#heldId = null
+    this.#ownId = null
     // A server takes a normal close for a goodbye, and soon forgets the room's id (N1).
     socket?.close(state === 'stopped' ? closeCodes.normal : closeCodes.lost)
     if (lostPeers) this.#relay?.left(lostPeers)

@@ -44,6 +44,30 @@ describe('one server', () => {
     expect(new Set(winners).size).toBe(1)
   })
 
+  it('[N1] keeps the id at the server after the founder has left, so that a newcomer founds no second room', async () => {
+    const { url } = await bench.server({ limits: { roomLeftMs: 1 } })
+    const alice = bench.client([url], 'alice')
+    await within(alice.register('id', false), 'register')
+    const bob = bench.client([url], 'bob')
+    await bob.take('up')
+    await within(bob.register('id', true), 'register')
+    // The signal follows the registration on Bob's socket.
+    bob.signal('alice', 'hello')
+    await alice.take('signal')
+    const newcomer = await bench.entered(url, 'room', 'carol', { knowsForgotten: true })
+    alice.close()
+    await newcomer.take('peer-left')
+    // Another room is left later, so the time of the first is over when the server forgets this one.
+    const later = await bench.entered(url, 'other', 'dan')
+    later.send({ type: 'register', roomId: 'other', existing: false })
+    await later.take('registered')
+    const witness = await bench.entered(url, 'other', 'eve', { knowsForgotten: true })
+    later.send({ type: 'leave' })
+    await witness.take('forgotten')
+    await newcomer.settle()
+    expect(newcomer.inbox.all.map(({ type }) => type)).not.toContain('forgotten')
+  })
+
   it('[N1] waits while the server settles and then has its id', async () => {
     const { url } = await bench.server({ settleMs: 150 })
     const alice = bench.client([url], 'alice')

@@ -405,7 +405,9 @@ export class SignalingClient {
     const candidate = existing ? registration.roomId : (leading(this.#heldIds()) ?? registration.roomId)
     const isFirstStep = !existing && leading(this.#heldIds()) === null
     if (isFirstStep && this.#channels.some((channel) => channel.registering)) return
-    const ready = (existing ? this.#channels : this.#referees).filter((channel) => channel.canRegister(existing))
+    const ready = (existing ? this.#channels : this.#referees).filter((channel) =>
+      channel.canRegister(existing, candidate),
+    )
     for (const channel of isFirstStep ? ready.slice(0, 1) : ready) channel.register(candidate, existing)
   }
 
