@@ -111,6 +111,17 @@ describe('settle', () => {
       message: expect.stringMatching(/"busy" is not at rest: its pages keep/),
     })
   })
+
+  it('names the pages that keep writing, also if a write is on its way at the last look', async () => {
+    await using slow = createNetwork({ latency: 100 })
+    const [leader] = [await slow.page().join('busy'), await slow.page().join('busy')]
+    const keepWriting = async (): Promise<void> => {
+      for (let count = 0; ; count++) await leader.store.set('count', count)
+    }
+    await slow.settle()
+    keepWriting().catch(() => {})
+    await expect(slow.settle()).rejects.toThrow(/its pages keep/)
+  })
 })
 
 describe('a page', () => {

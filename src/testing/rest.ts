@@ -7,17 +7,23 @@ const promotedWithin = 5_500
 
 /** Says what is still changing, or null. `quietFor`: how long pages and logs must have had no news, ms. */
 export function unrestOf(room: TestRoom, quietFor: number): string | null {
+  const isBusy = room.world.now - room.lastNewsAt < quietFor
   const seats = room.seats.filter(({ thread }) => !thread.isFrozen)
   const hosts = room.hosts.filter(({ thread }) => !thread.isFrozen)
   for (const group of new Set(seats.map(({ browser }) => room.groupOf(browser)))) {
     const isIn = ({ browser }: Seat | HostRecord): boolean => room.groupOf(browser) === group
-    const unrest = unrestOfGroup(room, seats.filter(isIn), hosts.filter(isIn))
+    const unrest = unrestOfGroup(room, seats.filter(isIn), hosts.filter(isIn), isBusy)
     if (unrest) return unrest
   }
-  return room.world.now - room.lastNewsAt < quietFor ? 'its pages keep writing, sending or asking' : null
+  return isBusy ? 'its pages keep writing, sending or asking' : null
 }
 
-function unrestOfGroup(room: TestRoom, seats: readonly Seat[], hosts: readonly HostRecord[]): string | null {
+function unrestOfGroup(
+  room: TestRoom,
+  seats: readonly Seat[],
+  hosts: readonly HostRecord[],
+  isBusy: boolean,
+): string | null {
   const present = new Set(hosts.map(({ self }) => self.peerId))
   const isMajority = (voters: readonly string[]) => 2 * voters.filter((id) => present.has(id)).length > voters.length
   const hasQuorum = hosts.some(({ host }) => isMajority(host.status.configuration.voters))
@@ -32,7 +38,9 @@ function unrestOfGroup(room: TestRoom, seats: readonly Seat[], hosts: readonly H
     if ([...network.links].some((link) => link.buffered('bulk') > 0)) return `${thread.name} is sending a large message`
     // A resident that the room removed during a partition gets no more entries.
     if (network.station.isResident && !leader?.progress.some(({ peerId }) => peerId === host.status.peerId)) continue
-    if (hasQuorum && host.status.appliedIndex !== leader?.lastIndex) return `the log of ${thread.name} lags behind`
+    // While pages write, a log lags at some instants. The pages are the cause then.
+    if (hasQuorum && !isBusy && host.status.appliedIndex !== leader?.lastIndex)
+      return `the log of ${thread.name} lags behind`
   }
   if (!leader || room.world.now - room.lastStartAt >= promotedWithin) return null
   const { voters, learners } = leader.configuration
