@@ -1,5 +1,5 @@
 /** The rooms of one page share a worker, and do not touch each other. */
-import type { BrowserContext, Page, Worker } from '@playwright/test'
+import type { BrowserContext, Page, Route, Worker } from '@playwright/test'
 import type { JoinOptions, Lock, Room } from '../../src/index.js'
 import { expect, onlyInAll, openTab, test, until } from './kit.js'
 import { PlainChromium } from './plain-chromium.js'
@@ -7,7 +7,7 @@ import { PlainChromium } from './plain-chromium.js'
 /** What a worker has open. */
 interface Open {
   readonly channels: Set<unknown>
-  readonly databases: Set<unknown>
+  readonly databases: Set<IDBDatabase>
   readonly timers: Set<unknown>
 }
 
@@ -96,11 +96,17 @@ function workerOf(page: Page): Worker {
   return page.workers()[0] as Worker
 }
 
+/** A room opens the database of its variables after `join`, when the worker has its second script. */
+function variablesLoaded(page: Page, name: string): Promise<void> {
+  return page.evaluate((name) => (window.rooms[name] as Room).variable('theme').loaded, name)
+}
+
 /** The origin's Web Locks, and the channels and databases of the page's worker. */
-async function resourcesOf(page: Page): Promise<unknown> {
+async function resourcesOf(page: Page) {
   return workerOf(page).evaluate(async () => {
     const { held = [], pending = [] } = await navigator.locks.query()
-    const [channels, databases] = [self.opened.channels.size, self.opened.databases.size]
+    const channels = self.opened.channels.size
+    const databases = [...self.opened.databases].map(({ name }) => name).sort()
     return { held: held.map(({ name }) => name).sort(), pending: pending.length, channels, databases }
   })
 }
@@ -129,6 +135,7 @@ test('a room that is left, given up while it starts, failed or forgotten leaves 
   page.on('pageerror', ({ message }) => errors.push(message))
   await join(page, ['neighbour'])
   await hold(page, 'neighbour')
+  await variablesLoaded(page, 'neighbour')
   const before = await resourcesOf(page)
   const nothingIsLeft = () => expect.poll(() => resourcesOf(page)).toEqual(before)
 
@@ -167,6 +174,20 @@ test('a room that is left, given up while it starts, failed or forgotten leaves 
   })
   expect(await stateOf(page, 'neighbour')).toBe('held')
   expect(errors).toEqual([])
+})
+
+test('a room that is left before the second script arrives opens no database afterwards', async ({ context }) => {
+  const page = await openPage(context)
+  const requested = new Promise<Route>((resolve) => void page.route(/\/late-worker-source[^/]*\.js/, resolve))
+  await join(page, ['neighbour', 'guest'])
+  await leave(page, 'guest')
+  await (await requested).continue()
+  await variablesLoaded(page, 'neighbour')
+  const peerId = await page.evaluate(() => window.rooms['neighbour']?.peerId)
+  const expected = ['comity', `comity:neighbour:${peerId}`, 'comity:neighbour:variables'].sort()
+  await expect.poll(async () => (await resourcesOf(page)).databases).toEqual(expected)
+  const stored = await page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name))
+  expect(stored).not.toContain('comity:guest:variables')
 })
 
 test('an exception in the code of one room begins a new life of that room alone', async ({ context }) => {
