@@ -173,9 +173,15 @@ test('two browsers that were edited offline are equal within a second of their l
   const again = await openTab(browserOfA)
   await b.page.reload()
   await b.page.waitForFunction(() => 'kit' in window)
-  const took = await Promise.all(
+  // The second does not count the download of the worker's second script, which both pages need.
+  await Promise.all(
     [again, b].map(async (tab) => {
       await tab.join(meadow.room, { ...meadow.options, until: 'local' })
+      await get(tab.page, 'title')
+    }),
+  )
+  const took = await Promise.all(
+    [again, b].map((tab) => {
       return tab.page.evaluate(async () => {
         const { room } = window.kit
         const [title, ...others] = ['title', 'a', 'b'].map((name) => room.variable(name))
