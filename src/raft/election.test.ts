@@ -255,6 +255,31 @@ describe('elections', () => {
       expect(dues).toEqual([T, (4 * T) / 3, (5 * T) / 3].map((due) => 1 + Math.ceil(due)))
     })
 
+    /** The leader `a` is gone, and its last entry has reached only `c`. */
+    const withLaggingHeir = (voters: string[]) => {
+      const cluster = new Cluster({ voters })
+      cluster.raft('a').campaign()
+      cluster.stabilize()
+      cluster.filter = ({ to }) => to === 'c'
+      cluster.raft('a').propose(0, [new Uint8Array(1)])
+      cluster.stabilize()
+      cluster.node('a').crash()
+      cluster.isolate('a')
+      for (const peerId of voters.slice(1)) cluster.raft(peerId).forgetLeader('b')
+      cluster.stabilize()
+      return cluster
+    }
+
+    it.each([3, 4])('of %i voters, one that has more entries than the heir leads without a time-out', (count) => {
+      const cluster = withLaggingHeir(['a', 'b', 'c', 'd'].slice(0, count))
+      expect(cluster.leaders()).toEqual(['c'])
+    })
+
+    it('of five voters, one that has more entries does not disturb the heir, which wins without it', () => {
+      const cluster = withLaggingHeir(['a', 'b', 'c', 'd', 'e'])
+      expect(cluster.leaders()).toEqual(['b'])
+    })
+
     it('leaders, candidates, learners and peers without a leader ignore that they were named', () => {
       const leading = leader()
       leading.forgetLeader('a')

@@ -1,6 +1,8 @@
+import { campaign } from './candidate.js'
+import { votersOf } from './configuration.js'
 import type { EntryId } from './entry.js'
 import { becomeFollower } from './follower.js'
-import { lastId } from './log.js'
+import { configurationOf, lastId } from './log.js'
 import type { MessageOf } from './message.js'
 import { type RaftState, sendAfterWrite } from './state.js'
 
@@ -36,6 +38,17 @@ export function onVote(state: RaftState, message: MessageOf<'vote'>): void {
     state.votedFor = message.from
   }
   sendAfterWrite(state, { type: 'voteReply', from: state.peerId, to: message.from, term: state.term, granted })
+  if (free && !granted && message.transfer) replaceHeir(state)
+}
+
+/**
+ * M1: the leader's last entries have reached this peer, but not its heir. If the heir cannot win
+ * without this peer's vote, waiting for a time-out would only leave the group without a leader.
+ */
+function replaceHeir(state: RaftState): void {
+  const { length: voters } = votersOf(configurationOf(state.log))
+  // Neither the old leader nor this peer votes for the heir.
+  if (voters - 2 <= voters / 2) campaign(state)
 }
 
 /**
