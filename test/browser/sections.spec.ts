@@ -45,6 +45,17 @@ async function wait(page: Page, holder: string): Promise<void> {
   await expect(statusOf(page)).toHaveText(`${holder} is editing. You are waiting`)
 }
 
+/**
+ * Uses a command, not a key. ProseMirror hears of a key's move only at `selectionchange`, and undoes
+ * the move if it draws the caret of another page before that.
+ */
+function moveCaret(page: Page, to: 'start' | 'end'): Promise<void> {
+  return textOf(page).evaluate((dom, to) => {
+    const { editor } = dom as unknown as { editor: Editor }
+    editor.commands.setTextSelection(to === 'start' ? 0 : editor.state.doc.content.size)
+  }, to)
+}
+
 /** Notes what the section has at the moment when it becomes editable. */
 function textAtGrant(page: Page): Promise<JSHandle<{ text: Promise<string> }>> {
   return textOf(page).evaluateHandle((dom) => {
@@ -66,7 +77,7 @@ test('the next holder has all text of the last one at the moment of the grant', 
     await expect(statusOf(holder)).toHaveText('You are editing. 1 waiting')
     const granted = await textAtGrant(next)
     const typed = `Turn ${turn} is typed without a pause.`
-    await holder.keyboard.press('Control+End')
+    await moveCaret(holder, 'end')
     await holder.keyboard.type(typed)
     // The last edit is long and the focus leaves in the same task, so a release without a flush overtakes it.
     const pasted = 'word '.repeat(20_000)
@@ -142,7 +153,7 @@ test('the caret begins where the person has clicked', async ({ open }) => {
   await a.keyboard.type('One\nTwo\nThree')
   await textOf(b).getByText('Two').click()
   await expect(statusOf(a)).toHaveText('You are editing. 1 waiting')
-  await a.keyboard.press('Control+Home')
+  await moveCaret(a, 'start')
   await a.keyboard.type('Zero\n')
   await press(a, 'Done')
   await expect(textOf(b)).toHaveAttribute('contenteditable', 'true')
@@ -185,7 +196,7 @@ test('a reload of the holder frees the section, and so does its closed tab', asy
   await wait(b, 'Guest 1')
   await a.reload()
   await expect(textOf(b)).toHaveAttribute('contenteditable', 'true')
-  await b.keyboard.press('Control+End')
+  await moveCaret(b, 'end')
   await b.keyboard.type(' After.')
   await wait(a, 'Guest 2')
   await expect.poll(() => textOf(a).evaluate(written)).toBe('Before. After.')
