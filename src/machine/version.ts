@@ -15,7 +15,7 @@ import { traitsOf } from './registry.js'
 export const machineVersion = 5
 
 /**
- * The version that a room gets without a command that needs it. It is that of the previous release,
+ * The version that a room gets without a command that needs it. It is that of release 0.3.0,
  * so its pages can join until the room uses something newer.
  */
 export const baseVersion = 4

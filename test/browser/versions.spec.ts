@@ -155,7 +155,8 @@ for (const release of releaseNames) {
     const tab = await meadow.open((tab) => loadBuild(tab, release))
     const { peerId } = tab
     const hasVariables = release !== '0.1.0'
-    expect(await machineOf(tab)).toBe(releases[release].machineVersion)
+    // 0.4.0 raises the version beyond that only for a command that needs it.
+    expect(await machineOf(tab)).toBe(Math.min(releases[release].machineVersion, baseVersion))
     const before = await tab.page.evaluate(async (hasVariables) => {
       const { room } = window.kit
       const fence = await room.locks.acquire('doc')

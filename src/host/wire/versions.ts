@@ -39,7 +39,7 @@ function isKnownToVersion5(item: Item): boolean {
   return item.type === 'raft' ? !isStableWithRead(item.message) : !unknownToVersion5.has(item.type)
 }
 
-/** The version of the previous release, and today's. Older peers are refused with an `IncompatiblePeerError`. */
+/** The versions of the releases from 0.3.0 on. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [
   { version: 5, knows: isKnownToVersion5, writeItem, readItem },
   { version: protocolVersion, knows: () => true, writeItem, readItem },
