@@ -1,0 +1,109 @@
+/** Games that a release has stored or still plays, in today's `comity/reducer`. Only the public API is used. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import type { Room } from '../../src/index.js'
+import { createNodeRooms } from '../../src/node/rooms.js'
+import { type Replicated, replicate } from '../../src/reducer/index.js'
+import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
+import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
+import { isInHistory } from './builds.js'
+import { loadReleasedReducer } from './reducer.js'
+import { type GameFacts, type Move, roomName, rules, spell, type Table } from './stored-games.js'
+
+interface Opened {
+  readonly game: Replicated<Table, Move>
+  /** What `onError` got. */
+  readonly errors: readonly unknown[]
+}
+
+function startNetwork(): TestNetwork {
+  const network = createNetwork()
+  onTestFinished(() => network.close())
+  return network
+}
+
+/** `code`: today's `replicate`, or that of a release. */
+async function open(room: Room, name: string, code = replicate): Promise<Opened> {
+  const errors: unknown[] = []
+  const game = code(room, name, { ...rules, onError: (error) => errors.push(error) })
+  await game.loaded
+  return { game, errors }
+}
+
+/** Rolls once as `user`, and expects that only this roll is new. */
+async function rollOnce({ game, errors }: Opened, user: string): Promise<void> {
+  const before = game.confirmed
+  await game.dispatch({ type: 'roll' })
+  const { rolls, seats, notes } = game.confirmed
+  expect(spell([rolls.slice(0, -1), seats, notes])).toEqual(spell([before.rolls, before.seats, before.notes]))
+  expect(rolls.at(-1)?.user).toBe(user)
+  expect(rolls.at(-1)?.time).toBeGreaterThanOrEqual(before.rolls.at(-1)?.time ?? 0)
+  expect(errors).toEqual([])
+}
+
+describe.each(['0.4.0'])('a game that release %s has stored', (release) => {
+  const read = (name: string): Buffer => readFileSync(new URL(`reducer-${release}/${name}`, import.meta.url))
+  const games = JSON.parse(read('facts.json').toString()) as readonly GameFacts[]
+
+  describe.each(games)('$name', ({ name, state }) => {
+    it('opens from a directory with the same state, takes an action, and opens again', async () => {
+      const directory = temporaryPath()
+      writeFileSync(join(directory, 'rooms.mdb'), gunzipSync(read('rooms.mdb.gz')), { mode: 0o600 })
+      const enter = async (user: string): Promise<Room> => {
+        const room = await createNodeRooms().join(roomName, { directory, user, create: false })
+        onTestFinished(() => room.leave())
+        return room
+      }
+      const room = await enter('max')
+      const first = await open(room, name)
+      expect(spell(first.game.confirmed)).toEqual(state)
+      await rollOnce(first, 'max')
+      await room.leave()
+      const next = await open(await enter('eve'), name)
+      expect(spell(next.game.confirmed)).toEqual(spell(first.game.confirmed))
+      await rollOnce(next, 'eve')
+    })
+
+    it('opens from an export with the same state, takes an action, and a newcomer agrees', async () => {
+      const network = startNetwork()
+      const room = await network.page().join(roomName, { user: 'max' })
+      expect((await room.import(gunzipSync(read('export.bin.gz')))).skipped).toEqual([])
+      const first = await open(room, name)
+      expect(spell(first.game.confirmed)).toEqual(state)
+      await rollOnce(first, 'max')
+      const newcomer = await open(await network.page().join(roomName, { user: 'eve' }), name)
+      await network.settle()
+      expect(spell(newcomer.game.confirmed)).toEqual(spell(first.game.confirmed))
+      await rollOnce(newcomer, 'eve')
+      await network.settle()
+      expect(spell(first.game.confirmed)).toEqual(spell(newcomer.game.confirmed))
+      expect(first.errors).toEqual([])
+    })
+  })
+})
+
+describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', () => {
+  let released: typeof replicate
+  beforeAll(async () => {
+    released = (await loadReleasedReducer('0.4.0')).replicate
+  })
+
+  it("today's reducer follows its actions, with their dice and through its checkpoint", async () => {
+    const network = startNetwork()
+    const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
+    await rollOnce(old, 'zoe')
+    const today = await open(await network.page().join(roomName, { user: 'max' }), 'live')
+    await network.settle()
+    const told: string[] = []
+    today.game.onAction(({ user }) => told.push(user))
+    // 0.4.0 writes a checkpoint after 64 batches.
+    for (let i = 0; i < 70; i++) await rollOnce(old, 'zoe')
+    await network.settle()
+    expect(today.game.confirmed.rolls).toHaveLength(71)
+    expect(spell(today.game.confirmed)).toEqual(spell(old.game.confirmed))
+    expect(told).toEqual(Array(70).fill('zoe'))
+    expect(today.errors).toEqual([])
+  })
+})
