@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
 import type { Ballots } from '../../src/machine/ballot/state.js'
+import { rememberedMax } from '../../src/machine/barrier/limits.js'
 import type { Command, SessionId } from '../../src/machine/command.js'
 import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
 import { claimsOf, registered } from '../../src/machine/registry.js'
@@ -325,10 +326,91 @@ function carries(): void {
   carry(script.index, change('carried/fenced', { lock: 'carried' }))
 }
 
+/** Ann and bob are two pages of one user. Dan names none, so his user is his browser. */
+function users(): void {
+  for (const peer of peers) end(peer, 'closed')
+  for (const [peerId, user] of [
+    ['ann', 'zoe'],
+    ['bob', 'zoe'],
+    ['cid', 'max'],
+  ] as const) {
+    const counter = ++lives[peerId]
+    const life = { peerId, incarnation: { counter, nonce: `nonce ${counter}` }, attempt: 1 }
+    const { opened } = script.apply({ type: 'open', ...life, browserId: peerId, user, state: null, tokenFloor: 0 })
+    if (!opened?.session) throw new Error(`${peerId} has no session`)
+    sessions[peerId] = opened.session
+  }
+}
+
+function barriersOfUsers(): void {
+  const plain = { parties: 3, share: null, timeout: null, stages: [] }
+  const counted = { count: 'users' } as const
+  const wait = (peer: Peer, name: string, options: Options<'barrier.wait'> = {}): number =>
+    send(peer, { type: 'barrier.wait', name, ...plain, value: encodeValue(peer), ...options })
+  // The second round goes on from the phase that the room remembers.
+  for (let round = 0; round < 2; round++) for (const peer of peers) wait(peer, 'bids', counted)
+  for (const peer of peers.slice(1)) wait(peer, 'bids of peers')
+  const first = wait('ann', 'first value', { ...counted, parties: 2 })
+  wait('bob', 'first value', { ...counted, parties: 2 })
+  wait('cid', 'first value', { parties: 2 })
+  send('ann', { type: 'barrier.release', request: first })
+  wait('cid', 'first value', { ...counted, parties: 2 })
+  for (const peer of ['ann', 'cid', 'bob', 'dan'] as const) wait(peer, 'late', { ...counted, share: 6_000 })
+
+  const name = 'turns'
+  const join = (peer: Peer): number =>
+    send(peer, { type: 'barrier.join', name, ...plain, ...counted, share: 6_000, timeout: 1_000, lease })
+  const seats = { ann: join('ann'), bob: join('bob'), cid: join('cid'), dan: join('dan') }
+  const arrive = (peer: Peer, phase: number): number =>
+    send(peer, { type: 'barrier.arrive', request: seats[peer], phase, value: encodeValue([peer, phase]) })
+  for (const peer of ['bob', 'ann', 'cid', 'dan'] as const) arrive(peer, 1)
+  for (const phase of [2, 3]) {
+    for (const peer of ['ann', 'cid'] as const) arrive(peer, phase)
+    pass(1_000)
+  }
+  for (const phase of [2, 3]) arrive('dan', phase)
+  for (const peer of peers) send(peer, { type: 'barrier.release', request: seats[peer] })
+}
+
+function ballotsOfUsers(): void {
+  const propose = (key: string, options: Options<'ballot.propose'>): number => {
+    const plain = { value: encodeValue(script.index), accept: 2 / 3, parties: 1, timeout: null, fence: null }
+    return send('dan', { type: 'ballot.propose', key, ...plain, ...options })
+  }
+  const vote = (peer: Peer, vote: 'accept' | 'reject'): void => {
+    const ballot = Math.max(...(script.state.parts.get('ballot') as Ballots).open.keys())
+    send(peer, { type: 'ballot.vote', ballot, vote, confidence: null, rationale: null })
+  }
+  for (const peer of ['ann', 'cid', 'dan'] as const) send(peer, { type: 'ballot.respond', prefix: 'law/' })
+  propose('law/1', { count: 'users', parties: 4 })
+  propose('law/1', { count: 'users' })
+  // A page that responds only now votes for its user, whose other page then has no vote.
+  send('bob', { type: 'ballot.respond', prefix: 'law/' })
+  vote('bob', 'accept')
+  vote('ann', 'reject')
+  pass(5_000)
+  vote('cid', 'accept')
+  propose('law/2', { count: 'users', timeout: 500 })
+  vote('cid', 'reject')
+  pass(500)
+  propose('law/3', {})
+  for (const peer of ['ann', 'bob', 'cid'] as const) vote(peer, 'accept')
+  propose('law/4', { count: 'users' })
+  vote('ann', 'accept')
+}
+
+/** One more barrier than a room remembers. It comes last, since each later snapshot has them all. */
+function remembered(): void {
+  const alone = { parties: 1, share: null, timeout: null, stages: [], count: 'users' } as const
+  for (let i = 0; i <= rememberedMax; i++) send('ann', { type: 'barrier.wait', name: `${i}`, ...alone })
+}
+
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
+for (const story of [users, barriersOfUsers, ballotsOfUsers]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
+remembered()
 script.apply({
   type: 'yield',
   to: { roomId: 'other', epoch: 0, forkId: '', foundation: null, partsAt: 1 },

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { Abilities } from '../../src/host/wire/abilities.js'
 import type { Self } from '../../src/host/wire/peers.js'
-import { type Dialect, protocol, protocolVersion } from '../../src/host/wire/versions.js'
+import { type Dialect, dialectOf, protocol, protocolVersion } from '../../src/host/wire/versions.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { baseVersion, machineVersion, versionNeeded } from '../../src/machine/version.js'
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { type Release, releases } from '../released/builds.js'
+import { isBefore, type Release, releases } from '../released/builds.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -179,8 +179,10 @@ describe('[F1] neighbouring versions', () => {
 /** What a release says in its greeting. `test/browser/versions.spec.ts` runs the real builds. */
 function codeOf(release: Release): Partial<Abilities> {
   const { wire, machineVersion: canApply } = releases[release]
-  const later = Array.from({ length: wire - 3 }, (_, i) => ({ ...protocol[0], version: 4 + i }))
-  return { protocol: [{ ...protocol[0], version: 3 }, ...later], canApply }
+  const oldest = isBefore(release, '0.4.0') ? 3 : 5
+  const spoken = (version: number): Dialect => dialectOf(protocol, version) ?? { ...protocol[0], version }
+  const later = Array.from({ length: wire - oldest }, (_, i) => spoken(oldest + 1 + i))
+  return { protocol: [spoken(oldest), ...later], canApply }
 }
 
 describe('[F1] earlier releases', () => {
@@ -220,18 +222,21 @@ describe('[F1] earlier releases', () => {
     })
   })
 
-  it('peers of 0.3.0 and of today share a room, also after its founder of 0.3.0 has closed', async () => {
-    const codes = new Codes()
-    const story = new Story('beside 0.3.0', codes.options)
-    const tabs = await codes.open(story, codeOf('0.3.0'), {}, {}, codeOf('0.3.0'))
-    await lockEach(story, tabs)
-    tabs.shift()?.close()
-    await lockEach(story, tabs)
-    for (const tab of tabs) {
-      const { refused } = await story.settle(tab.page.room.metrics())
-      expect([refused.malformed, refused.version]).toEqual([0, 0])
-    }
-  })
+  it.each(['0.3.0', '0.4.0'] as const)(
+    'peers of %s and of today share a room, also after its older founder has closed',
+    async (release) => {
+      const codes = new Codes()
+      const story = new Story(`beside ${release}`, codes.options)
+      const tabs = await codes.open(story, codeOf(release), {}, {}, codeOf(release))
+      await lockEach(story, tabs)
+      tabs.shift()?.close()
+      await lockEach(story, tabs)
+      for (const tab of tabs) {
+        const { refused } = await story.settle(tab.page.room.metrics())
+        expect([refused.malformed, refused.version]).toEqual([0, 0])
+      }
+    },
+  )
 })
 
 const next = machineVersion + 1
@@ -338,6 +343,18 @@ describe('[F5] the version of the machine', () => {
     named.reload()
     await story.until(() => first.page.room.members.current.some(({ user }) => user === 'ada'), 10_000, 'ada')
     expect(versionOf(story)).toBe(machineVersion)
+  })
+
+  it('admits a page of 0.4.0 after a page has named its user', async () => {
+    const codes = new Codes()
+    const story = new Story('named, then 0.4.0', codes.options)
+    const browser = story.sim.createBrowser()
+    browser.joinOptions = { user: 'ada' }
+    const named = story.sim.openTab(browser)
+    await story.until(() => named.page.room.status === 'ready', 10_000, 'ada ready')
+    const tabs = await codes.open(story, codeOf('0.4.0'))
+    expect(versionOf(story)).toBe(releases['0.4.0'].machineVersion)
+    await lockEach(story, [named, ...tabs])
   })
 
   it.each([

@@ -35,9 +35,11 @@ export {
   roomAddress,
   SignalingError,
   type SignalingReason,
+  type SignalingTransport,
   StaleFenceError,
   StorageError,
   TaskLostError,
   UnsupportedError,
+  UpdateRefusedError,
   WorkerBlockedError,
 } from '../../../src/node/index.js'

@@ -1,2 +1,2 @@
 /** The released names of `comity/yjs`. `npm run types` fails if one is gone. */
-export { ComityProvider, type ProviderEvents, type ProviderOptions } from '../../../src/yjs/index.js'
+export { ComityProvider, type Flushed, type ProviderEvents, type ProviderOptions } from '../../../src/yjs/index.js'
