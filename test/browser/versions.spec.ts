@@ -2,7 +2,7 @@
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { baseVersion } from '../../src/machine/version.js'
-import { releaseNames, releases } from '../released/builds.js'
+import { type Release, releaseNames, releases } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -48,6 +48,11 @@ async function machineOf(tab: Tab): Promise<number> {
   return (await tab.metrics()).machineVersion
 }
 
+/** The machine version of a new room of that release. 0.4.0 goes to version 5 only for a command that needs it. */
+function foundedAt(release: Release): number {
+  return releases[release === '0.4.0' ? '0.3.0' : release].machineVersion
+}
+
 /** One lock goes round, and what each writes under it the others read. */
 async function work(tabs: readonly Tab[]): Promise<void> {
   for (const [i, tab] of tabs.entries()) {
@@ -69,16 +74,17 @@ async function shareVariable(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    test('tabs of 0.3.0 and of today share a room, also after the older one has left', async ({ meet }) => {
-      const meadow = await meet(meeting)
-      const tabs = [await meadow.open((tab) => loadBuild(tab, '0.3.0')), await meadow.open(), await meadow.open()]
-      for (const version of [releases['0.3.0'].machineVersion, baseVersion]) {
-        for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
-        await work(tabs)
-        await shareVariable(tabs)
-        await tabs.shift()?.close()
-      }
-    })
+    for (const release of ['0.3.0', '0.4.0'] as const)
+      test(`tabs of ${release} and of today share a room, also after the older one has left`, async ({ meet }) => {
+        const meadow = await meet(meeting)
+        const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
+        for (const version of [foundedAt(release), baseVersion]) {
+          for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
+          await work(tabs)
+          await shareVariable(tabs)
+          await tabs.shift()?.close()
+        }
+      })
 
     test(
       'updates compete with the swaps of a leader of 0.3.0, and none is lost',
@@ -104,14 +110,15 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
       },
     )
 
-    test(
-      'a tab of 0.3.0 joins a room that was founded today',
-      unless(meeting === 'three browsers'),
-      async ({ meet }) => {
-        const meadow = await meet(meeting)
-        await work([await meadow.open(), await meadow.open((tab) => loadBuild(tab, '0.3.0'))])
-      },
-    )
+    for (const release of ['0.3.0', '0.4.0'] as const)
+      test(
+        `a tab of ${release} joins a room that was founded today`,
+        unless(meeting === 'three browsers'),
+        async ({ meet }) => {
+          const meadow = await meet(meeting)
+          await work([await meadow.open(), await meadow.open((tab) => loadBuild(tab, release))])
+        },
+      )
 
     for (const release of ['0.1.0', '0.2.0'] as const)
       for (const [founding, coming] of [
@@ -155,8 +162,7 @@ for (const release of releaseNames) {
     const tab = await meadow.open((tab) => loadBuild(tab, release))
     const { peerId } = tab
     const hasVariables = release !== '0.1.0'
-    // 0.4.0 raises the version beyond that only for a command that needs it.
-    expect(await machineOf(tab)).toBe(Math.min(releases[release].machineVersion, baseVersion))
+    expect(await machineOf(tab)).toBe(foundedAt(release))
     const before = await tab.page.evaluate(async (hasVariables) => {
       const { room } = window.kit
       const fence = await room.locks.acquire('doc')
