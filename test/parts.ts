@@ -23,6 +23,8 @@ export const moreFiles: readonly string[] = [
   // These play thousands of actions in simulated rooms.
   'src/reducer/model.test.ts',
   'src/reducer/reducer.test.ts',
+  // These let phones sleep for longer than two leases.
+  'test/scenario/phones.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted.test.ts',

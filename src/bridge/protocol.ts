@@ -85,6 +85,8 @@ export interface BeginRequest {
   readonly create: boolean
   /** The page has chosen `partition: 'continue'`. */
   readonly continues: boolean
+  /** The page's option `continueAfter`, ms. */
+  readonly continueAfter?: number | undefined
   /** What the page has kept for an earlier worker without a disk, or null (N4). */
   readonly merges: Merges | null
 }

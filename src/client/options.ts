@@ -108,6 +108,13 @@ export interface JoinOptions<P = Value> {
    */
   partition?: 'pause' | 'continue'
   /**
+   * With `partition: 'continue'`: how long this page waits for a silent majority, 2,000 to 3,600,000
+   * ms. It is ready about a second after that. While the page is visible, it goes on even if no call
+   * waits, and the room does not become idle. After a start or a sleep it first looks for the
+   * others, for 3 s at most. Give all pages the same value. Default: the lease plus 5 s, and none of this.
+   */
+  continueAfter?: number | undefined
+  /**
    * How long the peer stays after the page has left the room through its last handle, ms. Default:
    * 1,000.
    */
@@ -164,6 +171,7 @@ export interface Joining {
   readonly debug: ((line: string) => void) | null
   readonly create: boolean
   readonly partition: 'pause' | 'continue'
+  readonly continueAfter: number | undefined
   readonly linger: number
   readonly worker: (() => Worker) | null
   readonly signal: AbortSignal | null
@@ -172,6 +180,10 @@ export interface Joining {
 }
 
 const lingerMax = 60_000
+/** The least `continueAfter`, ms. A shorter silence can be an election or a hiccup of the network. */
+const continueAfterMin = 2_000
+/** The largest one, ms: an hour, which is far beyond any use, and catches `Infinity`. */
+const continueAfterMax = 3_600_000
 const notYet = ['answersBallots'] as const
 /** All options, to find misspelt ones. */
 const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
@@ -196,6 +208,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   channels: true,
   durability: true,
   partition: true,
+  continueAfter: true,
   timing: true,
   limits: true,
 }
@@ -210,6 +223,9 @@ export function checkJoin(room: unknown, options: unknown): Joining {
   const given = checkMembers(options, 'options')
   for (const key of notYet)
     if (given[key] !== undefined) throw new TypeError(`options.${key} is not supported by this version`)
+  const continueAfter = numberOf(given, 'options.', 'continueAfter', continueAfterMin, continueAfterMax)
+  if (continueAfter && given['partition'] !== 'continue')
+    throw new TypeError("options.continueAfter: expected partition: 'continue' beside it")
   warnOfUnknown(given)
   warnOfLookalike(room)
   return {
@@ -231,6 +247,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     debug: debugOf(given['debug']),
     create: oneOf(given, 'create', [true, false]),
     partition: oneOf(given, 'partition', ['pause', 'continue']),
+    continueAfter,
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
     worker: functionOf(given, 'worker') as Joining['worker'],
     signal: checkSignal(given['signal'], 'options.signal') ?? null,

@@ -166,6 +166,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       declared,
       channels,
       partition,
+      more.continueAfter,
       more.user,
     ])
   }
@@ -189,6 +190,8 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.user !== undefined && first.user !== second.user) throw new OptionsMismatchError('user')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
   if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
+  if (second.continueAfter && first.continueAfter !== second.continueAfter)
+    throw new OptionsMismatchError('continueAfter')
 }
 
 function withAbort<T>(promise: Promise<T>, signal: AbortSignal | null): Promise<T> {

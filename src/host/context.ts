@@ -3,6 +3,7 @@ import type { MachineState } from '../machine/machine.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
 import type { Instant } from '../shared/instant.js'
+import type { Lookout } from './history/lookout.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Item } from './wire/frame.js'
 import type { Peers, Self } from './wire/peers.js'
@@ -32,6 +33,10 @@ export interface HostContext {
    * peer's links need (M5), or more if the link to the leader needs more.
    */
   readonly patience: number
+  /** The page's option `continueAfter`, ms (N6). */
+  readonly continueAfter?: number | undefined
+  /** Exists only with `continueAfter`, once its code has loaded. */
+  readonly lookout?: Lookout | undefined
   emit(event: HostEvent): void
   /** Sends to a peer, or to this host itself. A property, so that it can be passed on alone. */
   readonly send: (to: PeerId, item: Item) => void

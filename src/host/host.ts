@@ -36,6 +36,7 @@ export class Host {
     if (shutdown.isStopped) return
     options.variables?.attach(neighboursForVariables(this.#parts.neighbours))
     for (const network of networks) this.#listen(network)
+    this.#parts.startLookout()
     turns.run(() => this.#enterStoredRoom())
   }
 
@@ -213,10 +214,10 @@ export class Host {
   }
 }
 
-/** True for a backup and for the inspector's inventory. */
+/** True for a backup, the inspector's inventory and `recover()`. */
 function needsLateCode(message: Call | Notice): boolean {
   if (message.type === 'watch') return message.what.type === 'inventory'
-  return message.type === 'export' || message.type === 'import.check' || message.type === 'import.plan'
+  return ['export', 'import.check', 'import.plan', 'recover'].includes(message.type)
 }
 
 /** This peer answers such a call alone, so it does not wake an idle room. */

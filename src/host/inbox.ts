@@ -10,7 +10,7 @@ import type { Lineage } from '../storage/storage.js'
 import type { Admission } from './admission.js'
 import type { KeptUnmerged } from './carry/kept-unmerged.js'
 import type { Channels } from './channels/channels.js'
-import { roomGroup } from './context.js'
+import { type HostContext, roomGroup } from './context.js'
 import type { HistoryClaim } from './history/compare.js'
 import type { OwnHistory } from './history/history.js'
 import type { Housekeeping } from './housekeeping.js'
@@ -64,6 +64,7 @@ export interface InboxParts {
   readonly page: Pick<PageSide, 'beat' | 'echoed' | 'membersChanged'>
   readonly loading: Pick<Loading, 'told'>
   readonly timing: Pick<HostTiming, 'idle' | 'replied' | 'trips'>
+  readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
   isActingLeader(): boolean
 }
@@ -95,6 +96,7 @@ export class Inbox implements PeersListener {
 
   item(peer: Peer, item: Item): void {
     const { timing, leadership, refusals } = this.#parts
+    if (this.#parts.context.lookout?.holdsBack(peer.peerId, item)) return
     const isActingLeader = this.#parts.isActingLeader()
     switch (item.type) {
       case 'links':

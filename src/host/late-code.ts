@@ -5,9 +5,11 @@
 import { exportOf, planImport } from './backup/backup.js'
 import { decodeBackup } from './backup/format.js'
 import { Channels } from './channels/channels.js'
+import { Lookout } from './history/lookout.js'
+import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
 import { Presence } from './presence/presence.js'
 
-export const lateCode = { Channels, Presence, decodeBackup, exportOf, planImport, takeInventory }
+export const lateCode = { Channels, Lookout, Presence, Recovery, decodeBackup, exportOf, planImport, takeInventory }
 
 export type LateCode = typeof lateCode

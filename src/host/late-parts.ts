@@ -1,10 +1,11 @@
-/** Presence, channels and variables as the other parts see them. Until their code is there, what arrives for them waits. */
+/** Presence, channels, variables and recovery as the other parts see them. Until their code is there, what arrives for them waits. */
 import type { Declaration } from '../bridge/messages.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Clock } from '../shared/instant.js'
 import type { Late } from '../shared/late.js'
 import type { Channels } from './channels/channels.js'
 import type { ChannelNotice } from './channels/messages.js'
+import type { Recovery } from './history/recover.js'
 import type { PageLife } from './presence/message.js'
 import type { Presence } from './presence/presence.js'
 import type { VariablesNotice } from './variables/messages.js'
@@ -13,6 +14,7 @@ import type { ChannelItem } from './wire/frame.js'
 
 export type PresencePart = Pick<Presence, keyof Presence>
 export type ChannelsPart = Pick<Channels, keyof Channels>
+export type RecoveryPart = Pick<Recovery, keyof Recovery>
 export type VariablesPart = Pick<Variables, keyof Variables>
 
 export function latePresence(late: Late<Presence>, clock: Clock): PresencePart {
@@ -48,6 +50,23 @@ export function lateChannels(late: Late<Channels>): ChannelsPart {
       parted: (peerId: PeerId) => late.whenHere((channels) => channels.parted(peerId)),
       departed: (peerId: PeerId) => late.whenHere((channels) => channels.departed(peerId)),
       tick: () => late.value?.tick(),
+    }
+  )
+}
+
+/** `late` has to run the steps that have waited in a turn of the host. */
+export function lateRecovery(late: Late<Recovery>): RecoveryPart {
+  return (
+    late.value ?? {
+      get isStandingBy(): boolean {
+        return late.value?.isStandingBy ?? false
+      },
+      begin: (...call) => late.need((recovery) => recovery.begin(...call)),
+      item: (from, item) => late.need((recovery) => recovery.item(from, item)),
+      hasAgreedTo: (lineage) => late.value?.hasAgreedTo(lineage) ?? false,
+      ended: () => late.value?.ended(),
+      tick: () => late.value?.tick(),
+      fail: (reply) => late.value?.fail(reply),
     }
   )
 }

@@ -66,6 +66,8 @@ export interface HostOptions {
   readonly merges?: MergeRecords
   /** The page has chosen `partition: 'continue'`, so its writes go on into a fork (N6). */
   readonly continues?: boolean
+  /** The page's option `continueAfter`, ms (N6). */
+  readonly continueAfter?: number | undefined
   /** The lives whose pages have left a note of their orderly end in this browser (S11). */
   readonly noted?: () => readonly Pick<Peer, 'peerId' | 'incarnation'>[]
   /** The page's variables. They use the links of this host. */

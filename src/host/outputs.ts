@@ -10,7 +10,7 @@ import type { Message } from '../raft/message.js'
 import type { Raft } from '../raft/raft.js'
 import type { Ready } from '../raft/ready.js'
 import type { ClusterClock } from './clock.js'
-import { roomGroup } from './context.js'
+import { type HostContext, roomGroup } from './context.js'
 import type { OwnHistory } from './history/history.js'
 import type { InheritedLosses } from './history/losses.js'
 import type { Leadership } from './leader/leadership.js'
@@ -61,6 +61,7 @@ export interface OutputsParts {
   readonly history: Pick<OwnHistory, 'lineage' | 'merge' | 'noticeSuccessor' | 'persisted'>
   readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
   readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
+  readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
   isActingLeader(): boolean
 }
@@ -235,6 +236,7 @@ export class Outputs {
   }
 
   #send(message: Message): void {
+    if (this.#parts.context.lookout?.isLooking) return
     const { timing, peers, raft } = this.#parts
     const lane: Lane = message.type === 'snapshot' ? 'bulk' : 'control'
     timing.sent(message)

@@ -16,6 +16,7 @@ import type { ChannelsOptions } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
 import { OwnHistory } from './history/history.js'
+import type { Lookout } from './history/lookout.js'
 import { InheritedLosses } from './history/losses.js'
 import { HistoryActions } from './history-actions.js'
 import { Housekeeping } from './housekeeping.js'
@@ -90,6 +91,7 @@ export class HostParts {
   readonly page: PageSide
   readonly loading: Loading
   readonly timing: HostTiming
+  #lookout: Lookout | undefined
 
   constructor(options: HostOptions) {
     this.options = options
@@ -190,7 +192,8 @@ export class HostParts {
     this.history = this.#createHistory()
     this.timing = new HostTiming(this.context, timing, {
       after: options.idleAfter ?? defaultIdleAfter,
-      isWaiting: () => this.page.isWaiting,
+      // N6: an idle room would notice too late that its majority is silent.
+      isWaiting: () => this.page.isWaiting || (options.continueAfter !== undefined && conditions.isVisible),
       isLeaseEnding: () => this.leadership.leases.isAnyEnding,
       woke: () => this.leadership.leases.expectRequests(),
     })
@@ -222,6 +225,7 @@ export class HostParts {
       reachOf: (peerId) => reachOf(peerId, peers, relay),
     })
     this.outputs = new Outputs({
+      context,
       options,
       turns,
       raft,
@@ -239,6 +243,7 @@ export class HostParts {
       isActingLeader,
     })
     this.inbox = new Inbox({
+      context,
       options,
       log,
       turns,
@@ -263,6 +268,17 @@ export class HostParts {
     })
   }
 
+  /** N6: with `continueAfter`, begins to look for the others as soon as the code for that is there. */
+  startLookout(): void {
+    const { late, continueAfter } = this.options
+    if (continueAfter === undefined) return
+    late.need(({ Lookout }) =>
+      this.turns.run(() => {
+        this.#lookout = new Lookout(this.context, continueAfter)
+      }),
+    )
+  }
+
   /** A snapshot replaces it, so do not keep it for longer than a turn. */
   get machine(): MachineState {
     return this.stateMachine.machine
@@ -277,7 +293,7 @@ export class HostParts {
    * its log for a new history leaves its log as it is, even if it could go on alone now (M2).
    */
   get isActingLeader(): boolean {
-    return this.leadership.leading && !this.history.recovery.isStandingBy
+    return this.leadership.leading && !this.history.recovery.isStandingBy && !this.#lookout?.isLooking
   }
 
   #createPresence(): PresencePart {
@@ -321,6 +337,7 @@ export class HostParts {
       deadlineIn: () => (this.leadership.leading ? this.leadership.dueIn : this.timing.idle.doubtIn),
       paused: (since) => {
         if (this.leadership.leading) this.leadership.paused(since)
+        this.#lookout?.paused(since)
       },
       stalled: (ms) => this.timing.stalled(ms),
       fail: (failure) => this.shutdown.fail(failure),
@@ -367,6 +384,8 @@ export class HostParts {
       ...{ lineage: stored.lineage, expectedRoomId, left: shared?.left ?? [], randomText, tokenFloor },
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
       actions: this.historyActions,
+      late: this.options.late,
+      inTurn: (step) => this.turns.run(step),
     })
   }
 
@@ -398,6 +417,10 @@ export class HostParts {
       },
       get patience() {
         return parts.timing.patience
+      },
+      continueAfter: this.options.continueAfter,
+      get lookout() {
+        return parts.#lookout
       },
       emit: (event) => {
         this.log.emitted(event)

@@ -219,6 +219,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       state: request.state,
       user: request.user,
       continues: request.continues,
+      continueAfter: request.continueAfter,
       ...(this.#merges && { merges: this.#merges }),
       ...(this.#variables && { variables: this.#variables }),
       emit: (event) => this.#hear(event, tab, request.state),

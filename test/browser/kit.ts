@@ -22,6 +22,7 @@ export type PageJoinOptions = Pick<
   | 'storage'
   | 'timing'
   | 'partition'
+  | 'continueAfter'
   | 'create'
   | 'serverRelay'
   | 'iceServers'

@@ -140,6 +140,11 @@ export class RoomConnection {
     return this.isWanted || this.#waiting.size + this.#attached.length + this.#requests.size > 0
   }
 
+  /** False while the page is hidden. */
+  get isVisible(): boolean {
+    return this.#condition?.visible !== false
+  }
+
   get status(): HostStatus | null {
     return this.#status
   }

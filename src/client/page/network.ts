@@ -70,8 +70,7 @@ export class PageNetwork {
   #linked: readonly string[] = []
   /** The peers that signaling shows, with their browsers. */
   readonly #visible = new Map<string, string>()
-  /** The peers with an open connection, and those to which this page wants one. */
-  readonly #connected = new Set<string>()
+  /** The peers to which this page wants a connection. */
   #wanted: readonly string[] = []
   readonly #unlisten: () => void
   #members: readonly MemberRecord[] = []
@@ -133,26 +132,29 @@ export class PageNetwork {
   get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> {
     const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
-    // A peer behind a silent connection counts as absent, until new attempts show that it is there.
-    const isThere = obstacle !== undefined && obstacle.cause !== 'no-answer'
-    const dialing = this.#unlinked().filter((peerId) => isThere || !this.#connected.has(peerId))
+    const unheard = this.#dialed().filter((peerId) => !this.#isHeard(peerId))
+    const those = (state: string): string[] => unheard.filter((peerId) => this.#unreached.stateOf(peerId) === state)
+    const dialing = obstacle && obstacle === this.#platform.withoutRelay ? this.#unlinked() : those('failing')
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
     const { objection, isClaiming, remedy } = this.#signaling ?? {}
-    return { shown, dialing, obstacle, keepers, objection, isClaiming, remedy }
+    const [connecting, silent] = [those('connecting'), those('silent')]
+    return { shown, dialing, connecting, silent, obstacle, keepers, objection, isClaiming, remedy }
   }
 
   /**
    * Rejects with the code `conflict` if a member answers through signaling and no link reaches it:
-   * a new history would give each lock a second holder (N3). Takes up to 2 s.
+   * a new history would give each lock a second holder (N3). Takes up to 2 s, or half of `continueAfter`.
    */
   async refuseFork(): Promise<void> {
+    const { continueAfter } = this.#joining
     const dialed = this.#dialed()
     // The worker misses its quorum a moment before it knows which peers are silent.
     if (dialed.length > 0 && this.#connection.status?.phase === 'ready')
       throw new ComityError('conflict', 'the room has its quorum: there is nothing to recover')
     const isTried = (id: string): boolean => !this.#mesh.isSound(id) || this.#mesh.isAnswering(id)
-    const peerId = await this.#unreached.findMember(dialed.filter((id) => !this.#isHeard(id) && isTried(id)))
+    const unheard = dialed.filter((id) => !this.#isHeard(id) && isTried(id))
+    const peerId = await this.#unreached.findMember(unheard, continueAfter && continueAfter / 2)
     if (peerId === null) return
     const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
     throw new ComityError('conflict', `the member ${peerId} is online, so the room is not recovered; ${why}`)
@@ -248,7 +250,6 @@ export class PageNetwork {
       events: {
         onConnection: (connection) => this.#passOn(connection),
         onClosed: ({ connectionId, reason }) => this.#port.disconnect(connectionId, reason),
-        onState: (other, state) => (state === 'connected' ? this.#connected.add(other) : this.#connected.delete(other)),
         onSuspect: () => this.#pingSignaling(),
         onPageFrame: (from, bytes) => this.#connection.pageFrame(from, bytes),
         onForeign: (from, version) => this.#connection.foreign(from, version),
@@ -383,6 +384,7 @@ export class PageNetwork {
     this.#serverRelay.want(this.#wanted)
     this.#mesh.setPeers(peers)
     this.#unreached.update()
+    this.#unreached.reached(this.#linked.filter((peerId) => this.#isHeard(peerId)))
   }
 }
 

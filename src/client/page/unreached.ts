@@ -12,6 +12,8 @@ import type { Clock } from '../../shared/instant.js'
 const lookEvery = 1_000
 /** Looks between two requests for the other page's own fault. Its STUN and TURN servers have answered by then. */
 const askEvery = 5
+/** A peer that has answered nothing for this many looks is silent. Signals take a fraction of that. */
+const silentAt = 2
 /** The cause is told from this look on. A relay over a slow line is up before. */
 const tellAt = 7
 /** Looks that ICE gets after a late first address of the other page: enough for its handshakes. */
@@ -40,6 +42,8 @@ export interface UnreachedOptions {
 interface Outage {
   looks: number
   hasPair: boolean
+  /** The peer has answered an attempt or a probe. */
+  isThere?: boolean
   /** From the peer's last reply. Released pages send none. */
   reply?: { readonly hasRoom: boolean; readonly fault: OwnFault | null }
   obstacle?: Obstacle
@@ -61,6 +65,17 @@ export class Unreached {
   get obstacle(): Obstacle | undefined {
     const known = [...this.#outages.values()].flatMap(({ obstacle }) => obstacle ?? [])
     return known.find(({ cause }) => cause !== 'no-answer') ?? known[0]
+  }
+
+  /**
+   * What is known of a peer that no link reaches. `connecting`: it answers, and it is too early to
+   * blame the link. `failing`: it answers, or this page is at fault. Null: nothing yet.
+   */
+  stateOf(peerId: string): 'connecting' | 'failing' | 'silent' | null {
+    const { looks = 0, isThere, obstacle } = this.#outages.get(peerId) ?? {}
+    if (obstacle) return isThere || obstacle.cause !== 'no-answer' ? 'failing' : 'silent'
+    if (isThere || this.#options.mesh.isAnswering(peerId)) return 'connecting'
+    return looks >= silentAt ? 'silent' : null
   }
 
   /** Call it when `peers()` may have changed. */
@@ -85,14 +100,19 @@ export class Unreached {
       sendSignal(from, probeText({ hasRoom: hasRoom(), fault: mesh.findingsOf(from)?.ownFault ?? null }))
     } else {
       const outage = this.#outages.get(from)
-      if (outage) outage.reply = message
+      if (outage) Object.assign(outage, { reply: message, isThere: true })
       for (const listener of this.#listeners) listener(from, message.hasRoom)
     }
     return true
   }
 
-  /** Resolves within 2 s with one of these peers that has the room and still answers, or with null. */
-  async findMember(peers: readonly string[]): Promise<string | null> {
+  /** A link reaches these peers, so none of them is expected back. */
+  reached(peers: readonly string[]): void {
+    if (peers.includes(this.#expected.peerId)) this.#expected.until = 0
+  }
+
+  /** Resolves within that many ms, 2 s at most, with one of these peers that has the room and still answers, or with null. */
+  async findMember(peers: readonly string[], within: number = replyWithin): Promise<string | null> {
     const { mesh, timers, sendSignal } = this.#options
     const silent = new Set(peers)
     const expected = (): string | null => (performance.now() < this.#expected.until ? this.#expected.peerId : null)
@@ -110,7 +130,9 @@ export class Unreached {
         if (silent.delete(peerId) && hasRoom) end(peerId)
         else if (silent.size === 0) end(null)
       }
-      const timer = timers.after(replyWithin, () => end(unproven().find((id) => mesh.isAnswering(id)) ?? null))
+      const timer = timers.after(Math.min(within, replyWithin), () =>
+        end(unproven().find((id) => mesh.isAnswering(id)) ?? null),
+      )
       this.#listeners.add(listener)
       for (const peerId of silent) sendSignal(peerId, probeText())
     })
@@ -132,6 +154,7 @@ export class Unreached {
     const findings = mesh.findingsOf(peerId)
     if (!findings || (outage.obstacle && outage.obstacle.cause !== 'no-answer')) return
     outage.looks += 1
+    outage.isThere ||= mesh.isAnswering(peerId)
     if (findings.hasPair && !outage.hasPair) outage.looks = Math.min(outage.looks, tellAt - looksForIce)
     outage.hasPair = findings.hasPair
     if (outage.looks % askEvery === 0) sendSignal(peerId, probeText())

@@ -13,15 +13,16 @@ export interface Waiting {
   /**
    * - `no-quorum`: too few of the room's voters are online.
    * - `no-member`: this browser does not have the room, and has found no peer that has it.
-   * - `unreachable`: signaling shows a peer, and no link to it comes up.
-   * - `loading`: the worker is starting, or receives the room from a member, or the page's last peer is leaving.
+   * - `unreachable`: a peer is there, and the links to it fail.
+   * - `loading`: the worker is starting, connects to a member or receives the room from one, or the page's last peer
+   *   is leaving. With `continueAfter` also: the page has started or woken up, and looks for the others.
    */
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
   /** With `loading`, during a long download: its bytes, about twice a second. */
   readonly progress?: Progress
   /** The ids of the absent voters, or of the unreachable peers. */
   readonly missing: readonly string[]
-  /** With `unreachable`, after about 7 s: why no link comes up, and a sentence with the remedy. */
+  /** With `unreachable`: why no link comes up, and a sentence with the remedy. */
   readonly cause?: ConnectionReason
   /** Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the page uses pairing. */
   readonly message?: string
@@ -32,9 +33,12 @@ export interface Surroundings {
   readonly hasIdentity: boolean
   /** Without this page's own peer. */
   readonly others: readonly MemberRecord[]
-  /** The peers that signaling shows, and those of them to which a connection is still tried. */
+  /** The peers that signaling shows, and those of them that are there, and to which links fail. */
   readonly shown: readonly string[]
   readonly dialing: readonly string[]
+  /** Those of `shown` that take part in an ordinary attempt to connect, and those that answer none. */
+  readonly connecting?: readonly string[]
+  readonly silent?: readonly string[]
   readonly obstacle?: Obstacle | undefined
   /** Those of `shown` that are keepers. */
   readonly keepers?: readonly string[]
@@ -51,6 +55,8 @@ export interface WaitWatchOptions {
   surroundings(): Surroundings
   /** The room's lease, ms, if the page has chosen `'continue'`; else null. */
   leaseIfContinuing(): number | null
+  /** The page's option, ms. */
+  readonly continueAfter?: number | undefined
   /** Begins a new history with the peers in reach. */
   goOn(): Promise<unknown>
   warn(text: string): void
@@ -68,6 +74,10 @@ const lookEvery = 250
 const aloneAfter = 3_000
 /** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
 const beyondLease = 5_000
+/** A majority has been silent for at least this long when the worker reports the loss of its quorum, ms. */
+const noticedAfter = 1_500
+/** With `continueAfter`, a refused attempt is repeated after this share of the wait so far: soon at first, then seldom. */
+const retryShare = 0.25
 /** A wait that usually ends by itself gets a warning after this long, ms: several times its usual length. */
 const slowAfter = 10_000
 
@@ -82,6 +92,8 @@ interface Wait {
   /** Its beginning, and the earliest time for the next attempt to go on: ms of monotonic time. */
   readonly since: number
   retryAt: number
+  /** Since when the majority is silent, as far as this page knows, ms of monotonic time. */
+  readonly silentSince: number
   isAlone: boolean
   hasWarned: boolean
   timer: Timer
@@ -154,7 +166,14 @@ export class WaitWatch {
     const { clock } = this.#options.connection
     const since = clock.now().monotonic
     const timer = clock.after(tellIn, () => this.#look())
-    this.#wait = { since, retryAt: since, isAlone, hasWarned: false, timer }
+    this.#wait = {
+      since,
+      retryAt: since,
+      silentSince: tellIn ? since : since - noticedAfter,
+      isAlone,
+      hasWarned: false,
+      timer,
+    }
   }
 
   #look(): void {
@@ -170,7 +189,8 @@ export class WaitWatch {
     wait.isAlone &&= !seesPeer
     // Without a copy of the room, `loaded` and `synced` wait too.
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
-    if (holdsUp && !this.#options.isLeft()) this.#act(wait, why)
+    if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why)
+    if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
     const text = JSON.stringify(why)
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
@@ -191,6 +211,8 @@ export class WaitWatch {
     others,
     shown,
     dialing,
+    connecting = [],
+    silent = [],
     obstacle,
     keepers = [],
     objection,
@@ -200,10 +222,14 @@ export class WaitWatch {
     const { status, clock } = this.#options.connection
     const { monotonic } = clock.now()
     if (isClaiming) this.#claimingAt = monotonic
-    if (!hasIdentity || isClaiming || (status?.phase === 'joining' && status.raftLeader))
+    if (!hasIdentity || isClaiming || status?.isLooking || (status?.phase === 'joining' && status.raftLeader))
       return { reason: 'loading', missing: [] }
     const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
     if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
+    // Only a voter can bring the quorum back, and any member can bring the room.
+    const helps = (id: string): boolean => others.some(({ peerId, role }) => peerId === id && role === 'voter')
+    if (connecting.some((id) => others.length === 0 || helps(id))) return { reason: 'loading', missing: [] }
+    if (others.length === 0 && silent.length > 0) return { reason: 'no-quorum', missing: silent }
     // A keeper is shown also for a room that it does not have.
     const pagesShown = shown.length - keepers.length
     const isAdmitting = status?.phase === 'joining' && others.length === 0 && pagesShown > 0
@@ -217,21 +243,29 @@ export class WaitWatch {
     }
   }
 
-  #goOnIfDue(wait: Wait, lease: number, now: number): void {
-    if (now < Math.max(wait.retryAt, wait.since + (wait.isAlone ? aloneAfter : lease + beyondLease))) return
+  /** Goes on if the page has chosen that, needs the room, and has waited long enough. */
+  #goOnIfDue(wait: Wait, { reason }: Waiting): void {
+    const { connection, leaseIfContinuing, continueAfter, goOn } = this.#options
+    const lease = leaseIfContinuing()
+    if (lease === null || !(connection.isWaiting || (continueAfter && connection.isVisible))) return
+    const now = connection.clock.now().monotonic
+    // A page that has lost sight of all members would found an empty room, so it is in no hurry.
+    const hurries = continueAfter && reason !== 'no-member'
+    const dueAmongOthers = hurries ? wait.silentSince + continueAfter : wait.since + lease + beyondLease
+    if (now < Math.max(wait.retryAt, wait.isAlone ? wait.since + aloneAfter : dueAmongOthers)) return
     wait.retryAt = now + lease
     // The next attempt follows a refusal.
-    this.#options.goOn().catch(() => {})
+    goOn().catch(() => {
+      if (continueAfter) wait.retryAt = now + Math.min(lease, (now - wait.since) * retryShare)
+    })
   }
 
-  /** Goes on if the page has chosen that, and warns a page that does not listen. */
-  #act(wait: Wait, { reason, message }: Waiting): void {
-    const { connection, leaseIfContinuing, warn } = this.#options
-    const lease = leaseIfContinuing()
+  /** Warns a page that does not listen. */
+  #warnOnce(wait: Wait, { reason, message }: Waiting): void {
+    const { connection, leaseIfContinuing, continueAfter, warn } = this.#options
     const now = connection.clock.now().monotonic
-    if (lease !== null && reason !== 'loading' && connection.isWaiting) this.#goOnIfDue(wait, lease, now)
-    const endsByItself =
-      reason === 'loading' || (reason === 'unreachable' && !message) || (lease !== null && wait.isAlone)
+    const goesOnSoon = leaseIfContinuing() !== null && (wait.isAlone || continueAfter)
+    const endsByItself = reason === 'loading' || (reason === 'unreachable' && !message) || goesOnSoon
     if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
     warn(`is not ready (${reason}): ${message ?? remedies[reason]}. Pass onWaiting to join() to tell the user.`)

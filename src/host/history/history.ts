@@ -10,14 +10,17 @@ import type { MachineState } from '../../machine/machine.js'
 import { baseAt, tokenBaseMax, tokensPerSecond } from '../../machine/token-base.js'
 import { noEntry, type PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
+import type { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
+import type { LateCode } from '../late-code.js'
+import { lateRecovery, type RecoveryPart } from '../late-parts.js'
 import { foundingVersion } from '../wire/abilities.js'
 import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import type { HistoryClaim } from './compare.js'
 import { HistoryMerge } from './merge.js'
-import { Recovery } from './recover.js'
+import type { RecoveryActions } from './recover.js'
 
 /**
  * A peer without a room waits this long for the room that it was told to expect before it enters
@@ -59,6 +62,9 @@ export interface OwnHistoryOptions {
   /** The highest token that this browser knows from histories of this room that have ended (T1). */
   readonly tokenFloor: number
   readonly actions: OwnHistoryActions
+  readonly late: Late<LateCode>
+  /** Runs the step in a turn of the host. */
+  readonly inTurn: (step: () => void) => void
 }
 
 export interface OwnHistoryActions {
@@ -88,7 +94,7 @@ export interface OwnHistoryActions {
 }
 
 export class OwnHistory {
-  readonly recovery: Recovery
+  readonly recovery: RecoveryPart
   readonly merge: HistoryMerge
   readonly #context: HostContext
   readonly #options: OwnHistoryOptions
@@ -106,12 +112,16 @@ export class OwnHistory {
     this.#context = context
     this.#options = options
     this.#lineage = options.lineage
-    const { randomText, actions } = options
-    this.recovery = new Recovery(context, () => this.#lineage, {
+    const { randomText, actions, late, inTurn } = options
+    const begunAt = context.now
+    const recoveryActions: RecoveryActions = {
       fork: (forkId, term, members) => this.#fork(forkId, term, members),
       foundAnew: (term) => this.#foundAnew(term),
       randomText,
-    })
+    }
+    this.recovery = lateRecovery(
+      late.map(({ Recovery }) => new Recovery(context, () => this.#lineage, recoveryActions, begunAt), inTurn),
+    )
     this.merge = new HistoryMerge(context, () => this.#lineage, {
       leaveFor: (lineage, partsAt) => this.#leaveFor(lineage, partsAt),
       logged: () => actions.logged(),
@@ -161,6 +171,7 @@ export class OwnHistory {
 
   tick(): void {
     if (!this.#lineage && this.#unexpected) this.found(this.#unexpected.lineage)
+    this.#context.lookout?.tick()
     this.recovery.tick()
     this.merge.tick()
   }
@@ -197,7 +208,7 @@ export class OwnHistory {
   }
 
   claimed(stranger: Stranger, claim: HistoryClaim): void {
-    this.merge.heard(stranger, claim)
+    if (!this.#context.lookout?.doubts(stranger.peerId)) this.merge.heard(stranger, claim)
   }
 
   /**

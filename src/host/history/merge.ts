@@ -70,7 +70,7 @@ export class HistoryMerge {
   tick(): void {
     const { raft, peers, now } = this.#context
     if (raft.hasQuorum) this.#quorumSeenAt = now
-    if (peers.strangers().length === 0) return
+    if (peers.strangers().length === 0 || this.#isLooking) return
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
     this.#toldAt = now
     if (raft.hasQuorum) {
@@ -108,7 +108,7 @@ export class HistoryMerge {
     const { raft, machine } = this.#context
     const mine = this.#lineage()
     if (!mine || machine.successor) return
-    const { hasQuorum } = raft
+    const hasQuorum = raft.hasQuorum && !this.#isLooking
     const isReady = hasQuorum ? !this.#isEnding && (raft.committedInTerm || this.#known === mine) : this.#isAlone
     if (!isReady) return
     const own: History = { lineage: mine, claim: this.#claim(hasQuorum), isDeserted: this.#isDeserted() }
@@ -128,8 +128,13 @@ export class HistoryMerge {
     return this.#ending !== null && this.#ending.term === raft.term && this.#ending.index > machine.appliedIndex
   }
 
+  /** N6: a peer that has just woken up makes no claim, and decides as one without a quorum. */
+  get #isLooking(): boolean {
+    return this.#context.lookout?.isLooking === true
+  }
+
   get #isAlone(): boolean {
-    return elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
+    return this.#isLooking || elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
   }
 
   /** True if the voters that are not archived are no quorum, or if this peer cannot reach them. */

@@ -14,7 +14,10 @@ import type { EntryId, PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
+import { foundAnewAfter } from '../page/status.js'
 import type { Item } from '../wire/frame.js'
+import type { Peer } from '../wire/peer.js'
+import { pingEvery, turnsOf } from '../wire/pings.js'
 
 /**
  * A peer that has not answered within this time, ms, is left out. It joins the new history when it
@@ -28,9 +31,6 @@ const answersWithin = 2_000
 const standsByFor = 5_000
 /** The attempt has failed if there is no new quorum after this long, ms. */
 const doneWithin = 10_000
-
-/** A peer that met no member of the room for this long, ms, may found the room anew. */
-export const foundAnewAfter = 10_000
 
 /** How far a peer's log reaches in the history that is to end. */
 export interface Position {
@@ -76,11 +76,12 @@ export class Recovery {
   #agreed: Agreed | null = null
   readonly #begunAt: Instant
 
-  constructor(context: HostContext, lineage: () => Lineage | null, actions: RecoveryActions) {
+  /** `begunAt`: when the host has started. */
+  constructor(context: HostContext, lineage: () => Lineage | null, actions: RecoveryActions, begunAt: Instant) {
     this.#context = context
     this.#lineage = lineage
     this.#actions = actions
-    this.#begunAt = context.now
+    this.#begunAt = begunAt
   }
 
   /**
@@ -93,9 +94,13 @@ export class Recovery {
 
   /** The page calls `recover()`. */
   begin(done: Done, founds: Founding = 'after-search'): void {
-    const { raft, self, peers, now } = this.#context
+    const { raft, self, now, lookout } = this.#context
     if (raft.hasQuorum) {
       done(refused('the room has its quorum: there is nothing to recover'))
+      return
+    }
+    if (lookout?.expectsQuorum) {
+      done(refused('this peer has just started or woken up, and still looks for the others'))
       return
     }
     const isOutside = raft.configuration.voters.length === 0
@@ -106,7 +111,7 @@ export class Recovery {
     this.#waiting.push({ done, since: now })
     // An attempt of another peer or of an earlier call is under way.
     if (this.#attempt || this.isStandingBy) return
-    const others = peers.all().filter(({ founded }) => founded)
+    const others = this.#peersToAsk()
     if (!this.#lineage() && others.length === 0) {
       this.#foundAnew(raft.term + 2, founds)
       return
@@ -172,6 +177,18 @@ export class Recovery {
   fail(reply: Extract<Reply<null>, { ok: false }>): void {
     this.ended()
     this.#settle(reply)
+  }
+
+  /**
+   * With `continueAfter` a silent peer is left out at once (N6). It is not even asked: it would
+   * agree when it wakes up, to a history that was begun without regard to its log.
+   */
+  #peersToAsk(): readonly Peer[] {
+    const { peers, continueAfter } = this.#context
+    const all = peers.all()
+    // Each peer is pinged within its turn. One more round is for the answer.
+    const silentAfter = (turnsOf(all.length) + 1) * pingEvery
+    return all.filter(({ peerId, founded }) => founded && (!continueAfter || peers.isReachable(peerId, silentAfter)))
   }
 
   /**

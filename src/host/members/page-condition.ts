@@ -64,6 +64,11 @@ export class PageConditions {
     this.#learnerOnly = learnerOnly
   }
 
+  /** True if this peer's own page is visible. */
+  get isVisible(): boolean {
+    return this.#own.visible
+  }
+
   /** This life belongs to the room from now on. */
   entered(): void {
     this.#enteredAt ??= this.#context.now.monotonic

@@ -182,6 +182,8 @@ export interface HostStatus {
   readonly role: Role
   /** The voters that this peer does not reach, while there is no quorum. */
   readonly missing: readonly PeerId[]
+  /** The peer has just started or woken up, and looks for the others (N6). */
+  readonly isLooking?: true
 }
 
 /** How far a download from other peers has come, in bytes. `total` grows if the room does. */

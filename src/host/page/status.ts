@@ -8,7 +8,6 @@ import type { Entry } from '../../raft/entry.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
-import { foundAnewAfter } from '../history/recover.js'
 
 /**
  * The status becomes `no-quorum` after this long without a quorum, ms. The patience is longer over
@@ -17,6 +16,8 @@ import { foundAnewAfter } from '../history/recover.js'
 const noQuorumAfter = 1_500
 /** Least patience in election time-outs of this peer's links, since one election may fail (M5). */
 const noQuorumElections = 2
+/** A peer that met no member of the room for this long, ms, may found the room anew. */
+export const foundAnewAfter = 10_000
 /** The page gets new round trip times this often, ms. */
 const refreshEvery = 1_000
 
@@ -89,7 +90,9 @@ export class RoomStatus {
 
   #sendStatus(): void {
     const { raft, now } = this.#context
-    if (raft.hasQuorum) this.#quorumSeenAt = now
+    const isLooking = this.#context.lookout?.isLooking || undefined
+    // N6: the silence of the others counts from when this peer woke up.
+    if (isLooking ? !this.#status?.isLooking : raft.hasQuorum) this.#quorumSeenAt = now
     const phase = this.#phase()
     const { leader, term, role } = raft
     const missing = phase === 'no-quorum' ? this.#missing() : []
@@ -100,23 +103,25 @@ export class RoomStatus {
       before.raftLeader === leader &&
       before.term === term &&
       before.role === role &&
+      before.isLooking === isLooking &&
       before.missing.join() === missing.join()
     ) {
       return
     }
-    this.#status = { phase, raftLeader: leader, term, role, missing }
+    this.#status = { phase, raftLeader: leader, term, role, missing, ...(isLooking && { isLooking }) }
+    if (this.#context.continueAfter) this.#membersDirty = true
     this.#context.emit({ type: 'status', status: this.#status })
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, now } = this.#context
+    const { raft, now, lookout, continueAfter = Number.POSITIVE_INFINITY } = this.#context
     const certain = this.#isCertain()
-    if (raft.hasQuorum) {
+    if (raft.hasQuorum && !lookout?.isLooking) {
       if (certain) this.#wasReady = true
       return certain || this.#wasReady ? 'ready' : 'joining'
     }
     const member = raft.configuration.voters.length > 0
-    const patience = Math.max(noQuorumAfter, noQuorumElections * this.#context.patience)
+    const patience = Math.max(noQuorumAfter, Math.min(continueAfter, noQuorumElections * this.#context.patience))
     if (elapsedAtMost(this.#quorumSeenAt, now) >= (member ? patience : foundAnewAfter)) return 'no-quorum'
     return this.#wasReady ? (this.#status?.phase ?? 'ready') : 'joining'
   }
@@ -141,10 +146,12 @@ export class RoomStatus {
     const agreed = raft.hasQuorum ? votersOf(raft.committedConfiguration) : []
     const listed = [...votersOf(configuration), ...configuration.learners]
     const leaving = agreed.filter((peerId) => !listed.includes(peerId))
+    // N6: learners connect to each other once a voter is not connected, and have to do that before they go on.
+    const missing = this.#context.continueAfter ? this.#status?.missing : undefined
     const members = [...leaving, ...listed].map((peerId): MemberRecord => {
       const session = sessions.get(peerId)
       const link = peerId === self.peerId ? null : peers.link(peerId)
-      const isReachable = peers.isReachable(peerId)
+      const isReachable = peers.isReachable(peerId) && !missing?.includes(peerId)
       return {
         peerId,
         browserId: session?.browserId ?? peers.peer(peerId)?.browserId ?? '',

@@ -35,7 +35,10 @@ export class SimBrowser {
   /** Its tabs join as `role: 'learner'`. */
   isLearnerOnly = false
   /** Further options with which its pages join. */
-  joinOptions: Pick<JoinOptions, 'partition' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum' | 'user'> = {}
+  joinOptions: Pick<
+    JoinOptions,
+    'partition' | 'continueAfter' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum' | 'user'
+  > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined
   readonly #mergeReaders = new Set<() => void>()
