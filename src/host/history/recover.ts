@@ -14,10 +14,10 @@ import type { EntryId, PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
-import { foundAnewAfter } from '../page/status.js'
 import type { Item } from '../wire/frame.js'
 import type { Peer } from '../wire/peer.js'
 import { pingEvery, turnsOf } from '../wire/pings.js'
+import { foundAnewAfter } from './limits.js'
 
 /**
  * A peer that has not answered within this time, ms, is left out. It joins the new history when it

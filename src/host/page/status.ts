@@ -8,6 +8,7 @@ import type { Entry } from '../../raft/entry.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
+import { foundAnewAfter } from '../history/limits.js'
 
 /**
  * The status becomes `no-quorum` after this long without a quorum, ms. The patience is longer over
@@ -16,8 +17,6 @@ import type { HostContext } from '../context.js'
 const noQuorumAfter = 1_500
 /** Least patience in election time-outs of this peer's links, since one election may fail (M5). */
 const noQuorumElections = 2
-/** A peer that met no member of the room for this long, ms, may found the room anew. */
-export const foundAnewAfter = 10_000
 /** The page gets new round trip times this often, ms. */
 const refreshEvery = 1_000
 
