@@ -40,7 +40,7 @@ export async function completeWorkers(): Promise<void> {
   for (let wait = retryFirst; listeners.size > 0; wait = Math.min(2 * wait, retryMax)) {
     await loadLateSource().catch(({ message }: Error) => {
       if (wait === retryFirst)
-        console.warn(`comity: ${message}. Variables, presence, channels, backups and relays wait for it`)
+        console.warn(`comity: ${message}. Variables, presence, channels, backups, merges and relays wait for it`)
       return new Promise((resolve) => setTimeout(resolve, wait))
     })
   }

@@ -5,6 +5,7 @@ import { isVoter } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
 import type { Raft } from '../raft/raft.js'
+import type { Late } from '../shared/late.js'
 import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import type { Admission } from './admission.js'
@@ -39,7 +40,7 @@ export interface InboxParts {
   readonly housekeeping: Pick<Housekeeping, 'ping'>
   readonly admission: Pick<Admission, 'ask' | 'refused' | 'roomIsFull'>
   readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
-  readonly keptUnmerged: Pick<KeptUnmerged, 'met' | 'receive' | 'unreachable'> | undefined
+  readonly keptUnmerged: Late<KeptUnmerged> | undefined
   readonly raft: Pick<
     Raft,
     | 'configuration'
@@ -141,7 +142,9 @@ export class Inbox implements PeersListener {
         this.#parts.lastState.received(peer, item)
         break
       case 'unmerged':
-        if (this.#parts.keptUnmerged?.receive(peer, item.body) === false) refusals.count('malformed')
+        this.#parts.keptUnmerged?.need((kept) => {
+          if (!kept.receive(peer, item.body)) refusals.count('malformed')
+        })
         break
       case 'goodbye': {
         const { isBetweenHistories } = this.#parts.history
@@ -269,7 +272,7 @@ export class Inbox implements PeersListener {
     options.listener?.met?.(peer)
     relay.met(peer.peerId)
     this.#parts.lastState.forget(peer.peerId)
-    this.#parts.keptUnmerged?.met(peer)
+    this.#parts.keptUnmerged?.value?.met(peer)
     options.variables?.met(peer.peerId)
     presence.met(pageLifeOf(peer))
     this.#parts.channels.met(peer.peerId)
@@ -282,7 +285,7 @@ export class Inbox implements PeersListener {
     const { relay, page, timing, raft } = this.#parts
     relay.unreachable(peerId)
     this.#parts.lastState.forget(peerId)
-    this.#parts.keptUnmerged?.unreachable(peerId)
+    this.#parts.keptUnmerged?.value?.unreachable(peerId)
     page.membersChanged()
     timing.idle.noteActivity()
     timing.trips.forget(peerId)

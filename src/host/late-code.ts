@@ -4,12 +4,25 @@
  */
 import { exportOf, planImport } from './backup/backup.js'
 import { decodeBackup } from './backup/format.js'
+import { Carrier } from './carry/carrier.js'
+import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { Channels } from './channels/channels.js'
 import { Lookout } from './history/lookout.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
 import { Presence } from './presence/presence.js'
 
-export const lateCode = { Channels, Lookout, Presence, Recovery, decodeBackup, exportOf, planImport, takeInventory }
+export const lateCode = {
+  Carrier,
+  KeptUnmerged,
+  Channels,
+  Lookout,
+  Presence,
+  Recovery,
+  decodeBackup,
+  exportOf,
+  planImport,
+  takeInventory,
+}
 
 export type LateCode = typeof lateCode

@@ -8,10 +8,11 @@ import { defaultSettings } from '../machine/settings.js'
 import type { Network } from '../network/link.js'
 import { votersOf } from '../raft/configuration.js'
 import { Raft } from '../raft/raft.js'
+import type { Late } from '../shared/late.js'
 import { shortId } from '../shared/log-text.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Admission } from './admission.js'
-import { KeptUnmerged } from './carry/kept-unmerged.js'
+import type { KeptUnmerged } from './carry/kept-unmerged.js'
 import type { ChannelsOptions } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
@@ -67,7 +68,7 @@ export class HostParts {
   readonly housekeeping: Housekeeping
   readonly admission: Admission
   readonly lastState: LastState
-  readonly keptUnmerged: KeptUnmerged | undefined
+  readonly keptUnmerged: Late<KeptUnmerged> | undefined
   readonly leaving: Leaving
   readonly shutdown: Shutdown
   readonly historyActions: HistoryActions
@@ -202,7 +203,14 @@ export class HostParts {
     const isActingLeader = () => this.isActingLeader
     this.admission = new Admission({ options, turns, shutdown, raft, stateMachine, peers, refusals, history, page })
     this.lastState = new LastState({ options, raft, stateMachine, peers, history })
-    this.keptUnmerged = options.merges && new KeptUnmerged(context, options.merges)
+    const { merges, late } = options
+    // The code arrives in a turn, which also begins a carry that has waited for it.
+    this.keptUnmerged =
+      merges &&
+      late.map(
+        ({ KeptUnmerged }) => new KeptUnmerged(context, merges),
+        (arrival) => turns.run(arrival),
+      )
     const { admission, lastState } = this
     this.housekeeping = new Housekeeping({
       options,
@@ -346,7 +354,7 @@ export class HostParts {
 
   #finishTurn(): boolean {
     this.housekeeping.run()
-    this.keptUnmerged?.serve()
+    this.keptUnmerged?.value?.serve()
     this.outputs.handle()
     this.leaving.review()
     const { ending } = this.history

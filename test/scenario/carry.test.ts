@@ -1,6 +1,9 @@
 /** What becomes of the writes of a history that ends. `src/host/carry` tests each rule by itself. */
 import { describe, expect, it, vi } from 'vitest'
+import { type LateCode, lateCode } from '../../src/host/late-code.js'
 import { storeKeysMax } from '../../src/machine/store/limits.js'
+import { Late } from '../../src/shared/late.js'
+import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, allInOne, get, night, ready, resetsOf, set, storeOf, visit } from './apart.js'
@@ -81,6 +84,29 @@ describe('[N4] a carry', () => {
     expect(b.page.room.error).toMatchObject({ name: 'StorageError', reason: 'quota' })
     refusing.mockRestore()
     b.reload()
+    await meet()
+    expect(await get(story, a, 'note')).toBe('of b')
+  })
+
+  it("says `loading` while the worker's second script is missing, and loses nothing over a reload", async () => {
+    let deliver: (() => void) | undefined
+    const late: Surgery['late'] = ({ browserId }, thread) => {
+      const code: Late<LateCode> = new Late(() => {
+        deliver = () => thread.post(0, 'second script', () => code.arrive(lateCode))
+      })
+      return browserId === 'b' ? code : undefined
+    }
+    const { story, a, b, connect, meet } = await twoRooms('late script', { surgery: { late } })
+    await set(story, b, 'note', 'of b')
+    expect(deliver).toBeUndefined()
+    connect()
+    await story.pass(30_000)
+    const reasons: string[] = []
+    b.browser.joinOptions = { onWaiting: ({ reason }) => reasons.push(reason) }
+    b.reload()
+    await story.pass(30_000)
+    expect([reasons, b.page.room.status, await get(story, a, 'note')]).toEqual([['loading'], 'joining', undefined])
+    deliver?.()
     await meet()
     expect(await get(story, a, 'note')).toBe('of b')
   })

@@ -1,9 +1,12 @@
 import { describe, expect, it, vi } from 'vitest'
 import { KeptUnmerged } from '../../src/host/carry/kept-unmerged.js'
+import { type LateCode, lateCode } from '../../src/host/late-code.js'
 import type { Self } from '../../src/host/wire/peers.js'
 import { type Dialect, protocol } from '../../src/host/wire/versions.js'
 import { encode } from '../../src/shared/codec.js'
+import { Late } from '../../src/shared/late.js'
 import { encodeValue } from '../../src/shared/value.js'
+import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, allInOne, get, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
@@ -31,10 +34,17 @@ function listOf(tab: SimTab) {
  * A keeper is turned on for a room whose founder is away. A script founds the room again and writes
  * these keys, which the founder has too. Then the founder returns.
  */
-async function conflict(seed: string, { keepers = 1, keys = ['title'], value = 'of the script' } = {}) {
+async function conflict(seed: string, { keepers = 1, keys = ['title'], value = 'of the script', isLate = false } = {}) {
   const released = new Set<string>()
   const abilities = ({ browserId }: Self) => (released.has(browserId) ? { protocol: [wire5] as const } : {})
-  const story = new Story(seed, { ...abroad, surgery: { abilities } })
+  // The second script of each worker comes a moment after the worker has asked for it.
+  const late: Surgery['late'] = (_self, thread) => {
+    const code: Late<LateCode> = new Late(() =>
+      thread.post(50, 'second script', () => code.value ?? code.arrive(lateCode)),
+    )
+    return isLate ? code : undefined
+  }
+  const story = new Story(seed, { ...abroad, surgery: { abilities, late } })
   const write = (tab: SimTab, text: string) =>
     story.settle(Promise.all(keys.map((key) => tab.page.room.store.set(key, text))), 60_000)
   const founder = await ready(story, visit(story))
@@ -69,6 +79,11 @@ describe("[N5] [M7] a keeper's unmerged write", () => {
     const cat = await ready(story, visit(story))
     await story.pass(40_000)
     await shows(0, ann, cat)
+  })
+
+  it('reaches a page whose worker has yet to load its second script', async () => {
+    const { story, ann, shows } = await conflict('late script', { isLate: true })
+    await shows(1, ann, await ready(story, visit(story)))
   })
 
   it('survives a crash of the keeper, and so does its dismissal', async () => {

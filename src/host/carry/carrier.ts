@@ -10,7 +10,6 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { OwnSession } from '../page/session.js'
 import { sameLineage } from '../wire/frame.js'
-import { forkBaseOf } from './ended-store.js'
 import { type Batch, Judge } from './judge.js'
 import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
 
@@ -34,8 +33,6 @@ export class Carrier {
   readonly #lineage: () => Lineage | null
   readonly #passed = new Map<string, Obstacles>()
   #pass: Pass | null = null
-  /** The number of forks that this peer has applied. */
-  #forks: number
   /** A command or a write of the records is under way. */
   #isBusy = false
 
@@ -49,21 +46,11 @@ export class Carrier {
     this.#session = session
     this.#records = records
     this.#lineage = lineage
-    this.#forks = context.machine.branches.length
   }
 
   /** True if each write is carried or listed as unmerged. */
   get isDone(): boolean {
     return !this.#isBusy && !this.#pass && !this.#due()
-  }
-
-  /** Called after each applied entry. */
-  applied(): void {
-    const { machine } = this.#context
-    if (machine.branches.length === this.#forks) return
-    this.#forks = machine.branches.length
-    const base = forkBaseOf(machine)
-    if (base) void this.#records.forked(base)
   }
 
   /** Called in each turn. With an open session this peer has applied a recent state of the room. */

@@ -21,7 +21,7 @@ import { unreachable } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
-import { Carrier } from '../carry/carrier.js'
+import { LateCarrier } from '../carry/late-carrier.js'
 import type { MergeRecords } from '../carry/records.js'
 import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
@@ -72,7 +72,7 @@ export class PageSide {
   readonly #storeWatches: StoreWatches
   readonly #status: RoomStatus
   readonly #testament: Testament
-  readonly #carrier: Carrier | null
+  readonly #carrier: LateCarrier | null
   /**
    * What the page has asked while the writes of its last history are carried; null afterwards.
    * Else it would miss its own writes, and its next write would conflict with them (N4).
@@ -95,7 +95,7 @@ export class PageSide {
       },
     })
     const { merges, lineage } = options
-    this.#carrier = merges && new Carrier(context, this.#session, merges, lineage)
+    this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
     this.#requests = new PageRequests(context, this.#session)
     this.#lease = new OwnLease(

@@ -1,6 +1,8 @@
 /** What the pages and workers of one room run on. `Simulation` adds checkers to it; `comity/testing` has none. */
+
 import type { HostPort } from '../../bridge/protocol.js'
 import type { PagePeer } from '../../client/page/peer.js'
+import type { LateCode } from '../../host/late-code.js'
 import type { SnapshotSizes } from '../../host/log/state-machine.js'
 import type { Abilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
@@ -8,6 +10,7 @@ import type { MachineState } from '../../machine/machine.js'
 import type { Network } from '../../network/link.js'
 import type { Entry } from '../../raft/entry.js'
 import type { Clock } from '../../shared/instant.js'
+import type { Late } from '../../shared/late.js'
 import type { Storage } from '../../storage/storage.js'
 import type { LockService } from '../../tabs/browser.js'
 import type { SimBrowser } from './browser.js'
@@ -30,6 +33,8 @@ export interface Surgery {
   /** What code of another version can do. */
   readonly abilities?: (self: Self) => Partial<Abilities>
   readonly network?: (network: Network, self: Self) => Network
+  /** The worker's second script. Default: it is there from the start. */
+  readonly late?: (self: Self, thread: Thread) => Late<LateCode> | undefined
   readonly port?: (port: HostPort, clock: Clock) => HostPort
 }
 

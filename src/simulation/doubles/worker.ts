@@ -122,7 +122,7 @@ export class SimWorker {
     const host = new Host({
       ...wiring,
       clock: surgery.hostClock?.(this.thread.clock) ?? this.thread.clock,
-      late: Late.of(lateCode),
+      late: surgery.late?.(self, this.thread) ?? Late.of(lateCode),
       soon: (run) => this.thread.post(0, 'settles', run),
       networks: [surgery.network?.(network, self) ?? network],
       relays: new PeerRelayNetwork({
