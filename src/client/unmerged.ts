@@ -1,5 +1,6 @@
 /** The page's side of `room.unmerged` (N5). */
 import type { UnmergedRecord } from '../host/carry/records.js'
+import { isCopyId } from '../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import type { Loadable } from './observable.js'
 import type { RoomConnection } from './page/connection.js'
@@ -19,7 +20,7 @@ export interface Unmerged {
    * - `conditional`: the write relied on a state that may differ now, as a transaction or a counter does.
    * - `limit`: the store is full.
    * - `pending`: the write is carried, or gets another reason, as soon as its lock is free and the
-   *   room has machine version 4.
+   *   room has machine version 4. The copy of a reducer is pending until `replicate` merges it.
    */
   readonly reason: 'changed' | 'conditional' | 'limit' | 'pending'
 }
@@ -30,43 +31,69 @@ const warnAfter = 3_000
 export class PageUnmerged {
   /** Null until the worker has read the disk. */
   #list: readonly Unmerged[] | null = null
+  #records: readonly UnmergedRecord[] = []
   readonly #feeds = new Set<(list: readonly Unmerged[]) => void>()
+  /** The number of feeds that belong to the app. */
+  #readers = 0
+  /** The copies that their reducers cannot merge. */
+  readonly #givenUp = new Set<string>()
+  readonly #warnLater: () => void
 
   constructor(connection: RoomConnection, warn: (text: string) => void) {
-    connection.listen({
-      merges: ({ unmerged }) => {
-        if (!this.#update(unmerged)) return
-        connection.clock.after(warnAfter, () => {
-          const count = this.#list?.length
-          if (count && this.#feeds.size === 0 && !connection.ended)
-            warn(`has ${count} unmerged writes. Show room.unmerged to the user, then call room.dismiss().`)
-        })
-      },
-    })
+    this.#warnLater = () =>
+      connection.clock.after(warnAfter, () => {
+        const count = this.#list?.filter(({ id }) => !this.awaitsReducer(id)).length
+        if (count && this.#readers === 0 && !connection.ended)
+          warn(`has ${count} unmerged writes. Show room.unmerged to the user, then call room.dismiss().`)
+      })
+    connection.listen({ merges: ({ unmerged }) => this.#update(unmerged) })
   }
 
   observe(scope: Scope): Loadable<readonly Unmerged[]> {
     return scope.observe<readonly Unmerged[]>('unmerged', [], (value) => {
-      const feed = (list: readonly Unmerged[]): void => value.set(list)
-      if (this.#list) feed(this.#list)
-      this.#feeds.add(feed)
-      return () => this.#feeds.delete(feed)
+      const stop = this.follow((list) => value.set(list))
+      this.#readers++
+      return () => {
+        this.#readers--
+        stop()
+      }
     })
   }
 
-  /** Returns true if a write is new in the list. Writes that stay keep their objects. */
-  #update(records: readonly UnmergedRecord[]): boolean {
+  /** Calls `listener` with the list, at once if it is read, and after each change. Returns a function that stops it. */
+  follow(listener: (list: readonly Unmerged[]) => void): () => void {
+    this.#feeds.add(listener)
+    if (this.#list) listener(this.#list)
+    return () => this.#feeds.delete(listener)
+  }
+
+  /** Leaves a reducer's copy to the app: this page shows it as `changed`, and may dismiss it. */
+  giveUp(id: string): void {
+    this.#givenUp.add(id)
+    this.#update(this.#records)
+  }
+
+  /** Whether this is the id of a copy that a reducer may still merge. */
+  awaitsReducer(id: string): boolean {
+    return isCopyId(id) && !this.#givenUp.has(id)
+  }
+
+  /** Writes that stay keep their objects. */
+  #update(records: readonly UnmergedRecord[]): void {
+    this.#records = records
     const before = new Map(this.#list?.map((item) => [item.id, item]))
     const list = records.flatMap(({ id, kind, key, value, reason }): Unmerged[] => {
       const known = before.get(id)
       if (reason === 'dismissed') return []
+      if (isCopyId(id)) reason = this.#givenUp.has(id) ? 'changed' : 'pending'
       return [known?.reason === reason ? known : { id, kind, key, ...(value && { value: decodeValue(value) }), reason }]
     })
     list.sort((a, b) => Number(a.reason === 'pending') - Number(b.reason === 'pending'))
-    const hasNews = list.some((item) => before.get(item.id) !== item)
-    if (!hasNews && list.length === this.#list?.length) return false
+    const news = list.filter((item) => before.get(item.id) !== item)
+    if (news.length === 0 && list.length === this.#list?.length) return
     this.#list = list
-    for (const feed of [...this.#feeds]) feed(list)
-    return hasNews
+    if (news.some(({ id }) => !this.awaitsReducer(id))) this.#warnLater()
+    // A feed may give a copy up, so that the later feeds need a newer list.
+    for (const feed of [...this.#feeds]) feed(this.#list)
   }
 }

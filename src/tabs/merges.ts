@@ -4,6 +4,7 @@
  */
 import type { EndedStore, ForkBase, MergeRecords, Merges, UnmergedRecord } from '../host/carry/records.js'
 import { dotsCover } from '../shared/dots.js'
+import { isCopyId } from '../shared/reducer-copy.js'
 import type { SharedRecord } from '../storage/storage.js'
 
 /** Most dismissed records that are remembered: one for each key of a full store. */
@@ -109,7 +110,7 @@ function joined({ ended, unmerged }: Merges, more: Merges): Merges {
 function newest(listed: readonly UnmergedRecord[], added: readonly UnmergedRecord[]): UnmergedRecord[] {
   const byKey = new Map<string, UnmergedRecord[]>()
   for (const record of [...listed, ...added]) {
-    const key = `${record.kind === 'counter'} ${record.key}`
+    const key = `${record.kind === 'counter'} ${isCopyId(record.id)} ${record.key}`
     const others = (byKey.get(key) ?? []).filter(({ id, reason }) => id !== record.id || reason !== 'pending')
     if (others.some(({ dots }) => dotsCover(dots, record.dots[0]))) continue
     byKey.set(key, [...others.filter(({ dots }) => !dotsCover(record.dots, dots[0])), record])

@@ -5,6 +5,7 @@ import { applyEntry, createMachine, decodeMachine, encodeMachine } from '../../m
 import { defaultSettings } from '../../machine/settings.js'
 import { deletionsMax } from '../../machine/store/origins.js'
 import { versionNeeded } from '../../machine/version.js'
+import type { ReducerCopy } from '../../shared/reducer-copy.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
@@ -341,5 +342,81 @@ describe('[N4] a deletion stays, or is listed', () => {
     const main = History.found().set('k', 'own').set('k', null)
     await main.take(behind.copy().set('k', null))
     expect([await main.forgetDeletions().take(behind), main.store]).toEqual([['key k changed'], {}])
+  })
+})
+
+describe('[N4] the keys of a reducer', () => {
+  const game = 'reducer/game/'
+  const head = `${game}state/head`
+  const log = (n: number) => `${game}log/${String(n).padStart(8, '0')}-author000000-0000000`
+  const copiesOf = ({ current }: BrowserMerges) =>
+    current.unmerged.map(({ value }) => {
+      const copy = (value && decodeValue(value)) as ReducerCopy
+      return { ...copy, entries: copy.entries.map(([key, bytes]) => [game + key, decodeValue(bytes)]) }
+    })
+
+  it('are listed as one copy, while other keys under its prefix are carried', async () => {
+    const [main, merges] = [History.found().set(head, 'h').set(log(1), 'a').set(log(2), 'b'), newBrowser()]
+    const [before, basis] = [main.store, main.machine.appliedIndex]
+    const fork = main.fork().set(log(1), null).set(log(9), 'c').book(log(4), log(3)).set(`${game}note`, 'x')
+    expect(await main.take(fork, merges)).toEqual([`key ${game} conditional`])
+    expect(main.store).toEqual({ ...before, [`${game}note`]: 'x' })
+    const entries = [head, log(2), log(9), log(3), log(4)].map((key) => [key, fork.store[key]])
+    expect(copiesOf(merges)).toEqual([{ entries, hadHead: true, wasKnown: true, basis }])
+  })
+
+  it.each([
+    ['h2', undefined, { hadHead: false, wasKnown: true, basis: 0 }],
+    ['h2', 'h3', { hadHead: false, wasKnown: false, basis: 0 }],
+    [undefined, 'h3', { hadHead: true, wasKnown: false, basis: 4 }],
+    [null, 'h3', { hadHead: false, wasKnown: true, basis: 0 }],
+  ])('with the head %s here and %s there give %o', async (here, there, facts) => {
+    const [main, merges] = [History.found().set(head, 'h'), newBrowser()]
+    const fork = main.fork().set(log(1), 'a')
+    if (here !== undefined) main.set(head, here)
+    if (there !== undefined) fork.set(head, there)
+    await main.take(fork, merges)
+    expect(copiesOf(merges)).toMatchObject([facts])
+  })
+
+  it('are not listed if the room has had all their writes', async () => {
+    const main = History.found().set(head, 'h')
+    const fork = main.fork().set('k', 'x')
+    expect(await main.set(log(1), 'a').take(fork)).toEqual([])
+  })
+
+  it('keep each copy that has a write of its own, and no copy that another one contains', async () => {
+    const [main, merges] = [History.found(), newBrowser()]
+    const behind = History.found().set(head, 'h').set(game, 'an ordinary key')
+    const [left, right] = [behind.fork().set(log(1), 'left'), behind.fork().set(log(2), 'right')]
+    main.set(game, 'own')
+    for (const history of [behind, left, right, behind]) await main.take(history, merges)
+    const [ordinary, ...copies] = merges.current.unmerged
+    expect(ordinary).toMatchObject({ key: game, reason: 'changed' })
+    expect(copies.map(({ value }) => value && (decodeValue(value) as ReducerCopy).entries.length)).toEqual([2, 2])
+    const other = newBrowser()
+    await main.take(right.set('later', 'x'), other)
+    expect(other.current.unmerged.at(-1)?.id).toBe(copies[1]?.id)
+  })
+
+  it.each([false, true])('are deleted together or not at all (forgotten: %s)', async (forgets) => {
+    for (const playsOn of [false, true]) {
+      const main = History.found().set(head, 'h').set(log(1), 'a')
+      const fork = main
+        .fork()
+        .set(log(2), 'b')
+        .setAll([log(1), log(2), head], null)
+      if (forgets) fork.forgetDeletions()
+      if (playsOn) main.set(log(3), 'c')
+      const listed = (await main.take(fork)).sort()
+      expect(listed).toEqual(playsOn ? [log(1), head].map((key) => `deletion ${key} conditional`) : [])
+      expect(Object.keys(main.store)).toHaveLength(playsOn ? 3 : 0)
+    }
+  })
+
+  it('do not stand in the way of a transaction', async () => {
+    const main = History.found()
+    const fork = main.fork().book('9:00')
+    expect([await main.set(log(1), 'a').take(fork), main.store['9:00']]).toEqual([[], 'booked'])
   })
 })

@@ -8,10 +8,12 @@ import { transactionBytesMax } from '../../machine/store/limits.js'
 import { isUndated, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Origin } from '../../machine/store/state.js'
 import { clockCovers, type Dot, type DotClock, type Dots, dotsCover } from '../../shared/dots.js'
+import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
 import { doubtedWriters, hasForgotten } from './doubts.js'
 import { forgottenMark, forgottenOf, isMark, turnMark } from './marks.js'
 import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from './records.js'
+import { grouped, reducerCopies } from './reducer-copies.js'
 
 /** Bytes that a dot adds to a command, rounded up, with a share of the field names. */
 const dotBytes = 48
@@ -47,6 +49,8 @@ export class Judge {
   #forgotten: DotClock
   /** The keys of the forgotten deletions that are among the revisions. */
   readonly #found = new Set<string>()
+  /** The prefixes of the reducers that have a key in the ended store. */
+  readonly #reducers: ReadonlySet<string | null>
 
   constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges) {
     const { origins } = machine.store
@@ -65,18 +69,12 @@ export class Judge {
     const own = [...clock.keys()].filter((writer) => !base || !origins.clock.has(writer))
     const isShared = (dot: Dot): boolean => clockCovers(origins.clock, dot) || clockCovers(this.#forgotten, dot)
     this.#doubtedThere = new Set(doubtedWriters(forgets, own, forgotten, isShared))
-    const byDot = new Map<string, CarriedChange[]>()
-    for (const change of ended.changes.filter(
-      (change) => this.#isOpen(change) && (change.value || !isMark(change.key)),
-    )) {
-      const dot = change.dots[0].join()
-      byDot.set(dot, [...(byDot.get(dot) ?? []), change])
-    }
+    this.#reducers = new Set(ended.changes.flatMap(({ key, value }) => (value && reducerPrefixOf(key)) || []))
+    const open = ended.changes.filter((change) => this.#isOpen(change) && (change.value || !isMark(change.key)))
     // The marks come last, or the room would take this history's own keys for deleted ones.
     const marks = [...new Map([...forgotten, ...(forgets ? clock : [])])].filter((dot) => !isShared(dot))
     this.#revisions = [
-      ...this.#forgottenDeletions(machine),
-      ...byDot.values(),
+      ...this.#revisionsOf(machine, this.#forgottenDeletions(machine), open),
       ...marks.map((dot) => [forgottenMark(dot)]),
     ]
   }
@@ -122,7 +120,24 @@ export class Judge {
     }
     if (changes.length > 0 && !store.items.has(turnMark.key)) changes.push(turnMark)
     if (at < this.#revisions.length) return { changes, left, locks, next: at }
-    return { changes, left: [...left, ...this.#counters(machine)], locks, next: null }
+    const copies = reducerCopies(this.#ended, machine, {
+      had: (key, origin) => this.#had(key, origin),
+      isKnown: (change) => isKnown(machine, change),
+      collides: (change) => this.#collides(machine, change),
+    })
+    return { changes, left: [...left, ...copies, ...this.#counters(machine)], locks, next: null }
+  }
+
+  /** Leaves out the keys of reducers. The deletion of a whole reducer becomes one conditional revision. */
+  #revisionsOf({ store }: MachineState, forgotten: Revision, remembered: Revision): Revision[] {
+    const deletions = [...forgotten, ...remembered]
+      .filter(({ key }) => !this.#reducers.has(reducerPrefixOf(key)) && (store.items.has(key) || !isLogKey(key)))
+      .map((change): CarriedChange => ({ ...change, guard: 'condition' }))
+    return [
+      ...forgotten.filter(({ key }) => !reducerPrefixOf(key)).map((change) => [change]),
+      ...grouped(deletions, ({ key }) => reducerPrefixOf(key)).values(),
+      ...grouped(remembered, ({ key, dots }) => (reducerPrefixOf(key) ? null : dots[0].join())).values(),
+    ]
   }
 
   #isOpen({ key, dots }: CarriedChange): boolean {
@@ -143,7 +158,7 @@ export class Judge {
     const isShared = (dot: Dot): boolean => clockCovers(clock, dot) || clockCovers(forgotten, dot)
     for (const writer of doubtedWriters(forgets, origins.clock.keys(), this.#forgotten, isShared))
       this.#doubtedHere.add(writer)
-    this.#revisions.push(...this.#forgottenDeletions(machine))
+    this.#revisions.push(...this.#revisionsOf(machine, this.#forgottenDeletions(machine), []))
   }
 
   /** The room's own write of this key, if both histories came to the same result apart. The room keeps it. */
@@ -157,6 +172,8 @@ export class Judge {
     const isGuess = ({ key, dots }: CarriedChange): boolean => !this.#dots.has(key) && dots.some(isUndated)
     const isRefused = (change: CarriedChange): boolean =>
       this.#collides(machine, change) || isGuess(change) || (change.guard === 'condition' && !isUntouched)
+    const prefix = writes[0] && reducerPrefixOf(writes[0].key)
+    if (prefix && !this.#hadAll(machine.store.origins.keys, prefix)) return 'conditional'
     return writes.some(isRefused) ? 'conditional' : null
   }
 
@@ -177,14 +194,19 @@ export class Judge {
     return revision <= this.#shared || clockCovers(this.#ended.clock, dot) || dotsCover(this.#dots.get(key), dot)
   }
 
-  /** Whether the ended history had every write of the room, so that its conditions hold here too. */
+  /** Whether the ended history had every write of the room outside reducers, so that its conditions hold here too. */
   #knowsAllOf({ store }: MachineState): boolean {
     const { keys, deleted, counters, clock } = store.origins
     const others = [...counters.values(), ...[...clock].filter(isUndated)]
     return (
       others.every((dot) => clockCovers(this.#ended.clock, dot)) &&
-      [...keys, ...[...deleted].filter(([key]) => !isMark(key))].every(([key, origin]) => this.#had(key, origin))
+      this.#hadAll([...keys, ...[...deleted].filter(([key]) => !isMark(key))], null)
     )
+  }
+
+  /** Whether the ended history had those of these writes that belong to this reducer, or with null to no reducer. */
+  #hadAll(writes: Iterable<[string, Origin]>, prefix: string | null): boolean {
+    return [...writes].every(([key, origin]) => this.#had(key, origin) || reducerPrefixOf(key) !== prefix)
   }
 
   /**
@@ -192,7 +214,7 @@ export class Judge {
    * If it had only an earlier value, or may have had one, the deletion collides and is listed.
    * Each key is returned once.
    */
-  #forgottenDeletions({ store }: MachineState): Revision[] {
+  #forgottenDeletions({ store }: MachineState): CarriedChange[] {
     const { clock, forgotten } = this.#ended
     const last = [...clock].at(-1)
     const isDoubted = (dot: Dot): boolean =>
@@ -201,6 +223,8 @@ export class Judge {
       if (!last || this.#dots.has(key) || this.#found.has(key)) return []
       const had = this.#had(key, origin)
       if (!had && !this.#base?.has(key) && !origin.dots.some(isDoubted)) return []
+      // A log key is written once, so the ended history cannot have had an earlier value.
+      if (!had && isLogKey(key)) return []
       this.#found.add(key)
       const change: CarriedChange = {
         key,
@@ -208,7 +232,7 @@ export class Judge {
         guard: 'condition',
         dots: had ? [last, origin.dots[0]] : [last],
       }
-      return this.#isOpen(change) ? [[change]] : []
+      return this.#isOpen(change) ? [change] : []
     })
   }
 
@@ -250,6 +274,11 @@ export class Judge {
 /** Whether the room has had this write. It may have replaced it since. */
 function isKnown({ store: { origins } }: MachineState, { key, dots: [dot] }: CarriedChange): boolean {
   return clockCovers(origins.clock, dot) || dotsCover(originOf(origins, key)?.dots, dot)
+}
+
+function isLogKey(key: string): boolean {
+  const prefix = reducerPrefixOf(key)
+  return prefix !== null && key.startsWith('log/', prefix.length)
 }
 
 function sizeOf({ key, value, dots, guard }: CarriedChange): number {

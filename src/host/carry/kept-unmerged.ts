@@ -7,10 +7,12 @@
  */
 import * as v from 'valibot'
 import { bytes, id, positive } from '../../machine/schema.js'
+import { storeBytesMax } from '../../machine/store/limits.js'
 import type { PeerId } from '../../raft/entry.js'
 import { decode, encode } from '../../shared/codec.js'
 import { dotsCover } from '../../shared/dots.js'
 import { isKeeperId } from '../../shared/keeper.js'
+import { isCopyId } from '../../shared/reducer-copy.js'
 import { decodeValue } from '../../shared/value.js'
 import type { HostContext } from '../context.js'
 import type { Peer } from '../wire/peers.js'
@@ -22,6 +24,8 @@ import type { MergeRecords, UnmergedRecord } from './records.js'
  */
 const listedMax = 256
 const listedBytesMax = 256 * 1024
+/** Most copies of reducers among those records: half, so that copies that no page merges do not hold up the rest. */
+const copiesMax = listedMax / 2
 /** A list that is not empty is named again after this long, ms. Only a change of links loses a message, so it is rare. */
 const repeatEvery = 30_000
 
@@ -128,12 +132,20 @@ export class KeptUnmerged {
 
   /** The first of the browser's open records. A page sends only their ids, so its values do not count. */
   #listed(): UnmergedRecord[] {
-    const first = this.#records.current.unmerged.filter(isOpen).slice(0, listedMax)
-    let size = 0
-    return first.filter(({ value }) => {
-      size += value?.length ?? 0
-      return size <= listedBytesMax || !isKeeperId(this.#context.self.browserId)
-    })
+    const open = this.#records.current.unmerged.filter(isOpen)
+    const first = (ofCopies: boolean, count: number, bytesMax: number): UnmergedRecord[] => {
+      let size = 0
+      return open
+        .filter(({ id }) => isCopyId(id) === ofCopies)
+        .slice(0, count)
+        .filter(({ value }) => {
+          size += value?.length ?? 0
+          return size <= bytesMax || !isKeeperId(this.#context.self.browserId)
+        })
+    }
+    // A copy is a part of the room that only a page can merge, so it may be as large as the store.
+    const copies = first(true, copiesMax, storeBytesMax)
+    return [...copies, ...first(false, listedMax - copies.length, listedBytesMax)]
   }
 
   #dismissedOf(ids: readonly string[]): string[] {
@@ -154,7 +166,8 @@ export class KeptUnmerged {
 
 /** Whether `later` is a write of the same key or counter that has replaced `record`. */
 function covers(later: UnmergedRecord, record: UnmergedRecord): boolean {
-  const isSameSpace = (later.kind === 'counter') === (record.kind === 'counter')
+  const isSameSpace =
+    (later.kind === 'counter') === (record.kind === 'counter') && isCopyId(later.id) === isCopyId(record.id)
   return later.key === record.key && isSameSpace && dotsCover(later.dots, record.dots[0])
 }
 
