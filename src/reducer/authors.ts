@@ -1,28 +1,48 @@
-/** Which actions of each author were applied, so that an action that is written twice counts once. */
-import type { AuthorRecord, Head } from './format.js'
+/** How many actions of each author a game has. An action that is written twice counts once, and two copies can be compared. */
+import { mix, mixText } from './hash.js'
 
-/** Authors that a checkpoint remembers: about 11 KiB, and at worst 25. Each page load that dispatches is one. */
+/** Authors that a checkpoint remembers: about 10 KiB. Each page load that dispatches is one. */
 const authorsMax = 400
-/** Ranges of one author. A second one begins only after a merge or a failed write. */
-const rangesMax = 4
+
+/** An author, the number of its actions, the position after the last one, and the count after its last refused one. */
+export type AuthorRecord = readonly [author: string, next: number, position: number, refused: number]
+
+export interface SavedAuthors {
+  /** The author that acted last comes last. */
+  readonly authors: readonly AuthorRecord[]
+  /** The last position at which an author acted that `authors` has dropped. */
+  readonly horizon: number
+  /** The sum of the hashes of the dropped records. */
+  readonly retired: number
+}
 
 export class Authors {
-  /** The author that acted last comes last. */
   readonly #records: Map<string, AuthorRecord>
   readonly #horizon: number
+  readonly #retired: number
 
-  constructor({ authors, horizon }: Pick<Head, 'authors' | 'horizon'>) {
+  constructor({ authors, horizon, retired }: SavedAuthors = { authors: [], horizon: 0, retired: 0 }) {
     this.#records = new Map(authors.map((record) => [record[0], record]))
     this.#horizon = horizon
+    this.#retired = retired
   }
 
-  has(author: string, count: number): boolean {
-    return this.#records.get(author)?.[3].some(([from, to]) => from <= count && count < to) ?? false
+  get records(): AuthorRecord[] {
+    return [...this.#records.values()]
+  }
+
+  /** The count of the author's next action. */
+  next(author: string): number {
+    return this.#records.get(author)?.[1] ?? 0
+  }
+
+  has({ author, count }: { readonly author: string; readonly count: number }): boolean {
+    return count < this.next(author)
   }
 
   /** Whether an applied action was refused. Null if a later refusal has taken the place of that fact. */
   wasRefused(author: string, count: number): boolean | null {
-    const refused = this.#records.get(author)?.[2] ?? 0
+    const refused = this.#records.get(author)?.[3] ?? 0
     return refused > count + 1 ? null : refused === count + 1
   }
 
@@ -32,23 +52,45 @@ export class Authors {
   }
 
   add(author: string, count: number, position: number, isRefused: boolean): void {
-    const [, , refused = 0, before = []] = this.#records.get(author) ?? []
-    const all: [number, number][] = [...before, [count, count + 1]]
-    const ranges: [number, number][] = []
-    for (const [from, to] of all.sort((a, b) => a[0] - b[0])) {
-      const last = ranges.at(-1)
-      if (last && last[1] >= from) last[1] = to
-      else ranges.push([from, to])
-    }
-    const [first, second] = ranges
-    if (first && second && ranges.length > rangesMax) ranges.splice(0, 2, [first[0], second[1]])
+    const [, next = 0, , refused = 0] = this.#records.get(author) ?? []
     this.#records.delete(author)
-    this.#records.set(author, [author, position, isRefused ? Math.max(refused, count + 1) : refused, ranges])
+    this.#records.set(author, [author, Math.max(next, count + 1), position, isRefused ? count + 1 : refused])
+  }
+
+  /**
+   * For this game and a related one: how many actions of each author only that game has. Null if the
+   * two have dropped other authors, so that it cannot be known.
+   */
+  compare(other: Authors): readonly [own: Map<string, number>, other: Map<string, number>] | null {
+    const [own, theirs] = [this.#beyond(other), other.#beyond(this)]
+    return own.retired === theirs.retired ? [own.counts, theirs.counts] : null
+  }
+
+  clone(): Authors {
+    return new Authors({ authors: this.records, horizon: this.#horizon, retired: this.#retired })
   }
 
   /** For a checkpoint: without the authors that have been quiet for longest. */
-  save(): Pick<Head, 'authors' | 'horizon'> {
-    const all = [...this.#records.values()]
-    return { authors: all.slice(-authorsMax), horizon: all.at(-authorsMax - 1)?.[1] ?? this.#horizon }
+  save(): SavedAuthors {
+    const all = this.records
+    const dropped = all.slice(0, -authorsMax)
+    const horizon = Math.max(this.#horizon, ...dropped.map((record) => record[2]))
+    return { authors: all.slice(-authorsMax), horizon, retired: sumOf(this.#retired, dropped) }
   }
+
+  /** `retired` includes the authors that `other` may have dropped. If it has, both come to the same sum. */
+  #beyond(other: Authors): { readonly counts: Map<string, number>; readonly retired: number } {
+    const counts = new Map<string, number>()
+    const old: AuthorRecord[] = []
+    for (const record of this.#records.values()) {
+      const [author, next, position] = record
+      if (other.mayHaveDropped(author, position - 1)) old.push(record)
+      else if (next > other.next(author)) counts.set(author, next - other.next(author))
+    }
+    return { counts, retired: sumOf(this.#retired, old) }
+  }
+}
+
+function sumOf(start: number, records: readonly AuthorRecord[]): number {
+  return records.reduce((sum, [author, next]) => (sum + mix(mixText(0, author), next)) >>> 0, start)
 }

@@ -19,7 +19,7 @@ const depthMax = 200
 const lengthMax = 2 ** 20
 
 const kinds = ['Array', 'Object', 'Map', 'Set'] as const
-type Kind = (typeof kinds)[number]
+export type Kind = (typeof kinds)[number]
 
 const measures = new WeakMap<object, Measure>()
 
@@ -43,7 +43,11 @@ export function pack(value: unknown, name = 'state'): Value {
 export function unpack(packed: Value): unknown {
   if (!Array.isArray(packed)) return packed
   const [, ...parts] = (packed as Value[]).map(unpack)
-  const kind = kinds[packed[0] as number]
+  return assemble(kinds[packed[0] as number], parts)
+}
+
+/** The opposite of `partsOf`. */
+export function assemble(kind: Kind | undefined, parts: unknown[]): object {
   if (kind === 'Array') return parts
   if (kind === 'Set') return new Set(parts)
   const pairs = Array.from({ length: parts.length / 2 }, (_, i) => [parts[2 * i], parts[2 * i + 1]] as const)
@@ -98,7 +102,7 @@ function headBytes(count: number): number {
   return count < 24 ? 1 : count < 2 ** 8 ? 2 : count < 2 ** 16 ? 3 : 5
 }
 
-function kindOf(value: object, path: readonly unknown[]): Kind {
+export function kindOf(value: object, path: readonly unknown[]): Kind {
   if (Array.isArray(value))
     return value.length <= lengthMax ? 'Array' : refuse(path, `an array of ${value.length} items`)
   // `instanceof` would fail for a value of another realm, such as a frame.
@@ -110,7 +114,7 @@ function kindOf(value: object, path: readonly unknown[]): Kind {
 }
 
 /** The items of an array or a Set; the keys and values of an object or a Map, by turns. */
-function partsOf(value: object, kind: Kind): unknown[] {
+export function partsOf(value: object, kind: Kind): unknown[] {
   if (kind === 'Object') return Object.entries(value).flat()
   const items = [...(value as Iterable<unknown>)]
   return kind === 'Map' ? items.flat() : items

@@ -19,7 +19,12 @@ export class ActionRefusedError extends ComityError {
  * - `no-state`: `reduce` returned `undefined`.
  * - `random`: `reduce` called `Math.random()`.
  * - `bad-state`: the state that `reduce` returned has a part that cannot be stored.
- * - `diverged`: another page has computed another state from the same actions.
+ * - `migrate`: `migrate` has thrown, is async, or has returned a state that cannot be stored.
+ * - `outdated`: the stored game has a higher `version` than this page.
+ * - `diverged`: another page has other rules under the same `version`, or `reduce` is not pure.
+ * - `dropped`: `dropped` lists an action, and the app has not read that list.
+ * - `unsaved`: the browser has not saved a pending action, so a reload would drop it.
+ * - `inline`: the page calls `replicate` again and again, each time with a new `reduce`.
  * - `foreign-key`: the store has a key under the reducer's prefix that no reducer wrote.
  * - `unreadable`: the checkpoint in the store is damaged, or a later release wrote it.
  */
@@ -29,7 +34,12 @@ export type ReducerFault =
   | 'no-state'
   | 'random'
   | 'bad-state'
+  | 'migrate'
+  | 'outdated'
   | 'diverged'
+  | 'dropped'
+  | 'unsaved'
+  | 'inline'
   | 'foreign-key'
   | 'unreadable'
 

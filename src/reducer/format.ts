@@ -1,108 +1,109 @@
 /**
- * A reducer's keys in the store. Under its prefix:
+ * A reducer's keys in the store, format 2. Under its prefix:
  *
- * - `log/POSITION-AUTHOR-NUMBER` is a batch of actions. Batches count in the order of their revisions,
- *   then of their keys. A merge or an import gives several batches one revision; `POSITION`, the number
- *   of actions that the author had seen, then keeps an action behind those that it answers.
- * - `state/0` to `state/3` are the parts of a checkpoint's state, and `state/head` has the rest of it.
+ * - `state/head` has the game's id, version and gate. Each batch is written on the condition that it is unchanged.
+ * - `log/POSITION-WRITER-NUMBER` is a batch of actions. Batches count in the order of their revisions,
+ *   then of their keys. `POSITION` is the number of actions that the writer had seen.
+ * - `state/0` to `state/3` and `past/0` to `past/2` are a checkpoint (`checkpoint.ts`).
  */
 import * as v from 'valibot'
-import { decodeValue, encodeValue, type Value } from '../shared/value.js'
-import { freeze, pack, unpack } from './data.js'
-import type { Point } from './rules.js'
+import type { Value } from '../shared/value.js'
+import { actionKinds, contentOf, outcomes, type Played } from './action.js'
 
 export const headKey = 'state/head'
-export const partKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
-/** Largest part of a state, bytes: a value of the store has at most 64 KiB. */
-const partBytes = 60 * 1024
+export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
+export const pastKeys: readonly string[] = ['past/0', 'past/1', 'past/2']
+/** Largest part of a checkpoint, bytes: a value of the store has at most 64 KiB. */
+export const partBytes = 60 * 1024
+/** The gate while batches may be written. It is as long as a closed one, so that a full store takes either. */
+export const openGate = '-'.repeat(13)
 
-const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
-const authorSchema = v.pipe(v.string(), v.maxLength(12))
-
-const batchSchema = v.object({
-  author: authorSchema,
-  user: v.string(),
-  /** What the author adds to the room's clock, ms. */
-  shift: natural,
-  /** The `chain` of the actions that the author had applied, and the hash of its state after them. */
-  saw: v.tuple([natural, natural]),
-  /** Each with the author's count and its time. */
-  actions: v.array(v.tuple([natural, natural, v.unknown()])),
-})
-export type Batch = v.InferOutput<typeof batchSchema>
-
-const recordSchema = v.tuple([authorSchema, natural, natural, v.array(v.tuple([natural, natural]))])
-/**
- * An author, the position after its last action, the count after its last refused action, and the
- * counts that were applied, as ranges without their ends.
- */
-export type AuthorRecord = v.InferOutput<typeof recordSchema>
+export const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+export const authorSchema = v.pipe(v.string(), v.maxLength(12))
+export const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
 
 const headSchema = v.object({
-  format: v.literal(1),
-  time: natural,
-  hash: natural,
-  shift: natural,
-  position: natural,
-  chain: natural,
-  authors: v.array(recordSchema),
-  /** The last position at which an author acted that `authors` has dropped. */
-  horizon: natural,
+  format: v.literal(2),
+  id: v.string(),
+  version: natural,
+  /** A closed gate is 12 random characters, and a digit for the number of earlier tries. */
+  gate: v.string(),
 })
 export type Head = v.InferOutput<typeof headSchema>
 
-/** `chain` is that of its head, since `room.unmerged` can list the parts of several checkpoints. */
-const partSchema = v.object({
-  chain: natural,
-  index: natural,
-  bytes: v.custom<Uint8Array>(ArrayBuffer.isView),
+export interface Batch {
+  /** The id of the game. */
+  readonly game: string
+  readonly version: number
+  /** The result of `replicate` that has written it. Its actions may be of an earlier page. */
+  readonly writer: string
+  /** What the writer adds to the room's clock, ms. */
+  readonly shift: number
+  /** The chain of the actions that the writer had applied, and the hash of its state after them. */
+  readonly saw: readonly [chain: number, hash: number]
+  /** Each with the outcome that the writer has predicted from there. All have one user. */
+  readonly actions: readonly Played[]
+  /** The hash of the predicted state, and the patch that leads to it. Null in format 1. */
+  readonly result: readonly [hash: number, patch: Uint8Array | null] | null
+}
+
+export interface StoredBatch extends Batch {
+  readonly key: string
+  readonly revision: number
+  readonly bytes: number
+}
+
+const batchSchema = v.object({
+  game: v.string(),
+  version: natural,
+  author: authorSchema,
+  user: v.string(),
+  shift: natural,
+  saw: v.tuple([natural, natural]),
+  /** Author, count, time, kind, outcome, dice and content. */
+  played: v.array(v.tuple([authorSchema, natural, natural, natural, natural, v.nullable(natural), bytesSchema])),
+  result: v.tuple([natural, v.nullable(bytesSchema)]),
 })
-type Part = v.InferOutput<typeof partSchema>
 
 export function prefixOf(name: string): string {
   return `reducer/${name.replaceAll('%', '%25').replaceAll('/', '%2F')}/`
 }
 
-export function batchKey(position: number, author: string, number: number): string {
-  return `log/${position.toString(36).padStart(8, '0')}-${author}-${number.toString(36).padStart(7, '0')}`
+export function batchKey(position: number, writer: string, number: number): string {
+  return `log/${position.toString(36).padStart(8, '0')}-${writer}-${number.toString(36).padStart(7, '0')}`
 }
 
-/** The batch with its actions frozen, and its size in bytes. Null if no reducer wrote this key. */
-export function readBatch(key: string, value: Value): { readonly batch: Batch; readonly bytes: number } | null {
-  if (!/^log\/\w{8}-\w{12}-\w{7}$/.test(key) || !v.is(batchSchema, value)) return null
-  try {
-    return { batch: value, bytes: freeze(value, 'batch').bytes }
-  } catch {
-    return null
-  }
+export function isBatchKey(key: string): boolean {
+  return /^log\/\w{8}-\w{12}-\w{7}$/.test(key)
+}
+
+export function isCheckpointKey(key: string): boolean {
+  return key === headKey || stateKeys.includes(key) || pastKeys.includes(key)
 }
 
 export function readHead(value: Value): Head | null {
   return v.is(headSchema, value) ? value : null
 }
 
-export function partsOf({ chain }: Head, state: unknown): Part[] {
-  const all = encodeValue(pack(state))
-  const length = Math.ceil(all.length / partBytes)
-  return Array.from({ length }, (_, index) => ({
-    chain,
-    index,
-    bytes: all.slice(index * partBytes, (index + 1) * partBytes),
-  }))
+export function encodeBatch({ writer, actions, ...rest }: Batch): Value {
+  const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
+    return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
+  })
+  // With `author` and `actions`, release 0.4.0 reads an empty batch, and does not report each one as a foreign key.
+  return { ...rest, author: writer, user: actions[0]?.user ?? '', played, actions: [] }
 }
 
-/** Null unless `values` has all parts of the state that `head` describes. */
-export function readPoint<S>({ time, hash, chain }: Head, values: readonly Value[]): Point<S> | null {
-  const all = new Uint8Array(partKeys.length * partBytes)
-  let length = 0
+/** Null unless `encodeBatch` has written this value. */
+export function readBatch(value: Value): Batch | null {
+  if (!v.is(batchSchema, value)) return null
+  const { game, version, author: writer, user, shift, saw, result } = value
+  const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
+    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
+    return { author, count, user, time, version, dice, bytes, ...judged }
+  })
   try {
-    for (const part of values) {
-      if (!v.is(partSchema, part) || part.chain !== chain) continue
-      all.set(part.bytes, part.index * partBytes)
-      length = Math.max(length, part.index * partBytes + part.bytes.length)
-    }
-    const state = unpack(decodeValue(all.subarray(0, length))) as S
-    return freeze(state, 'state').hash === hash ? { state, time, hash } : null
+    actions.forEach(contentOf)
+    return { game, version, writer, shift, saw, actions, result }
   } catch {
     return null
   }

@@ -23,3 +23,8 @@ export function randomOf(seed: string): () => number {
     return mix(mix(seeds[0], drawn++), seeds[1]) / 2 ** 32
   }
 }
+
+/** 12 letters or digits that follow from the text, which are 62 bits of it. */
+export function nameOf(text: string): string {
+  return [1, 2].map((half) => mixText(half, text).toString(36).padStart(6, '0').slice(-6)).join('')
+}

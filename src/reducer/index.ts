@@ -1,22 +1,29 @@
 /** `comity/reducer`: the app's own state machine, replicated over the room's store. */
-import { checkObject, checkText } from '../client/arguments.js'
+import { checkObject, checkText, typeOf } from '../client/arguments.js'
 import type { ComityError } from '../client/errors.js'
-import type { SharedRoom } from '../client/room-handle.js'
+import type { PagePeer } from '../client/page/peer.js'
 import { encodeValue } from '../shared/value.js'
 import { pack, unpack } from './data.js'
+import { ReducerError } from './errors.js'
 import { prefixOf } from './format.js'
 import { type ReducerRoom, Replica } from './replica.js'
 import type { Replicated } from './replicated.js'
-import { checkState, type Rules, stepOf } from './rules.js'
+import { Engine, type Rules } from './rules.js'
 
 export { ActionRefusedError, ReducerError, type ReducerFault } from './errors.js'
-export type { ConfirmedAction, Replicated } from './replicated.js'
+export type { ConfirmedAction, DroppedAction, DropReason, Replicated } from './replicated.js'
 export type { ActionContext, Rules } from './rules.js'
 
 export interface ReplicateOptions<S, A> extends Rules<S, A> {
   /**
-   * Gets the faults that belong to no dispatch: a `ReducerError` with the reason `diverged`,
-   * `foreign-key` or `unreadable`. Default: the console shows them.
+   * Returns the action for a change of the users that are online, which it gets in the order of their arrival.
+   * The room applies one such action for each change. A user counts as gone 5 s after its last page has left
+   * the room, so a reload is no change.
+   */
+  readonly online?: (users: string[]) => A
+  /**
+   * Gets the faults that belong to no dispatch: a `ReducerError`, or the `LimitExceededError` of a store
+   * that is too full for a merge or a migration. Default: the console shows them.
    */
   readonly onError?: (error: ComityError) => void
 }
@@ -24,43 +31,71 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
 /** Longest name, in code units. Each key of a checkpoint's transaction repeats it. */
 const nameMax = 100
 
-/** The open reducers of each room, by name. */
-const open = new WeakMap<object, Map<string, { readonly reduce: unknown; readonly replica: unknown }>>()
+/** Most open results for one room and name whose `reduce` has one source text. More mean a call in each render. */
+const twinsMax = 8
+
+/** An open reducer, with what it was made from. */
+interface Opened {
+  readonly name: string
+  readonly version: number
+  readonly reduce: unknown
+  readonly replica: unknown
+  hasWarned?: boolean
+}
+
+const open = new WeakMap<object, Set<Opened>>()
 
 /**
  * Returns the state machine of this name in the room. Every page applies the same actions in the
  * same order, each once. Its keys in the store begin with `reducer/NAME/`.
  *
- * A second call with the same room, name and `reduce` returns the same object, so a render function
- * may call it. Throws `TypeError` for a wrong argument, and `LimitExceededError` for a name of more
+ * A second call with the same room, name, `version` and `reduce` returns the same object. In React, use
+ * the hook of `comity/react`. Throws `TypeError` for a wrong argument, and `LimitExceededError` for a name of more
  * than 100 code units or an `initial` of more than 200 KiB.
  */
 export function replicate<S, A>(room: ReducerRoom, name: string, options: ReplicateOptions<S, A>): Replicated<S, A> {
-  const peer = (room as unknown as Record<symbol, SharedRoom | undefined> | null)?.[Symbol.for('comity.peer')]
+  const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
   if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
   const prefix = prefixOf(checkText(name, 'name', 'reducerName', nameMax))
   checkText(prefix.slice(prefixOf('').length), 'name, with each / and % counted three times', 'reducerName', nameMax)
   checkObject(options, 'options')
-  const { initial, reduce, onError = (error): void => console.error(error) } = options
-  if (typeof reduce !== 'function') throw new TypeError('options.reduce: expected a function')
-  if (typeof onError !== 'function') throw new TypeError('options.onError: expected a function')
+  const { initial, reduce, version = 0, online, onError = (error): void => console.error(error) } = options
+  for (const key of ['reduce', 'migrate', 'migrateAction', 'online', 'onError'] as const) {
+    if (typeof options[key] !== 'function' && (key === 'reduce' || options[key] !== undefined))
+      throw new TypeError(`options.${key}: expected a function`)
+  }
   if (initial === undefined) throw new TypeError('options.initial: expected the state before the first action')
+  if (!Number.isSafeInteger(version) || version < 0) {
+    const got = typeof version === 'number' ? version : typeOf(version)
+    throw new TypeError(`options.version: expected a whole number from 0, such as 1 or 2, got ${got}`)
+  }
 
-  const named = open.get(room) ?? new Map()
-  open.set(room, named)
-  if (named.get(name)?.reduce === reduce) return named.get(name).replica
+  const all = open.get(room) ?? new Set()
+  open.set(room, all)
+  const found = findOpen(all, { name, version, reduce }, onError)
+  if (found) return found.replica as Replicated<S, A>
   // Names a cycle before `pack` follows it.
   encodeValue(initial, 'options.initial')
-  const state = unpack(pack(initial, 'options.initial')) as S
-  const replica: Replica<S, A> = new Replica({
-    room,
-    clock: peer.connection.clock,
-    prefix,
-    initial: { state, time: 0, hash: checkState(state, 'options.initial') },
-    step: stepOf(name, reduce),
-    onError,
-    onClosed: () => named.get(name)?.replica === replica && named.delete(name),
-  })
-  named.set(name, { reduce, replica })
+  const engine = new Engine(name, { ...options, reduce, initial: unpack(pack(initial, 'options.initial')) as S })
+  const replica = new Replica({ room, peer, engine, online, onError, onClosed: () => all.delete(opened) })
+  const opened: Opened = { name, version, reduce, replica }
+  all.add(opened)
   return replica
+}
+
+function findOpen(
+  all: ReadonlySet<Opened>,
+  { name, version, reduce }: Omit<Opened, 'replica'>,
+  onError: (error: ComityError) => void,
+): Opened | undefined {
+  const named = [...all].filter((one) => one.name === name && one.version === version)
+  const same = named.find((one) => one.reduce === reduce)
+  if (same) return same
+  const twin = named.filter((one) => String(one.reduce) === String(reduce))[twinsMax - 1]
+  if (twin && !twin.hasWarned) {
+    const message = `replicate() is called for ${JSON.stringify(name)} again and again with a new reduce, as in a component, and now keeps an earlier one. Define reduce outside the component, or use useReplicated of comity/react`
+    twin.hasWarned = true
+    queueMicrotask(() => onError(new ReducerError('inline', message)))
+  }
+  return twin
 }

@@ -1,144 +1,179 @@
 /**
- * This page's copy of a reducer's keys. The confirmed state follows from those keys alone, so a page
- * that has heard each change and a page that has just come agree on it.
+ * A copy of a reducer's keys. The confirmed state follows from those keys alone, so a page that has
+ * heard each change and a page that has just come agree on it.
  */
 import type { Revised } from '../client/store/store.js'
-import type { Transaction } from '../client/store/transaction.js'
-import type { Change } from '../client/store/watch.js'
-import type { Unmerged } from '../client/unmerged.js'
 import { compareStrings } from '../shared/codec.js'
 import type { Value } from '../shared/value.js'
+import type { Played } from './action.js'
+import { readCheckpoint, readPast } from './checkpoint.js'
 import { ReducerError } from './errors.js'
-import { type Head, headKey, partKeys, partsOf, readBatch, readHead, readPoint } from './format.js'
-import { type Applied, emptyHead, History, type StoredBatch } from './history.js'
-import type { Point, Step } from './rules.js'
+import {
+  type Head,
+  headKey,
+  isBatchKey,
+  isCheckpointKey,
+  pastKeys,
+  prefixOf,
+  readBatch,
+  readHead,
+  type StoredBatch,
+  stateKeys,
+} from './format.js'
+import { readOldBatch, readOldGame } from './format-1.js'
+import { Game, type Past } from './game.js'
+import { History, type HistoryOptions } from './history.js'
+import type { Point } from './point.js'
 
-/** Most batches that one checkpoint covers: a transaction has 128 operations and 256 KiB. */
-const coveredMax = 96
+export interface MirrorOptions<S, A> extends Pick<HistoryOptions<S, A>, 'engine' | 'writer' | 'diverged'> {
+  /** Called for a key, without its prefix, that no reducer wrote. */
+  readonly foreign?: (key: string) => void
+}
+
+/** The most that its stamp adds to an action in a batch, bytes. */
+export const stampBytes = 48
 
 export class Mirror<S, A> {
   history: History<S, A>
-  /** Set while the checkpoint cannot be read. The last state stays, and nothing is written. */
-  unreadable: ReducerError | null = null
-  /** True from when another page's state is seen to differ, until the next checkpoint. */
-  isDisputed = false
-  readonly #prefix: string
-  readonly #step: Step<S, A>
-  readonly #initial: Point<S>
-  readonly #report: (error: ReducerError) => void
-  readonly #checkpoint = new Map<string, Revised<Value>>()
-  readonly #batches = new Map<string, StoredBatch>()
-  readonly #foreign = new Set<string>()
+  /** Null if the game has not begun, or has format 1. */
+  head: Head | null = null
+  /** Set while the keys give no game. The last history stays, and nothing is written. */
+  fault: ReducerError | null = null
+  /** The keys of the checkpoint, without their prefix. */
+  readonly parts: Map<string, Revised<Value>> = new Map()
+  readonly batches: Map<string, StoredBatch> = new Map()
+  readonly #options: MirrorOptions<S, A>
+  readonly #points = new Map<number, Point<S>>()
+  /** The chains that `#points` had at the last call of `forgetOldPoints`. */
+  #oldChains: readonly number[] = []
+  /** The game before the first batch. */
+  #base: Game<S>
+  /** Undefined if those keys have changed since they were read. */
+  #past: Past | null | undefined
   /** The batches that are new since `commit`. Null if more has changed, so that all is computed again. */
   #added: StoredBatch[] | null = null
 
-  constructor(prefix: string, step: Step<S, A>, initial: Point<S>, report: (error: ReducerError) => void) {
-    this.#prefix = prefix
-    this.#step = step
-    this.#initial = initial
-    this.#report = report
-    this.history = new History(step, emptyHead, initial)
+  constructor(options: MirrorOptions<S, A>) {
+    this.#options = options
+    this.#base = new Game(options.engine)
+    this.history = this.#build(this.#points)
   }
 
-  take(change: Change): void {
-    if (change.type === 'resync') {
-      this.#checkpoint.clear()
-      this.#batches.clear()
+  /** The last revision at which an action or a checkpoint was written. */
+  get lastRevision(): number {
+    return Math.max(0, ...[this.parts.get('state/0'), ...this.batches.values()].map((one) => one?.revision ?? 0))
+  }
+
+  clear(): void {
+    this.parts.clear()
+    this.batches.clear()
+    this.#past = undefined
+    this.#added = null
+  }
+
+  delete(key: string): void {
+    if (this.parts.delete(key) || this.batches.delete(key)) this.#added = null
+    if (pastKeys.includes(key)) this.#past = undefined
+  }
+
+  set(key: string, value: Value, revision: number): void {
+    this.delete(key)
+    if (isCheckpointKey(key)) {
+      this.parts.set(key, { value, revision })
       this.#added = null
       return
     }
-    const key = change.key.slice(this.#prefix.length)
-    const { value, revision } = change
-    const isCheckpoint = key === headKey || partKeys.includes(key)
-    if (this.#checkpoint.delete(key) || this.#batches.delete(key) || isCheckpoint) this.#added = null
-    if (change.type === 'delete') return
-    const read = readBatch(key, value)
-    if (isCheckpoint) this.#checkpoint.set(key, { value, revision })
-    else if (read) {
-      const stored = { key, revision, ...read }
-      this.#batches.set(key, stored)
-      this.#added?.push(stored)
-    } else if (!this.#foreign.has(key)) {
-      this.#foreign.add(key)
-      const message = `the key ${JSON.stringify(change.key)} is ignored: no reducer wrote it. Keep the app's keys outside ${this.#prefix}`
-      this.#report(new ReducerError('foreign-key', message))
+    const batch = isBatchKey(key) && (readBatch(value) ?? readOldBatch(value, this.#options.engine.name))
+    if (!batch) {
+      this.#options.foreign?.(key)
+      return
     }
+    const bytes = batch.actions.reduce(
+      (sum, { bytes }) => sum + bytes.length + stampBytes,
+      batch.result?.[1]?.length ?? 0,
+    )
+    const stored = { ...batch, key, revision, bytes }
+    this.batches.set(key, stored)
+    this.#added?.push(stored)
   }
 
-  /** Applies the changes that were taken. Returns the actions that are new to this page. */
-  commit(): Applied<S, A>[] {
+  /** Applies the changes since the last call. Returns the game's latest actions, among them all that are new. */
+  commit(): readonly Played[] {
     const added = this.#added
     this.#added = []
-    if (added && !this.unreadable) return this.#append(added)
-    const { authors } = this.history
-    const stored = this.#checkpoint.get(headKey)
-    const head = stored ? readHead(stored.value) : emptyHead
-    const point = stored ? head && this.#pointOf(head) : this.#initial
-    if (!head || !point) {
-      if (this.unreadable) return []
-      const message = `the checkpoint under ${this.#prefix} is damaged, or of a later release. Reload for newer code, or delete those keys to begin again`
-      this.unreadable = new ReducerError('unreadable', message)
-      this.#report(this.unreadable)
+    if (added && this.head && !this.fault) {
+      const { recent } = this.history.game
+      const from = recent.length
+      for (const batch of inOrder(added)) this.history.append(batch)
+      return recent.slice(from)
+    }
+    try {
+      this.#base = this.#readBase()
+    } catch (error) {
+      if (!(error instanceof ReducerError)) throw error
+      this.fault = this.fault?.reason === error.reason ? this.fault : error
       return []
     }
-    this.unreadable = null
-    this.isDisputed = false
-    this.history = new History(this.#step, head, point)
-    return this.#append([...this.#batches.values()]).filter(({ author, count }) => !authors.has(author, count))
+    this.fault = null
+    this.history = this.#build(this.#points)
+    return this.history.game.recent
   }
 
-  /** Writes the state and deletes the batches that it covers, unless another page has done so first. */
-  checkpoint(): Transaction {
-    const covered = this.history.entries.slice(0, coveredMax)
-    const { head, state } = this.history.checkpointOf(covered)
-    const parts = partsOf(head, state)
-    const prefix = this.#prefix
-    const compared = [{ key: headKey, revision: this.#checkpoint.get(headKey)?.revision ?? 0 }, ...covered.slice(-1)]
-    const surplus = partKeys.slice(parts.length).filter((key) => this.#checkpoint.has(key))
-    return {
-      compare: compared.map(({ key, revision }) => ({ key: prefix + key, revision })),
-      then: [
-        ...parts.map((value, i) => ({ set: prefix + partKeys[i], value })),
-        { set: prefix + headKey, value: head },
-        ...[...surplus, ...covered.map(({ key }) => key)].map((key) => ({ delete: prefix + key })),
-      ],
+  /** A history of its own, in which this page's rules judge the chosen batches. */
+  forced(isForced: (batch: StoredBatch) => boolean): History<S, A> {
+    return this.#build(new Map(this.#points), isForced)
+  }
+
+  /** The game after all batches, in the version of this page. Throws a `ReducerError` of `migrate`. */
+  settled(): Game<S> {
+    const history = this.forced(() => true)
+    history.migrate()
+    return history.game
+  }
+
+  /** Frees the points that are older than the previous call. A batch that is on its way names a later one. */
+  forgetOldPoints(): void {
+    const kept = [this.#base.chain, this.history.game.chain]
+    for (const chain of this.#oldChains) if (!kept.includes(chain)) this.#points.delete(chain)
+    this.#oldChains = [...this.#points.keys()]
+  }
+
+  #readBase(): Game<S> {
+    const { engine, diverged } = this.#options
+    const stored = this.parts.get(headKey)?.value
+    const parts = this.#valuesOf(stateKeys)
+    const head = readHead(stored)
+    this.head = head
+    if (this.#past === undefined) this.#past = readPast(this.#valuesOf(pastKeys))
+    const old = head ? [] : inOrder([...this.batches.values()].filter(({ result }) => !result))
+    const game = head
+      ? readCheckpoint<S>(head, parts, this.#past, (chain) => this.#points.get(chain))
+      : readOldGame(engine, { head: stored, parts, batches: old }, diverged)
+    if (!game) {
+      const message = `the checkpoint under ${prefixOf(engine.name)} is damaged, or of a later release. Reload for newer code, or call delete() to begin again`
+      throw new ReducerError('unreadable', message)
     }
+    if (game.version === engine.version && game.initialHash !== engine.initial.hash) diverged()
+    return game
   }
 
-  /** The states of the checkpoints that merges have left out. */
-  statesIn(writes: readonly Unmerged[]): S[] {
-    const valuesOf = (key: string): Value[] =>
-      writes.filter((write) => write.key === this.#prefix + key).map(({ value }) => value)
-    return valuesOf(headKey).flatMap((value) => {
-      const head = readHead(value)
-      const point = head && readPoint<S>(head, partKeys.flatMap(valuesOf))
-      return point ? [point.state] : []
+  #valuesOf(keys: readonly string[]): Value[] {
+    return keys.filter((key) => this.parts.has(key)).map((key) => this.parts.get(key)?.value)
+  }
+
+  #build(points: Map<number, Point<S>>, isForced?: (batch: StoredBatch) => boolean): History<S, A> {
+    const headRevision = this.parts.get(headKey)?.revision ?? 0
+    const history = new History(this.#base.clone(), {
+      ...this.#options,
+      headRevision,
+      points,
+      ...(isForced && { isForced }),
     })
+    for (const batch of inOrder([...this.batches.values()])) history.append(batch)
+    return history
   }
+}
 
-  #pointOf(head: Head): Point<S> | null {
-    const own = this.history.pointAt(head.chain)
-    if (own?.hash === head.hash) return own
-    if (own) this.#dispute()
-    return readPoint<S>(
-      head,
-      [...this.#checkpoint.values()].map(({ value }) => value),
-    )
-  }
-
-  #append(batches: StoredBatch[]): Applied<S, A>[] {
-    batches.sort((a, b) => a.revision - b.revision || compareStrings(a.key, b.key))
-    return batches.flatMap((stored) => {
-      const [chain, hash] = stored.batch.saw
-      if ((this.history.pointAt(chain)?.hash ?? hash) !== hash) this.#dispute()
-      return this.history.append(stored).applied
-    })
-  }
-
-  #dispute(): void {
-    if (this.isDisputed) return
-    this.isDisputed = true
-    const message = `another page has computed another state under ${this.#prefix} from the same actions: reduce is not pure, or the pages differ in initial or reduce. All pages take the next checkpoint`
-    this.#report(new ReducerError('diverged', message))
-  }
+function inOrder(batches: StoredBatch[]): StoredBatch[] {
+  return batches.sort((a, b) => a.revision - b.revision || compareStrings(a.key, b.key))
 }

@@ -72,6 +72,9 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
     open(user)
     await network.settle()
   }
+  // Of two pages that begin a game at once, one has predicted its first dice from another seed.
+  dispatch(pick([...seats.values()]))
+  await network.settle()
   for (let round = 0; round < 500; round++) {
     for (let i = pick([0, 1, 1, 2, 4]); i > 0; i--) dispatch(pick([...seats.values()]))
     const [fault, user] = [random(), pick(users)]
@@ -108,14 +111,11 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
 
   const found = new Set(ids)
   for (const { room, game } of seats.values()) {
-    for (const write of room?.unmerged.current ?? []) {
-      for (const [, , { id }] of (write.value as { actions?: [0, 0, Action][] })?.actions ?? []) found.add(id)
-    }
-    for (const state of game?.unmergedStates(room?.unmerged.current ?? []) ?? [])
-      for (const { id } of state.lines) found.add(id)
+    expect(room?.unmerged.current).toEqual([])
+    expect(game?.dropped.filter(({ action }) => outcomes.get(action.id) === 'confirmed')).toEqual([])
   }
   const lost = [...outcomes].filter(([id, outcome]) => outcome === 'confirmed' && !found.has(id))
-  expect(lost, 'each confirmed action is applied or listed').toEqual([])
+  expect(lost, 'each confirmed action is applied').toEqual([])
   if (partition === 'continue') return
 
   expect(found.size).toBe(ids.length)

@@ -89,8 +89,9 @@ describe('dispatch', () => {
   it('sends nothing that this page refuses', async () => {
     const { game, room } = await open('ada', list)
     await run(game.dispatch('a'))
+    const before = await run(room.store.entries())
     await expect(game.dispatch('a')).rejects.toThrow('a is taken')
-    expect(await run(room.store.entries())).toHaveLength(1)
+    expect([...(await run(room.store.entries()))]).toEqual([...before])
   })
 
   it('judges the actions of a page that has not loaded by the state of the room', async () => {
@@ -147,9 +148,12 @@ describe('dispatch', () => {
   it('rejects when the store is full, and goes on when there is space', async () => {
     const { game, room } = await open('ada', list)
     await run(Promise.all(words(4_096).map((key) => room.store.set(key, 0))))
-    await expect(run(game.dispatch('a'))).rejects.toMatchObject({ limit: 'storeKeys' })
+    await expect(run(game.dispatch('a'))).rejects.toMatchObject({
+      limit: 'storeKeys',
+      message: expect.stringContaining('delete finished games'),
+    })
     expect(game).toMatchObject({ current: [], pending: 0 })
-    await run(room.store.delete('w0'))
+    for (const key of words(3)) await run(room.store.delete(key))
     await run(game.dispatch('b'))
     expect(game.current).toEqual(['b'])
   })
@@ -266,30 +270,22 @@ describe('checkpoints', () => {
     expect(most).toBeLessThan(1_000)
   }, 120_000)
 
-  it('tell a page that its rules differ, and all pages take the state of the next page that acts', async () => {
-    const ada = await open('ada', sum)
-    const old = await open('old', { initial: 0, reduce: (state: number, more: number) => state + 2 * more })
-    await oneByOne(ada.game, [1, 1])
-    await network.settle()
-    expect(old.errors).toMatchObject([{ name: 'ReducerError', reason: 'diverged' }])
-    expect([ada.game.current, ada.errors]).toEqual([2, []])
-    await run(old.game.dispatch(0))
-    await network.settle()
-    expect(old.game.current).toBe(ada.game.current)
-  })
-
-  it('that is damaged stops the reducer by name, and is not overwritten', async () => {
+  it('that is damaged stops the reducer by name, and is not overwritten until the game is deleted', async () => {
     const [ada, ben] = await three(sum)
     await oneByOne(ada.game, Array(65).fill(1))
     await run(ada.room.store.set('reducer/game/state/0', new Uint8Array([1])))
-    await network.settle()
-    expect(ben.errors).toEqual([])
+    await network.advance(5_000)
     const late = await open('dee', sum)
-    expect(late.errors).toMatchObject([{ reason: 'unreadable' }])
-    await expect(late.game.dispatch(1)).rejects.toMatchObject({ reason: 'unreadable' })
-    await oneByOne(ada.game, Array(65).fill(1))
+    for (const { errors, game } of [ben, late]) {
+      expect(errors).toMatchObject([{ reason: 'unreadable' }])
+      await expect(game.dispatch(1)).rejects.toMatchObject({ reason: 'unreadable' })
+    }
+    expect(ben.game.current).toBe(65)
+    expect((await run(ada.room.store.get('reducer/game/state/0')))?.value).toEqual(new Uint8Array([1]))
+    await run(late.game.delete())
+    await run(late.game.dispatch(7))
     await network.settle()
-    expect(late.game.current).toBe(130)
+    expect(ben.game.current).toBe(7)
   })
 
   it('go with the other keys, and the reducer begins again', async () => {
@@ -323,39 +319,6 @@ it('export and import keep the order of actions that raced, and the time goes on
   expect(other.game.now() - before).toBeGreaterThanOrEqual(4_990)
   expect(other.errors).toEqual([])
 }, 120_000)
-
-describe('a merge', () => {
-  async function apart(count: number) {
-    const pages = await three(list, { partition: 'continue' })
-    const [ada, , cy] = pages
-    await run(cy.game.dispatch('before'))
-    network.partition(['cy'])
-    await oneByOne(cy.game, words(count, 'cy'))
-    await oneByOne(ada.game, words(count + 100, 'ada'))
-    network.heal()
-    await network.advance(5_000)
-    await network.settle()
-    expect(new Set(pages.map(({ game }) => game.current.join())).size).toBe(1)
-    return pages
-  }
-
-  it('applies the actions of both sides', async () => {
-    const [{ game }] = await apart(5)
-    expect(game.current.filter((word) => word.startsWith('cy'))).toEqual(words(5, 'cy'))
-    expect(game.current).toHaveLength(111)
-  })
-
-  it('lists a checkpoint that it cannot carry, whose state the app can read', async () => {
-    const pages = await apart(70)
-    const kept = []
-    for (const { game, room } of pages) {
-      await run(room.unmerged.loaded)
-      kept.push(...game.current, ...game.unmergedStates(room.unmerged.current).flat())
-    }
-    expect(new Set(kept).size).toBe(241)
-    expect(pages[0].game.current.length).toBeLessThan(241)
-  })
-})
 
 describe('bad input', () => {
   type State = { list: number[]; map: Map<string, number> }

@@ -1,83 +1,117 @@
-/** `Replica`, the implementation of `Replicated`: it joins the room's history with this page's pending actions. */
-import { whenAborted } from '../client/aborted.js'
-import { checkMembers, checkSignal } from '../client/arguments.js'
+/** `Replica`, the implementation of `Replicated`: it joins the room's game with this page's pending actions. */
 import { endWithBlock } from '../client/disposal.js'
 import { type ComityError, LimitExceededError, OutcomeUnknownError, RoomLeftError } from '../client/errors.js'
-import { disposable, LoadableValue, report, type Unsubscribe } from '../client/observable.js'
+import { LoadableValue, report, type Unsubscribe } from '../client/observable.js'
+import type { PagePeer } from '../client/page/peer.js'
+import type { TextStorage } from '../client/page/platform.js'
 import type { Room } from '../client/room.js'
 import type { Unmerged } from '../client/unmerged.js'
-import type { Clock } from '../shared/instant.js'
-import { decodeValue, encodeValue, type Value } from '../shared/value.js'
-import { Authors } from './authors.js'
+import { type Action, type ActionKind, type Content, encodeContent, observerMark, type Played } from './action.js'
+import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
-import { freeze } from './data.js'
-import { type Batch, batchKey, headKey, readHead } from './format.js'
-import { type Applied, emptyHead } from './history.js'
-import { Mirror } from './mirror.js'
+import { Dropped } from './dropped.js'
+import { Follower, type View } from './follower.js'
+import { batchKey, encodeBatch, type Head, prefixOf } from './format.js'
+import { outdatedMessage } from './game.js'
+import { nameOf } from './hash.js'
+import { OnlineWatch } from './online.js'
 import { Outbox, type Pending } from './outbox.js'
-import type { ConfirmedAction, Replicated } from './replicated.js'
-import type { Point, Result, Step } from './rules.js'
+import { patchOf } from './patch.js'
+import { isSamePoint, type Point } from './point.js'
+import type { ConfirmedAction, DroppedAction, Replicated } from './replicated.js'
+import type { Engine, Result } from './rules.js'
+import { Saved, type SavedAction } from './saved.js'
+import { deleteGame, setUnder } from './transactions.js'
+import { Writer } from './writer.js'
 
-/** Largest action, bytes as encoded: it fits into a batch with its count and time. */
-const actionBytesMax = 56 * 1024
-/** The most that its count and time add to an action, bytes. */
-const stampBytes = 19
 /** Most pending actions. Each action of another page makes this page predict all of them again. */
 const pendingMax = 10_000
-/** A checkpoint is due at so many batches or bytes: few enough for a newcomer to apply at once. */
-const due = { batches: 64, bytes: 256 * 1024 }
-/** From then on the author of each such batch writes one, so that pages seldom send the same checkpoint together. */
-const tryEvery = 16
-/** At so many batches or bytes pages wait for a checkpoint, so that they cannot fill the store: an eighth of it. */
-const full = { batches: 512, bytes: 2 * 1024 * 1024 }
 
-export type ReducerRoom = Pick<Room, 'store' | 'user' | 'metrics' | 'addEventListener' | 'removeEventListener'>
+export type ReducerRoom = Pick<
+  Room,
+  'store' | 'user' | 'status' | 'members' | 'metrics' | 'addEventListener' | 'removeEventListener'
+>
 
 export interface Setup<S, A> {
   readonly room: ReducerRoom
-  /** The clock of the room's page, which is virtual in `comity/testing`. */
-  readonly clock: Clock
-  readonly prefix: string
-  readonly initial: Point<S>
-  readonly step: Step<S, A>
+  readonly peer: PagePeer
+  readonly engine: Engine<S, A>
+  readonly online: ((users: string[]) => A) | undefined
   readonly onError: (error: ComityError) => void
   readonly onClosed: () => void
 }
 
 export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> {
   readonly #setup: Setup<S, A>
-  readonly #author = newAuthor()
-  readonly #mirror: Mirror<S, A>
-  readonly #outbox: Outbox<S, A>
+  readonly #prefix: string
+  /** This page's name as a writer, and its first one as an author. */
+  readonly #name: string
+  readonly #follower: Follower<S, A>
+  readonly #writer: Writer<S, A>
+  readonly #outbox: Outbox<S>
+  readonly #saved: Saved
+  readonly #dropped: Dropped<A>
+  readonly #announcer: Announcer<S, A>
+  readonly #online: OnlineWatch | null
   readonly #clock: GameClock
   readonly #stop = new AbortController()
-  readonly #listeners = new Set<(confirmed: ConfirmedAction<S, A>) => void>()
   /** The confirmed point that the pending actions were predicted from. Null until the reducer has loaded. */
   #basis: Point<S> | null = null
-  #shownPending = 0
-  #dispatched = 0
+  /** What subscribers have been told of, besides the state. */
+  #shown: readonly unknown[] = []
+  /** Settles when the last dispatch has. */
+  #lastDispatch: Promise<void> = Promise.resolve()
+  #head: Head | null = null
   #batches = 0
-  /** The highest position in a key of this page. A merge can lower that of the history. */
+  /** The highest position in a key of this page. A merge can lower that of the game. */
   #position = 0
   #isFlushDue = false
-  #isCheckpointing = false
 
   constructor(setup: Setup<S, A>) {
-    super(setup.initial.state)
-    const { room, clock, prefix, step, initial, onError } = setup
+    super(setup.engine.initial.state)
+    const { room, peer, engine, onError } = setup
+    const { clock } = peer.connection
+    const tell = (error: ComityError): void => queueMicrotask(() => onError(error))
+    const draw = (): string => nameOf(peer.platform.randomAuthor())
     this.#setup = setup
-    this.#mirror = new Mirror(prefix, step, initial, (error) => queueMicrotask(() => onError(error)))
-    this.#clock = new GameClock(clock, room, () => ({
-      time: this.#mirror.history.last.point.time,
-      shift: this.#mirror.history.last.shift,
-    }))
-    this.#outbox = new Outbox({
-      author: this.#author,
-      position: () => this.#writablePosition(),
+    this.#prefix = prefixOf(engine.name)
+    this.#name = draw()
+    this.#saved = new Saved(() => storageOf(peer), peer.localName, engine.name, tell)
+    this.#dropped = new Dropped(clock, tell)
+    this.#announcer = new Announcer(engine)
+    this.#follower = new Follower({
+      ...{ room, peer, engine, writer: this.#name, report: tell },
+      loading: () => this.#clock.read(),
+      changed: (view, latest, isResync) => this.#confirm(view, latest, isResync),
+    })
+    const { mirror } = this.#follower
+    this.#clock = new GameClock(clock, room, () => {
+      const { point, shift } = this.#follower.view.game
+      return { time: point.time, shift }
+    })
+    this.#writer = new Writer({
+      ...{ room, clock, engine, mirror, draw, prefix: this.#prefix, name: this.#name },
+      mayWrite: () => this.#basis !== null && !this.#follower.view.fault && !this.#stop.signal.aborted,
+      plan: () => (this.#follower.view.isPlan ? this.#follower.view.game : null),
+      hasPending: () => this.#outbox.pending.length > 0,
+      seed: () => this.#saved.seed(draw),
+      wrote: (error) => {
+        if (error) this.#refused(error)
+        this.#serve()
+      },
+    })
+    this.#outbox = new Outbox(this.#name, {
+      writable: () => (this.#writer.openHead() ? mirror.history.game : null),
       write: (actions) => this.#write(actions),
-      readAuthors: async () => new Authors(readHead((await room.store.get(prefix + headKey))?.value) ?? emptyHead),
+      review: () => this.#review(),
+      renamed: (before, one) => {
+        this.#saved.remove(before)
+        this.#save(one)
+      },
       dropped: () => this.#predictAll(),
     })
+    this.#online = setup.online ? this.#watchOnline(setup.online) : null
+    for (const saved of this.#saved.actionsOf(room.user)) this.#adopt(saved)
     this.dispatch = this.dispatch.bind(this)
     endWithBlock(this, 'dispose', () => this.close())
     void this.#follow()
@@ -86,30 +120,46 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   declare [Symbol.dispose]: () => void
 
   get confirmed(): S {
-    return (this.#basis ?? this.#setup.initial).state
+    return (this.#basis ?? this.#setup.engine.initial).state
   }
 
   get pending(): number {
-    return this.#outbox.pending.length
+    return this.#outbox.pending.reduce((sum, { action }) => sum + Number(action.kind === 'app'), 0)
   }
 
-  dispatch(given: A): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#stop.signal.throwIfAborted()
-      if (this.#mirror.unreadable) throw this.#mirror.unreadable
-      if (this.pending >= pendingMax)
-        throw new LimitExceededError(`this page has ${pendingMax} pending actions`, 'pendingActions', pendingMax)
-      const { action, bytes } = copyAction(given)
-      const unsent = { time: null, after: null, sentAt: null, isInDoubt: false }
-      const one: Pending<S, A> = { action, bytes, count: this.#dispatched, ...unsent, resolve, reject }
-      const before = this.#outbox.pending.at(-1)?.after ?? this.#basis
-      const refusal = before && this.#predict(before, one).refusal
-      if (refusal) throw refusal
-      this.#dispatched += 1
-      this.#outbox.pending.push(one)
-      this.#flushSoon()
+  get outdated(): boolean {
+    return this.#follower.view.fault?.reason === 'outdated'
+  }
+
+  get dropped(): readonly DroppedAction<A>[] {
+    this.#dropped.isRead = true
+    return this.#dropped.list
+  }
+
+  dispatch(value: A): Promise<void> {
+    return this.#submit('app', { value })
+  }
+
+  async dismiss(ids: readonly string[]): Promise<void> {
+    if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
+      throw new TypeError('ids: expected an array with ids of dropped')
+    const { saved, stored } = this.#dropped.hide(ids)
+    for (const action of saved) this.#saved.remove(action)
+    this.#show()
+    try {
+      if (stored.length > 0) await this.#submit('dismiss', { value: stored })
+    } finally {
+      this.#dropped.unhide(stored)
       this.#show()
-    })
+    }
+  }
+
+  async delete(): Promise<void> {
+    const { room, engine } = this.#setup
+    await this.#lastDispatch
+    this.#stop.signal.throwIfAborted()
+    if (this.outdated) throw this.#follower.view.fault
+    await this.#follower.deleted(await deleteGame(room.store, this.#prefix, engine.version))
   }
 
   now(): number {
@@ -117,71 +167,182 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   onAction(listener: (confirmed: ConfirmedAction<S, A>) => void, options?: { signal?: AbortSignal }): Unsubscribe {
-    if (typeof listener !== 'function') throw new TypeError('listener: expected a function')
-    const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
-    // A new function for each call, so that one listener can be added twice.
-    const own = (confirmed: ConfirmedAction<S, A>): void => listener(confirmed)
-    if (!signal?.aborted) this.#listeners.add(own)
-    const stop = signal && whenAborted(signal, () => this.#listeners.delete(own))
-    return disposable(() => {
-      this.#listeners.delete(own)
-      stop?.()
-    })
+    return this.#announcer.listen(listener, options)
   }
 
   unmergedStates(writes: readonly Unmerged[]): S[] {
-    return this.#mirror.statesIn(writes)
+    return this.#follower.copies.statesIn(writes)
   }
 
   close(): void {
+    this.#writer.close()
     this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'))
   }
 
   async #follow(): Promise<void> {
-    const { room, prefix } = this.#setup
-    const readClock = (): void => void this.#clock.read()
-    room.addEventListener('statuschange', readClock)
+    const { room } = this.#setup
+    const onStatus = (): void => {
+      void this.#clock.read()
+      this.#serve()
+    }
+    room.addEventListener('statuschange', onStatus)
     try {
-      for await (const change of room.store.watch(prefix, { from: 0, signal: this.#stop.signal })) {
-        this.#mirror.take(change)
-        if (!change.last) continue
-        const applied = this.#mirror.commit()
-        if (!this.#basis) await this.#clock.read()
-        else if (change.resync) readClock()
-        this.#confirm(applied, change.resync === true)
-      }
+      await this.#follower.follow(this.#stop.signal)
       this.#end(new RoomLeftError())
     } catch (error) {
       this.#end(error)
     }
-    room.removeEventListener('statuschange', readClock)
+    room.removeEventListener('statuschange', onStatus)
   }
 
-  #confirm(applied: readonly Applied<S, A>[], isResync: boolean): void {
-    const { history, unreadable } = this.#mirror
-    const before = this.#basis
-    const { point } = history.last
-    const expected = this.#outbox.settle(applied, history.authors)?.after ?? before
-    if (isResync) this.#outbox.repeat()
-    const isSame = (other: Point<S> | null): boolean => other?.hash === point.hash && other.time === point.time
-    // A checkpoint makes this page compute some states again, and the app should not see those as new.
-    this.#basis = before && applied.length === 0 && isSame(before) ? before : point
-    if (unreadable) this.#outbox.rejectUnsent(unreadable)
-    if (isSame(expected)) this.#show()
-    else this.#predictAll()
-    for (const { action, user, point, refusal } of before ? applied : []) {
-      if (!refusal) this.#tell({ action, user, time: point.time, state: point.state })
+  #submit(kind: ActionKind, content: Content<unknown>, id = this.#outbox.next): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const { room, engine } = this.#setup
+      const { game, fault } = this.#follower.view
+      this.#stop.signal.throwIfAborted()
+      if (fault) throw fault
+      if (this.#outbox.pending.length >= pendingMax)
+        throw new LimitExceededError(`this page has ${pendingMax} pending actions`, 'pendingActions', pendingMax)
+      const action = { ...id, kind, user: room.user, version: engine.version, time: 0, bytes: encodeContent(content) }
+      const unsent = {
+        game: game.ids[0] ?? null,
+        sentAt: null,
+        predicted: null,
+        stage: 'unsent',
+        isInDoubt: false,
+      } as const
+      let ended = (): void => {}
+      const end = (isKept: boolean): void => {
+        if (!isKept) this.#saved.remove(one.action)
+        ended()
+      }
+      const one: Pending<S> = {
+        ...{ action, ...unsent },
+        resolve: () => resolve(end(false)),
+        reject: (error) => {
+          // The next page sends an action that was on its way when this one ended.
+          end(this.#stop.signal.aborted && error instanceof OutcomeUnknownError)
+          reject(error)
+        },
+      }
+      const before = this.#outbox.pending.at(-1)?.predicted?.point ?? this.#basis
+      const refusal = before && this.#predict(before, one).refusal
+      if (refusal && kind === 'app') throw refusal
+      this.#lastDispatch = new Promise((resolve) => {
+        ended = resolve
+      })
+      this.#outbox.add(one)
+      this.#save(one)
+      this.#flushSoon()
+      this.#show()
+    })
+  }
+
+  #save(one: Pending<S>): void {
+    if (one.action.kind === 'online') return
+    this.#saved.put(one, this.#follower.view.game.position, this.#setup.peer.connection.clock.now().wall)
+  }
+
+  /** Takes over an action of an earlier page. No dispatch waits for it, so `dropped` tells if it fails. */
+  #adopt(saved: SavedAction): void {
+    const { engine } = this.#setup
+    if (saved.action.version > engine.version) return
+    const one: Pending<S> = {
+      ...{ ...saved, predicted: null, stage: 'unsent', isInDoubt: true },
+      action: engine.convert(saved.action) ?? saved.action,
+      resolve: () => this.#saved.remove(one.action),
+      reject: (error) => {
+        const { action } = one
+        const { message } = error as Error
+        // It stays saved for a page that can write it.
+        if (this.#stop.signal.aborted || this.#follower.view.fault) return
+        if (action.kind !== 'app') return this.#saved.remove(action)
+        const isOld = action.version < engine.version
+        this.#dropped.add({
+          action,
+          message,
+          reason: error instanceof OutcomeUnknownError ? 'unknown' : isOld ? 'outdated' : 'refused',
+        })
+      },
     }
-    if (applied.length > 0 && this.#isOwnCheckpointDue()) void this.#checkpoint()
-    this.#outbox.send()
+    this.#outbox.add(one)
   }
 
-  #predict(before: Point<S>, one: Pending<S, A>): Result<S> {
-    one.time ??= this.now()
-    const { action, time, count } = one
-    const result = this.#setup.step(before, { action, time, count, user: this.#setup.room.user, author: this.#author })
-    one.after = result.point
-    return result
+  #watchOnline(online: (users: string[]) => A): OnlineWatch {
+    const { room, peer } = this.#setup
+    const author = observerMark + this.#name.slice(1)
+    /** The users of the last report that has failed. They are not reported again. */
+    let failed = ''
+    const watch = new OnlineWatch({
+      room,
+      clock: peer.connection.clock,
+      known: () => {
+        const isFree =
+          !this.#follower.view.fault && !this.#outbox.pending.some(({ action }) => action.kind === 'online')
+        return isFree && this.#basis && !this.#stop.signal.aborted ? this.#basis.online[0] : null
+      },
+      report: (users) => {
+        const { authors, point } = this.#follower.view.game
+        const key = JSON.stringify([users, point.online])
+        if (key === failed) return
+        failed = key
+        try {
+          const content = { value: online([...users]), online: [users, point.online[1]] } as const
+          encodeContent(content)
+          // Another page may report the change first, and `reduce` may refuse it.
+          this.#submit('online', content, { author, count: authors.next(author) }).catch(() => {})
+        } catch (error) {
+          report(error)
+        }
+      },
+    })
+    room.members.subscribe(() => watch.look(), { signal: this.#stop.signal })
+    return watch
+  }
+
+  #confirm(view: View<S>, latest: readonly Played[], isResync: boolean): void {
+    const { room, engine } = this.#setup
+    const { mirror, copies } = this.#follower
+    const { game, fault } = view
+    const before = this.#basis
+    if (mirror.head && mirror.head.id !== this.#head?.id) this.#saved.forgetSeed()
+    this.#head = mirror.head
+    const expected = this.#outbox.settle(mirror.history.game).at(-1)?.predicted?.point ?? before
+    if (isResync) this.#outbox.repeat()
+    if (isResync && before) void this.#clock.read()
+    const isRead = fault?.reason === 'outdated' && copies.ids.length === 0
+    if (fault) this.#outbox.end(fault, isRead)
+    const isOld = ({ action }: Pending<S>): boolean => action.version < engine.version && !game.authors.has(action)
+    const old = this.#outbox.take(isOld)
+    for (const { action, reject } of old) reject(new Error(outdatedMessage(action.version, engine.version)))
+    const isSame = (other: Point<S> | null): boolean => other !== null && isSamePoint(other, game.point, room.user)
+    // A checkpoint makes this page compute some states again, and the app should not see those as new.
+    this.#basis = before && isSame(before) ? { ...game.point, state: before.state } : game.point
+    this.#dropped.show(game.notices, room.user)
+    if (isSame(expected) && !view.isPlan && !isResync) this.#show()
+    else this.#predictAll()
+    if (before) this.#announcer.tell(latest, before, game.point)
+    else this.#announcer.begin(game)
+    if (view.hasSpentCopy) void this.#review()
+    this.#serve()
+  }
+
+  #serve(): void {
+    this.#outbox.send()
+    this.#writer.serve()
+    this.#online?.look()
+  }
+
+  #predict(before: Point<S>, one: Pending<S>): Result<S> {
+    const { engine, peer } = this.#setup
+    if (!one.predicted && one.action.time === 0) one.action = { ...one.action, time: this.now() }
+    const seed = before.seed || this.#saved.seed(() => nameOf(peer.platform.randomAuthor()))
+    const point = before.seed ? before : { ...before, seed }
+    // A merge that is not stored yet may have the action already.
+    one.predicted = this.#follower.view.game.authors.has(one.action)
+      ? { ...one.action, outcome: 'same', dice: null, point, refusal: null }
+      : engine.step(point, one.action)
+    return one.predicted
   }
 
   #predictAll(): void {
@@ -193,20 +354,11 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   #show(): void {
     if (!this.#basis) return
+    const shown = [this.pending, this.outdated, this.#dropped.list]
     // Without a value `set` calls the subscribers even if the state is the same object.
-    if (this.#shownPending !== this.pending && !this.#stop.signal.aborted) this.hasValue = false
-    this.#shownPending = this.pending
-    this.set((this.#outbox.pending.at(-1)?.after ?? this.#basis).state)
-  }
-
-  #tell(confirmed: ConfirmedAction<S, A>): void {
-    for (const listener of [...this.#listeners]) {
-      try {
-        if (this.#listeners.has(listener)) listener(confirmed)
-      } catch (error) {
-        report(error)
-      }
-    }
+    if (shown.some((one, i) => one !== this.#shown[i]) && !this.#stop.signal.aborted) this.hasValue = false
+    this.#shown = shown
+    this.set((this.#outbox.pending.at(-1)?.predicted?.point ?? this.#basis).state)
   }
 
   /** The dispatches of one task share one write. */
@@ -215,83 +367,68 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#isFlushDue = true
     queueMicrotask(() => {
       this.#isFlushDue = false
-      this.#outbox.send()
+      this.#serve()
     })
   }
 
-  #writablePosition(): number | null {
-    const { entries, bytes, last } = this.#mirror.history
-    if (!this.#basis) return null
-    if (entries.length < full.batches && bytes < full.bytes) return last.position
-    void this.#checkpoint()
-    return null
-  }
-
-  #write(pending: readonly Pending<S, A>[]): Promise<unknown> {
-    const { room, prefix } = this.#setup
-    const { position, chain, point } = this.#mirror.history.last
-    this.#position = Math.max(this.#position, position)
-    const batch: Batch = {
-      author: this.#author,
-      user: room.user,
-      shift: this.#clock.shift,
+  async #write(actions: readonly Result<S>[]): Promise<boolean> {
+    const { room } = this.#setup
+    const { mirror } = this.#follower
+    const { position, chain, point } = mirror.history.game
+    const head = this.#writer.openHead()
+    if (!head) return false
+    const { state, hash } = actions.at(-1)?.point ?? point
+    const value = encodeBatch({
+      ...{ game: head.id, version: head.version, writer: this.#name, shift: this.#clock.shift, actions },
       saw: [chain, point.hash],
-      actions: pending.map(({ count, time, action }) => [count, time ?? 0, action]),
-    }
-    const key = prefix + batchKey(this.#position, this.#author, this.#batches++)
-    return room.store.set(key, batch as Value, { whenNoQuorum: 'wait' })
-  }
-
-  /** Only a page that acts writes checkpoints. So a spectator with other rules does not change the game. */
-  #isOwnCheckpointDue(): boolean {
-    const { history, isDisputed } = this.#mirror
-    const { entries, bytes } = history
-    if (entries.at(-1)?.batch.author !== this.#author) return false
-    return isDisputed || bytes >= due.bytes || (entries.length >= due.batches && entries.length % tryEvery === 0)
-  }
-
-  async #checkpoint(): Promise<void> {
-    if (this.#isCheckpointing || this.#mirror.unreadable) return
-    this.#isCheckpointing = true
-    const { history } = this.#mirror
-    let isAgain = false
+      result: [hash, patchOf(point.state, state)],
+    })
+    this.#position = Math.max(this.#position, position)
+    const set = this.#prefix + batchKey(this.#position, this.#name, this.#batches++)
     try {
-      await this.#setup.room.store.transact(this.#mirror.checkpoint(), { whenNoQuorum: 'wait' })
+      return (await room.store.transact(setUnder(this.#prefix, head, { set, value }), { whenNoQuorum: 'wait' }))
+        .succeeded
     } catch (error) {
-      isAgain = error instanceof OutcomeUnknownError
-      // The batches stay, so nothing is lost. Actions fail only once they cannot go on without a checkpoint.
-      if (!isAgain && this.#writablePosition() === null) this.#outbox.rejectUnsent(error)
+      if (!(error instanceof LimitExceededError) || !error.limit.startsWith('store')) throw error
+      return this.#writer.squeeze(actions.map(stampOf))
     }
-    this.#isCheckpointing = false
-    // Otherwise the watch has yet to bring this checkpoint, or the one that came first.
-    if (isAgain || history !== this.#mirror.history) this.#outbox.send()
+  }
+
+  /** The store has refused a write without which no action can go in. */
+  #refused(error: unknown): void {
+    const hasPending = this.#outbox.pending.length > 0
+    if (hasPending) this.#outbox.fail(error)
+    else if (error instanceof LimitExceededError) queueMicrotask(() => this.#setup.onError(error))
+  }
+
+  async #review(): Promise<void> {
+    const asked = [...this.#outbox.pending]
+    const game = await this.#follower.review()
+    if (!game || !this.#outbox.rejoin(asked, game)) return
+    this.#predictAll()
+    this.#serve()
   }
 
   #end(error: unknown): void {
     if (this.#stop.signal.aborted) return
     this.#stop.abort(error)
     this.#outbox.end(error)
-    this.#listeners.clear()
+    this.#writer.serve()
+    this.#online?.stop()
+    this.#dropped.stop()
+    this.#announcer.end()
     this.#show()
     this.end(error)
     this.#setup.onClosed()
   }
 }
 
-/** The action as the other pages get it. The caller's object is neither kept nor frozen. */
-function copyAction<A>(given: A): { readonly action: A; readonly bytes: number } {
-  const encoded = encodeValue(given, 'action')
-  if (encoded.length > actionBytesMax) {
-    const message = `action: expected at most ${actionBytesMax} bytes, got ${encoded.length}`
-    throw new LimitExceededError(message, 'actionBytes', actionBytesMax)
-  }
-  const action = decodeValue(encoded) as A
-  // With the three levels that a batch puts around it.
-  freeze(action, 'action', 3)
-  return { action, bytes: encoded.length + stampBytes }
+function stampOf({ author, count, user, time, version, kind, bytes }: Action): Action {
+  return { author, count, user, time, version, kind, bytes }
 }
 
-/** 12 letters or digits, which are 62 random bits. */
-function newAuthor(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => (byte % 36).toString(36)).join('')
+/** Null for a room in memory, and in Node. Throws if the browser does not allow `localStorage`. */
+function storageOf({ storage, platform }: PagePeer): TextStorage | null {
+  if (storage === 'memory') return null
+  return platform.textStorage?.() ?? (typeof document === 'undefined' ? null : localStorage)
 }

@@ -1,8 +1,10 @@
-/** Runs the app's `reduce` for one action. Every page comes to the same result, also for a faulty `reduce`. */
+/** Runs the app's `reduce` and `migrate`. Every page comes to the same result, also for a faulty function. */
 import { type ComityError, LimitExceededError } from '../client/errors.js'
+import { type Action, contentOf, encodeContent, type Played } from './action.js'
 import { freeze, isMutation } from './data.js'
 import { ActionRefusedError, ReducerError } from './errors.js'
 import { randomOf } from './hash.js'
+import { advance, diceOf, firstPoint, isSuperseded, type Point } from './point.js'
 
 /** What `reduce` may depend on, besides the state and the action. It is the same on every page. */
 export interface ActionContext {
@@ -14,7 +16,7 @@ export interface ActionContext {
   readonly random: () => number
 }
 
-/** A state machine of the app. All pages of a room have to give the same rules. */
+/** A state machine of the app. All pages with one `version` have to give the same rules. */
 export interface Rules<S, A> {
   /** The state before the first action: JSON, `undefined`, bigints, Maps and Sets. It is copied. */
   readonly initial: S
@@ -23,51 +25,113 @@ export interface Rules<S, A> {
    * called on every page, and more than once on the page that dispatches. Its arguments are frozen.
    */
   readonly reduce: (state: S, action: A, context: ActionContext) => S
+  /**
+   * A whole number from 0, by default 0. Raise it with each release that changes `initial` or `reduce`.
+   * The first page with a higher version migrates the game, and pages with a lower one are `outdated`.
+   */
+  readonly version?: number
+  /**
+   * Returns the state of this version for a frozen state of the version `from`. It has to be pure.
+   * Default: the state stays as it is.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: only the app knows the shapes of its earlier versions
+  readonly migrate?: (state: any, from: number) => S
+  /**
+   * Returns an action of this version for an action of the version `from`, which `reduce` then judges.
+   * It is needed only for an action whose result cannot be kept: in a merge, after a crash, or for one
+   * that was pending during the reload. Without it, or if it throws, that action goes to `dropped`.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: only the app knows the shapes of its earlier versions
+  readonly migrateAction?: (action: any, from: number) => A
 }
 
-/** A state, with the time of its last action and its hash. */
-export interface Point<S> {
-  readonly state: S
-  readonly time: number
-  readonly hash: number
-}
-
-/** An action with what its context is made from. */
-export interface Stamped<A> {
-  readonly action: A
-  readonly user: string
-  readonly time: number
-  readonly author: string
-  /** How many actions its author had dispatched before. */
-  readonly count: number
-}
-
-/** After a refusal, `point` is that before the action. */
-export interface Result<S> {
+/** What has become of an action. After a refusal, `point` has the state from before it. */
+export interface Result<S> extends Played {
   readonly point: Point<S>
   readonly refusal: ComityError | null
 }
 
-export type Step<S, A> = (before: Point<S>, stamped: Stamped<A>) => Result<S>
-
 /** Largest state, bytes as encoded. With its authors and deletions a checkpoint then fits one transaction. */
 export const stateBytesMax = 200 * 1024
 
-export function stepOf<S, A>(name: string, reduce: Rules<S, A>['reduce']): Step<S, A> {
-  return (before, { action, user, time: stamp, author, count }) => {
-    const time = Math.max(before.time, stamp)
-    const context = { user, time, random: randomOf(`${name}/${author}/${count}`) }
+/** The app's rules, as the other parts use them. */
+export class Engine<S, A> {
+  readonly name: string
+  readonly version: number
+  readonly initial: Point<S>
+  readonly #rules: Rules<S, A>
+
+  /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it. */
+  constructor(name: string, rules: Rules<S, A>) {
+    this.name = name
+    this.version = rules.version ?? 0
+    this.initial = firstPoint(rules.initial, checkState(rules.initial, 'options.initial'))
+    this.#rules = rules
+  }
+
+  /** Applies an action in the place where its write has arrived. */
+  step(before: Point<S>, action: Action): Result<S> {
+    if (!isSuperseded(before, action)) return this.run(before, action)
+    return { ...action, outcome: 'refused', dice: null, point: before, refusal: null }
+  }
+
+  /** `dice`: the seed of `random()`, if the action has drawn before. */
+  run(before: Point<S>, action: Action, dice: Played['dice'] = null): Result<S> {
+    if (action.kind === 'dismiss') return { ...action, outcome: 'same', dice: null, point: before, refusal: null }
+    const { reduce } = this.#rules
+    let drawn: Played['dice'] = null
+    let draw: (() => number) | undefined
+    const random = (): number => {
+      drawn ??= dice ?? diceOf(before, action.user)
+      draw ??= randomOf(String(drawn))
+      return draw()
+    }
+    const context = { user: action.user, time: Math.max(before.time, action.time), random }
     try {
-      const state = callPure(() => reduce(before.state, action, context))
-      return { point: { state, time, hash: checkResult(state) }, refusal: null }
+      const state = callPure(() => reduce(before.state, contentOf<A>(action).value, context))
+      const hash = checkResult(state)
+      const outcome = hash === before.hash ? 'same' : 'changed'
+      const point = { ...advance(before, action, outcome, drawn !== null), state, hash }
+      return { ...action, outcome, dice: drawn, point, refusal: null }
     } catch (error) {
-      return { point: before, refusal: error as ComityError }
+      const point = advance(before, action, 'refused', false)
+      return { ...action, outcome: 'refused', dice: null, point, refusal: error as ComityError }
+    }
+  }
+
+  /** Throws a `ReducerError` with the reason `migrate`. */
+  migrate(before: Point<S>, from: number): Point<S> {
+    const { migrate } = this.#rules
+    if (!migrate) return before
+    try {
+      const state = callPure(() => migrate(before.state, from))
+      return { ...before, state, hash: checkResult(state) }
+    } catch (error) {
+      const { message, cause = error } = error as ComityError
+      const why = error instanceof ReducerError ? message.replace(/^reduce/, 'migrate') : message
+      const text = `migrate has failed from version ${from} to ${this.version}: ${why}. The stored game is unchanged: release a migrate that returns the new state`
+      throw new ReducerError('migrate', text, { cause })
+    }
+  }
+
+  /** The action for this version, or null if the app does not convert it. */
+  convert<T extends Action>(action: T): T | null {
+    const { version } = this
+    const { migrateAction } = this.#rules
+    if (action.version === version || action.kind === 'dismiss') return { ...action, version }
+    if (!migrateAction || action.version > version) return null
+    try {
+      const content = contentOf(action)
+      const value = callPure(() => migrateAction(content.value, action.version))
+      return value === undefined ? null : { ...action, version, bytes: encodeContent({ ...content, value }) }
+    } catch {
+      return null
     }
   }
 }
 
 /** Freezes a state, and returns its hash. Throws `TypeError` or `LimitExceededError`. */
-export function checkState(state: unknown, name: string): number {
+function checkState(state: unknown, name: string): number {
   const { bytes, hash } = freeze(state, name)
   if (bytes <= stateBytesMax) return hash
   const message = `${name}: expected at most ${stateBytesMax} bytes, got ${bytes}`

@@ -111,8 +111,7 @@ export async function forgetRoom(joining: Joining): Promise<void> {
   if (!forgotten.ok) throw errorOf(forgotten.failure)
   forgetIdentity(room)
   forgetBaton(room)
-  const notes = storedNotes(room)
-  notes.watch(notes.remove)()
+  for (const notes of [storedNotes(room), storedNotes(room, 'actions')]) notes.watch(notes.remove)()
   const leftovers = new Leftovers(room)
   await leftovers.opened
   leftovers.watch(({ key }) => leftovers.forget([key]))()

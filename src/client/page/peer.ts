@@ -57,7 +57,7 @@ export class PagePeer implements SharedRoom {
   members: readonly MemberRecord[] = []
   suspended = false
   #joining: Joining
-  readonly #platform: PagePlatform
+  readonly platform: PagePlatform
   readonly #onClosed: () => void
   readonly #handles: Handles
   readonly #peerChanged = new Set<() => void>()
@@ -89,7 +89,7 @@ export class PagePeer implements SharedRoom {
       new DocumentKeepers(this.connection, () => this.members),
     )
     this.#handles = new Handles(platform.clock, () => this.#leaveOnce())
-    this.#platform = platform
+    this.platform = platform
     this.#joining = joining
     this.#onClosed = onClosed
     this.settings = joining.settings
@@ -164,11 +164,11 @@ export class PagePeer implements SharedRoom {
 
   /** True if the page may keep databases of its own beside the room's. */
   get hasDatabases(): boolean {
-    return this.storage === 'indexeddb' && this.#platform.documentCopies !== undefined
+    return this.storage === 'indexeddb' && this.platform.documentCopies !== undefined
   }
 
   get isPersisted(): boolean {
-    return this.storage === 'indexeddb' && this.#platform.siteStorage.isPersisted
+    return this.storage === 'indexeddb' && this.platform.siteStorage.isPersisted
   }
 
   get partition(): Joining['partition'] {
@@ -187,7 +187,7 @@ export class PagePeer implements SharedRoom {
 
   /** Writes a sentence about this room, without its subject, to the console. */
   warn(text: string): void {
-    this.#platform.warn(`comity: the room ${JSON.stringify(this.name)} ${text}`)
+    this.platform.warn(`comity: the room ${JSON.stringify(this.name)} ${text}`)
   }
 
   #tellRole(): void {
@@ -235,7 +235,7 @@ export class PagePeer implements SharedRoom {
       this.connection.listen({ ended: reject })
       // If the page is frozen during this start, a later life is the first to get an identity.
       this.onpeerchange(() => this.#claimed && resolve())
-      this.#unlisten = this.#platform.listen(this)
+      this.#unlisten = this.platform.listen(this)
       void this.#enter()
     })
   }
@@ -260,7 +260,7 @@ export class PagePeer implements SharedRoom {
   }
 
   async persist(): Promise<boolean> {
-    return this.storage === 'indexeddb' && (await this.#platform.siteStorage.persist())
+    return this.storage === 'indexeddb' && (await this.platform.siteStorage.persist())
   }
 
   async recover(founds: Founding = 'after-search'): Promise<void> {
@@ -315,14 +315,14 @@ export class PagePeer implements SharedRoom {
   /** Begins a life. If that fails, the room ends with the error. */
   async #enter(waitsForServers = this.#joining.until === 'ready'): Promise<void> {
     this.waiting.start(this.#shared !== null)
-    const life = new PageLife(this.#platform)
+    const life = new PageLife(this.platform)
     this.#life = life
     const lost = (failure: Failure | null) => {
       if (this.#life === life) this.#beginNewLife(failure)
     }
     try {
-      const leftovers = this.#joining.storage === 'memory' ? null : this.#platform.leftovers(this.localName)
-      this.#batons = leftovers ? this.#platform.batons?.(this.localName) : undefined
+      const leftovers = this.#joining.storage === 'memory' ? null : this.platform.leftovers(this.localName)
+      this.#batons = leftovers ? this.platform.batons?.(this.localName) : undefined
       const [started] = await Promise.all([
         life.start(this.#joining, this.connection, () => lost(null)),
         leftovers?.opened,
@@ -390,7 +390,7 @@ export class PagePeer implements SharedRoom {
   /** Resolves with the promise, or after that many ms. */
   #within(ms: number, promise: Promise<void>): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#platform.clock.after(ms, resolve)
+      const timer = this.platform.clock.after(ms, resolve)
       void promise.then(() => resolve(timer.cancel()))
     })
   }
@@ -406,7 +406,7 @@ export class PagePeer implements SharedRoom {
     })
     const { registrar } = life.links
     life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))
-    if (registrar && !waitsForServers) this.#platform.clock.after(lookUpWithin, () => life.registrar?.skipLookUp())
+    if (registrar && !waitsForServers) this.platform.clock.after(lookUpWithin, () => life.registrar?.skipLookUp())
   }
 
   #attach(calls: PatientPort): void {
@@ -519,7 +519,7 @@ export class PagePeer implements SharedRoom {
   #beginNewLife(failure: Failure | null): void {
     if (failure) {
       const before = this.#lastLostWrite
-      this.#lastLostWrite = this.#platform.clock.now().monotonic
+      this.#lastLostWrite = this.platform.clock.now().monotonic
       if (this.#lastLostWrite - before < badDiskWithin) {
         this.connection.fail(failure)
         return
@@ -531,7 +531,7 @@ export class PagePeer implements SharedRoom {
 
   #sayGoodbye(): void {
     this.#life?.links?.sendGoodbyes(this.#life.goodbyes)
-    if (this.#life && this.#claimed) this.#platform.postTabGoodbyes(this.localName, this.#claimed, this.#life.goodbyes)
+    if (this.#life && this.#claimed) this.platform.postTabGoodbyes(this.localName, this.#claimed, this.#life.goodbyes)
   }
 
   /** Begins a new life after a freeze or the back/forward cache (L3). */

@@ -33,6 +33,9 @@ export interface StartedWorker {
   readonly links: Promise<OpenLinks> | null
 }
 
+/** The part of `localStorage` in which `comity/reducer` saves pending actions. */
+export type TextStorage = Pick<Storage, 'length' | 'key' | 'getItem' | 'setItem' | 'removeItem'>
+
 export interface PagePlatform {
   readonly clock: Clock
   /** The stored Yjs documents of a room, by its local name. Absent if the disk is a simulated one. */
@@ -56,6 +59,8 @@ export interface PagePlatform {
   leftovers(room: string): VariablesPort['leftovers']
   /** Where pages note their orderly ends (S11). Called once the worker has started, for a peer with a disk. */
   notes(room: string): NoteStore | null
+  /** Stands in for `localStorage` if the browser is a simulated one. */
+  textStorage?(): TextStorage
   /** Where the authors of variables pass from page to page. Absent if there are no further pages. */
   batons?(room: string): Batons
   /** Passes the events of the page's life cycle to the peer. Returns a function that ends this. */

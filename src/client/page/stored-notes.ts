@@ -5,10 +5,10 @@
 import type { NoteStore } from './goodbye-note.js'
 import { listenToPage } from './listen.js'
 
-/** `room` is the local name (K5). */
-export function storedNotes(room: string): NoteStore {
+/** `room` is the local name (K5). With `kind` it finds the keys of `comity/reducer`, which are named alike. */
+export function storedNotes(room: string, kind = 'ended'): NoteStore {
   // The length of the name keeps the prefix of one room from being the beginning of another's.
-  const prefix = `comity:ended:${room.length}:${room}:`
+  const prefix = `comity:${kind}:${room.length}:${room}:`
   return {
     put: (note) =>
       inStorages((storage) => {

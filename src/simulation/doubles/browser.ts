@@ -12,6 +12,7 @@ import { SimDisk, type WriteListener } from './disk.js'
 import { SimLocks } from './locks.js'
 import { SimNotes } from './notes.js'
 import type { Prng } from './prng.js'
+import { SimTextStorage } from './text-storage.js'
 import type { Thread } from './thread.js'
 import type { World } from './world.js'
 
@@ -29,6 +30,7 @@ export class SimBrowser {
   /** The disk of the variables. It never fails here; `test/variables` simulates its faults. */
   variables = new MemoryVariables()
   readonly notes = new SimNotes()
+  readonly textStorage = new SimTextStorage()
   roomId: string | null = null
   /** A phone may stop hidden pages. */
   isPhone = false
@@ -104,6 +106,7 @@ export class SimBrowser {
     for (const peerId of [...this.disks.keys()]) this.lose(peerId)
     this.archived.clear()
     this.notes.stored.clear()
+    this.textStorage.stored.clear()
     this.variables = new MemoryVariables()
     this.roomId = null
     this.merges = undefined

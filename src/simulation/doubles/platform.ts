@@ -2,7 +2,7 @@ import type { Goodbye } from '../../bridge/messages.js'
 import type { Claimed } from '../../bridge/protocol.js'
 import type { NoteStore } from '../../client/page/goodbye-note.js'
 import type { PagePeer } from '../../client/page/peer.js'
-import type { OpenLinks, PageLinks, PagePlatform, StartedWorker } from '../../client/page/platform.js'
+import type { OpenLinks, PageLinks, PagePlatform, StartedWorker, TextStorage } from '../../client/page/platform.js'
 import type { Clock } from '../../shared/instant.js'
 import { lifeLockName, lifeOf } from '../../shared/life.js'
 import type { SimBrowser } from './browser.js'
@@ -82,6 +82,10 @@ export class SimPlatform implements PagePlatform {
 
   notes(): NoteStore {
     return this.#place.browser.notes.of(this.#place.thread)
+  }
+
+  textStorage(): TextStorage {
+    return this.#place.browser.textStorage.of(this.#place.thread)
   }
 
   recallIdentity(): string | null {
