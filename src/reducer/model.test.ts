@@ -61,20 +61,18 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
     const id = `${life}/${outcomes.size}`
     outcomes.set(id, 'pending')
     game.dispatch({ id, amount }).then(
-      () => outcomes.set(id, 'confirmed'),
+      () => {
+        outcomes.set(id, 'confirmed')
+        dice.set(id, game.confirmed.lines.find((line) => line.id === id)?.die)
+      },
       (error) => outcomes.set(id, error.code),
     )
-    const predicted = game.current.lines.at(-1)
-    if (predicted?.id === id) dice.set(id, predicted.die)
   }
 
   for (const user of users) {
     open(user)
     await network.settle()
   }
-  // Of two pages that begin a game at once, one has predicted its first dice from another seed.
-  dispatch(pick([...seats.values()]))
-  await network.settle()
   for (let round = 0; round < 500; round++) {
     for (let i = pick([0, 1, 1, 2, 4]); i > 0; i--) dispatch(pick([...seats.values()]))
     const [fault, user] = [random(), pick(users)]
@@ -119,6 +117,7 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
   if (partition === 'continue') return
 
   expect(found.size).toBe(ids.length)
+  expect(new Set(lines.map(({ die }) => die)).size, 'no roll comes twice').toBe(ids.length)
   const isAscending = (numbers: number[]) => numbers.every((number, i) => i === 0 || number > (numbers[i - 1] ?? 0))
   for (const own of heard) expect(isAscending(own.map((id) => ids.indexOf(id))), 'one order').toBe(true)
   for (let life = 0; life < lives; life++) {
