@@ -152,7 +152,13 @@ export const layers: readonly Layer[] = [
     mayTypes: ['**'],
     packages: ['valibot'],
   },
-  { name: 'react', files: ['react/**'], may: ['client/**', 'shared/**'], mayTypes: [], packages: ['react'] },
+  {
+    name: 'react',
+    files: ['react/**'],
+    may: ['client/**', 'shared/**', 'bridge/chunk.ts', 'reducer/index.ts'],
+    mayTypes: [],
+    packages: ['react'],
+  },
   {
     name: 'reducer',
     files: ['reducer/**'],

@@ -4,12 +4,13 @@ import { compileFunction } from 'node:vm'
 import { build } from 'esbuild'
 import * as React from 'react'
 import { compile } from 'svelte/compiler'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import * as vue from 'vue'
 import { root } from '../../scripts/tree.js'
 import * as comity from '../../src/index.js'
 import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
+import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
@@ -87,6 +88,20 @@ it('the seat goes to the next page when the first is unmounted', async () => {
   await theirs.until('Waiting for the seat')
   mine.show(null)
   await theirs.until('You have the seat')
+})
+
+it('both pages take from the same sticks, until a later version opens them', async () => {
+  const logged = vi.spyOn(console, 'error').mockImplementation(() => {})
+  onTestFinished(() => logged.mockRestore())
+  const showError = vi.fn()
+  const sticks = React.createElement(await component('Sticks'), { showError })
+  const [mine, theirs] = [renderIn(own, sticks), renderIn(other, sticks)]
+  await mine.until('Take 3 of 21')
+  mine.element.querySelector('button')?.click()
+  await Promise.all([mine.until('Take 3 of 18'), theirs.until('Take 3 of 18')])
+  replicate(await network.page().join('r'), 'sticks', { version: 1, initial: 21, reduce: (left: number) => left })
+  await mine.until(/Reload the page/)
+  expect(showError).not.toHaveBeenCalled()
 })
 
 it("Vue's composable follows a changing source, and ends with its scope", async () => {
