@@ -1,0 +1,31 @@
+/** Joins the private room of the link, or founds one. */
+import { createSecret, type JoinOptions } from 'comity'
+import { RoomProvider } from 'comity/react'
+import { StrictMode } from 'react'
+import { createRoot } from 'react-dom/client'
+import { App } from './app'
+import './style.css'
+
+const invitation = location.hash.slice(1)
+const secret = invitation || (await createSecret('quiz'))
+history.replaceState(null, '', `#${secret}`)
+addEventListener('hashchange', () => location.reload())
+
+const options: JoinOptions = {
+  signaling: '/signal',
+  secret,
+  create: !invitation,
+  partition: 'continue', // failure: the devices that are awake go on,
+  continueAfter: 2_000, // failure: once the others have been silent for 2 s
+}
+
+const root = createRoot(document.getElementById('app') as HTMLElement, {
+  onUncaughtError: (why) => root.render(<p role="alert">Cannot open this link. Is it complete? {`${why}`}</p>), // failure
+})
+root.render(
+  <StrictMode>
+    <RoomProvider name="quiz" options={options}>
+      <App />
+    </RoomProvider>
+  </StrictMode>,
+)

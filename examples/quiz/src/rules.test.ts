@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest'
+import { questions } from './questions'
+import { type Action, awaited, type Quiz, rules, scores } from './rules'
+
+type Move = readonly [user: string, action: Action]
+
+function play(moves: readonly Move[], from: Quiz = rules.initial): Quiz {
+  return moves.reduce((quiz, [user, action]) => rules.reduce(quiz, action, { user, time: 0, random: () => 0 }), from)
+}
+
+function answer(user: string, question: number, secondsLeft: number, isRight = true): Move {
+  const choice = ((questions[question]?.right ?? 0) + (isRight ? 0 : 1)) % 4
+  return [user, { type: 'answer', question, choice, secondsLeft }]
+}
+
+const pointsOf = (quiz: Quiz): string[] => scores(quiz).map(({ name, score }) => `${name} ${score}`)
+
+const started = play([
+  ['a', { type: 'online', users: ['a', 'b', 'screen'] }],
+  ['a', { type: 'enter', name: 'Ann' }],
+  ['b', { type: 'enter', name: 'Ben' }],
+  ['screen', { type: 'next', after: -1 }],
+])
+
+it('shows the solution and the points once all players have answered', () => {
+  const half = play([answer('b', 0, 10)], started)
+  expect([half.endsAt, awaited(half), pointsOf(half)]).toEqual([20_000, ['Ann'], ['Ann 0', 'Ben 0']])
+  const all = play([answer('a', 0, 20, false)], half)
+  expect([all.endsAt, pointsOf(all)]).toEqual([null, ['Ben 150', 'Ann 0']])
+})
+
+it('does not wait for a player who is gone', () => {
+  expect(play([answer('a', 0, 10), ['a', { type: 'online', users: ['a'] }]], started).endsAt).toBeNull()
+})
+
+it('counts only the first answer, and bounds its bonus', () => {
+  const quiz = play([answer('a', 0, 0, false), answer('a', 0, 20), answer('b', 0, 999)], started)
+  expect(pointsOf(quiz)).toEqual(['Ben 200', 'Ann 0'])
+})
+
+it('gives the same quiz whichever of two groups comes first in a merge', () => {
+  const next = (user: string, after: number): Move => [user, { type: 'next', after }]
+  const ahead = [answer('a', 0, 10), next('a', 0), answer('a', 1, 4), next('a', 1)]
+  const behind: Move[] = [answer('b', 0, 2), ['b', { type: 'reveal', question: 0 }], next('b', 0)]
+  const merged = play([...ahead, ...behind], started)
+  expect(merged).toEqual(play([...behind, ...ahead], started))
+  expect([merged.question, merged.endsAt, pointsOf(merged)]).toEqual([2, 20_000, ['Ann 270', 'Ben 110']])
+})
+
+it('ends after the last question', () => {
+  const ended = play([['a', { type: 'next', after: questions.length - 1 }]], started)
+  expect([ended.question, ended.endsAt]).toEqual([questions.length, null])
+  expect(play([['a', { type: 'next', after: questions.length }]], ended)).toBe(ended)
+})

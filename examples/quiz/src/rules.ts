@@ -1,0 +1,91 @@
+/**
+ * The rules of the quiz. Each action names its question, and carries what depends on its moment. So it has the
+ * same result when it arrives late, or when a merge applies it again.
+ */
+import type { ActionContext, ReplicateOptions } from 'comity/reducer'
+import { questions } from './questions'
+
+/** The time for one question, s: enough to read it aloud. */
+export const secondsToAnswer = 20
+/** The points for a right answer, and the bonus for each second that was left. The bonus at most doubles them. */
+const points = { right: 100, perSecond: 5 }
+/** The longest name, in code units: it fits into a line of the scores on a phone. */
+export const nameMax = 16
+
+export interface Answer {
+  readonly choice: number
+  /** The points that it gives if it is right. */
+  readonly worth: number
+}
+
+export interface Quiz {
+  /** The players' names, by user. */
+  readonly names: ReadonlyMap<string, string>
+  /** The users that have the quiz open. */
+  readonly online: readonly string[] // failure
+  /** The index of the present question: -1 before the first one, and `questions.length` after the last one. */
+  readonly question: number
+  /** When the time for it is up, ms of the room's clock. Null once its solution is shown. */
+  readonly endsAt: number | null
+  /** For each question, the answers by user. */
+  readonly answers: readonly ReadonlyMap<string, Answer>[]
+}
+
+export type Action =
+  | { readonly type: 'enter'; readonly name: string }
+  | { readonly type: 'answer'; readonly question: number; readonly choice: number; readonly secondsLeft: number }
+  | { readonly type: 'reveal'; readonly question: number }
+  | { readonly type: 'next'; readonly after: number }
+  | { readonly type: 'online'; readonly users: readonly string[] } // failure
+
+export const rules: ReplicateOptions<Quiz, Action> = {
+  initial: { names: new Map(), online: [], question: -1, endsAt: null, answers: questions.map(() => new Map()) },
+  reduce: (quiz, action, context) => revealIfAnswered(apply(quiz, action, context)),
+  online: (users) => ({ type: 'online', users }), // failure: no question waits for a player who is gone
+  version: 1, // failure: raise it with each change of the rules or the questions
+  migrateAction: (action) => action as Action, // failure: an answer that a deploy overtakes still counts
+}
+
+function apply(quiz: Quiz, action: Action, { user, time }: ActionContext): Quiz {
+  switch (action.type) {
+    case 'enter':
+      return { ...quiz, names: new Map(quiz.names).set(user, action.name.trim().slice(0, nameMax) || 'Nameless') }
+    case 'answer': {
+      const given = quiz.answers[action.question]
+      if (!given || given.has(user)) return quiz
+      const worth = points.right + points.perSecond * Math.min(Math.max(action.secondsLeft, 0), secondsToAnswer)
+      const added = new Map(given).set(user, { choice: action.choice, worth })
+      return { ...quiz, answers: quiz.answers.map((others) => (others === given ? added : others)) }
+    }
+    case 'reveal':
+      return action.question === quiz.question ? { ...quiz, endsAt: null } : quiz
+    case 'next': {
+      const question = action.after + 1
+      if (question <= quiz.question || question > questions.length) return quiz
+      return { ...quiz, question, endsAt: question < questions.length ? time + secondsToAnswer * 1_000 : null }
+    }
+    case 'online': // failure
+      return { ...quiz, online: action.users } // failure
+  }
+}
+
+function revealIfAnswered(quiz: Quiz): Quiz {
+  const given = quiz.answers[quiz.question]
+  return quiz.endsAt !== null && given?.size && awaited(quiz).length === 0 ? { ...quiz, endsAt: null } : quiz
+}
+
+/** The names of the players who are online and have not answered the present question. */
+export function awaited({ names, online, answers, question }: Quiz): string[] {
+  return online.flatMap((user) => (answers[question]?.has(user) ? [] : (names.get(user) ?? [])))
+}
+
+/** The players with their points, the best one first. An open question does not count yet, or it would be given away. */
+export function scores(quiz: Quiz): { user: string; name: string; score: number }[] {
+  const solved = quiz.answers.slice(0, quiz.endsAt === null ? quiz.question + 1 : quiz.question)
+  const scoreOf = (user: string): number =>
+    solved.reduce((sum, given, question) => {
+      const answer = given.get(user)
+      return answer && answer.choice === questions[question]?.right ? sum + answer.worth : sum
+    }, 0)
+  return [...quiz.names].map(([user, name]) => ({ user, name, score: scoreOf(user) })).sort((a, b) => b.score - a.score)
+}
