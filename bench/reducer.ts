@@ -1,8 +1,9 @@
-/** What a reducer costs after 1,000 and after 100,000 actions, and how long many dispatches block their page. Node peers on loopback. */
+/** What a reducer costs after 1,000 and after 100,000 actions, how long many dispatches block their page, and what a merge costs. */
 import type { Room } from '../src/index.js'
 import { createNodeRooms } from '../src/node/rooms.js'
 import { type Replicated, type Rules, replicate } from '../src/reducer/index.js'
 import { createSignalingServer } from '../src/signaling/index.js'
+import { createNetwork } from '../src/testing/index.js'
 import type { Part } from './result.js'
 
 type Move = { readonly field: number }
@@ -21,6 +22,8 @@ const rules: Rules<Board, Move> = {
 const ages = [1_000, 100_000]
 /** The dispatches of one task. */
 const bursts = [100, 1_000]
+/** The actions that a merge applies again. */
+const merges = [100, 1_000]
 /** Actions of one write while a game ages: 5,000 writes and about 80 checkpoints for the older one. */
 const agingBurst = 20
 /** Timed dispatches in each round. Four rounds then include a checkpoint. */
@@ -62,6 +65,10 @@ export async function benchReducer(rounds: number): Promise<Part> {
         await rooms.pop()?.leave()
       }
     }
+    const merged = merges.map((count) => ({ count, samples: [] as number[] }))
+    for (let round = 0; round < rounds; round++) {
+      for (const { count, samples } of merged) samples.push(await timeMerge(count))
+    }
     return {
       id: 'reducer',
       title: 'A reducer with a board of 64 fields',
@@ -69,14 +76,43 @@ export async function benchReducer(rounds: number): Promise<Part> {
         ...games.map(({ age, dispatches }) => row(`dispatch-${age}`, `a dispatch after ${age} actions`, dispatches)),
         ...games.map(({ age, loads }) => row(`load-${age}`, `a newcomer joins and loads after ${age} actions`, loads)),
         ...blocks.map(({ count, samples }) => row(`burst-${count}`, `${count} dispatches block their page`, samples)),
+        ...merged.map(({ count, samples }) => row(`merge-${count}`, `a merge of ${count} actions`, samples)),
       ],
       tables: [],
-      notes: ['aims: the age of a game changes nothing, and 1000 dispatches block at most 12 times as long as 100'],
+      notes: [
+        'aims: the age of a game changes nothing, and 1000 dispatches or merged actions take at most 12 times as long as 100',
+      ],
       problems: [],
     }
   } finally {
     await Promise.all(rooms.map((room) => room.leave()))
     await server.close()
+  }
+}
+
+/** Real ms from `replicate` in a simulated browser that has played apart, until the other browser has its actions. */
+async function timeMerge(count: number): Promise<number> {
+  const network = createNetwork()
+  const options = { partition: 'continue', continueAfter: 2_000, onWaiting(): void {} } as const
+  try {
+    const [office, alone] = [await network.page('a').join('r', options), await network.page('b').join('r', options)]
+    const games = [office, alone].map((room) => replicate(room, 'board', rules))
+    await network.settle()
+    network.partition(['b'])
+    await network.advance(15_000)
+    for (const game of games) {
+      await burst(game, count).done
+      game.close()
+    }
+    network.heal()
+    await network.advance(8_000)
+    await network.settle()
+    return await timed(async () => {
+      const merging = [office, alone].map((room) => replicate(room, 'board', rules))
+      for (const game of merging) for await (const { moves } of game) if (moves === 2 * count) break
+    })
+  } finally {
+    await network.close()
   }
 }
 

@@ -21,8 +21,12 @@ export const moreFiles: readonly string[] = [
   'src/nostr/nostr.test.ts',
   'test/recipes/meeting.test.ts',
   // These play thousands of actions in simulated rooms.
+  'src/reducer/deploy.test.ts',
+  'src/reducer/merge.test.ts',
   'src/reducer/model.test.ts',
   'src/reducer/reducer.test.ts',
+  'src/reducer/reload.test.ts',
+  'src/reducer/space.test.ts',
   // These let phones sleep for longer than two leases.
   'test/scenario/phones.test.ts',
   // These plant bugs in the simulator.
@@ -74,6 +78,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/mesh.spec.ts',
   'test/browser/orderly-ends.spec.ts',
   'test/browser/recovery.spec.ts',
+  'test/browser/reducer.spec.ts',
   'test/browser/roles.spec.ts',
   'test/browser/server-relay.spec.ts',
   'test/browser/transport.spec.ts',

@@ -172,7 +172,7 @@ class GamePage {
 }
 
 function describe(name: string): string | null {
-  return name === 'reducer/splash/state/head' ? 'The game as it stood on this side' : null
+  return ['reducer/splash/', 'reducer/splash/state/head'].includes(name) ? 'The game as it stood on this side' : null
 }
 
 let game: GamePage | null = null

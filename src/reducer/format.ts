@@ -56,7 +56,7 @@ export interface StoredBatch extends Batch {
 const batchSchema = v.object({
   game: v.string(),
   version: natural,
-  author: authorSchema,
+  writer: authorSchema,
   user: v.string(),
   shift: natural,
   saw: v.tuple([natural, natural]),
@@ -85,18 +85,17 @@ export function readHead(value: Value): Head | null {
   return v.is(headSchema, value) ? value : null
 }
 
-export function encodeBatch({ writer, actions, ...rest }: Batch): Value {
+export function encodeBatch({ actions, ...rest }: Batch): Value {
   const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
     return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
   })
-  // With `author` and `actions`, release 0.4.0 reads an empty batch, and does not report each one as a foreign key.
-  return { ...rest, author: writer, user: actions[0]?.user ?? '', played, actions: [] }
+  return { ...rest, user: actions[0]?.user ?? '', played }
 }
 
 /** Null unless `encodeBatch` has written this value. */
 export function readBatch(value: Value): Batch | null {
   if (!v.is(batchSchema, value)) return null
-  const { game, version, author: writer, user, shift, saw, result } = value
+  const { game, version, writer, user, shift, saw, result } = value
   const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
     const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
     return { author, count, user, time, version, dice, bytes, ...judged }

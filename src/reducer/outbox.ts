@@ -37,8 +37,10 @@ export interface Pending<S> {
 }
 
 export interface OutboxPort<S> {
-  /** The game in the store, or null while no batch may be written. */
-  writable(): Game<S> | null
+  /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
+  stored(): Game<S> | null
+  /** Whether a batch may be written now. Begins the game if it has no head. */
+  open(): boolean
   /** Resolves with false if the game's head has changed, so that nothing was written. */
   write(actions: readonly Result<S>[]): Promise<boolean>
   /** Reads the game from the majority, and calls `rejoin` with it. Never rejects. */
@@ -77,7 +79,7 @@ export class Outbox<S> {
 
   send(): void {
     if (this.pending.at(-1)?.stage !== 'unsent' || this.#failure || this.#writes >= writesMax) return
-    const game = this.#port.writable()
+    const game = this.#port.stored()
     if (!game) return
     const batch: Pending<S>[] = []
     let bytes = 0
@@ -88,7 +90,7 @@ export class Outbox<S> {
       batch.push(one)
     }
     if (batch.length === 0) void this.#port.review()
-    if (batch.at(-1)?.stage !== 'unsent') return
+    if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
     for (const one of batch) {
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'

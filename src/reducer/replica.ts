@@ -91,7 +91,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     })
     this.#writer = new Writer({
       ...{ room, clock, engine, mirror, draw, prefix: this.#prefix, name: this.#name },
-      mayWrite: () => this.#basis !== null && !this.#follower.view.fault && !this.#stop.signal.aborted,
+      mayWrite: () => this.#mayWrite,
       plan: () => (this.#follower.view.isPlan ? this.#follower.view.game : null),
       hasPending: () => this.#outbox.pending.length > 0,
       seed: () => this.#saved.seed(draw),
@@ -101,7 +101,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       },
     })
     this.#outbox = new Outbox(this.#name, {
-      writable: () => (this.#writer.openHead() ? mirror.history.game : null),
+      stored: () => (this.#mayWrite && !this.#follower.view.isPlan ? mirror.history.game : null),
+      open: () => this.#writer.openHead() !== null,
       write: (actions) => this.#write(actions),
       review: () => this.#review(),
       renamed: (before, one) => {
@@ -177,6 +178,10 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   close(): void {
     this.#writer.close()
     this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'))
+  }
+
+  get #mayWrite(): boolean {
+    return this.#basis !== null && !this.#follower.view.fault && !this.#stop.signal.aborted
   }
 
   async #follow(): Promise<void> {
@@ -277,9 +282,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       room,
       clock: peer.connection.clock,
       known: () => {
-        const isFree =
-          !this.#follower.view.fault && !this.#outbox.pending.some(({ action }) => action.kind === 'online')
-        return isFree && this.#basis && !this.#stop.signal.aborted ? this.#basis.online[0] : null
+        const isFree = this.#mayWrite && !this.#outbox.pending.some(({ action }) => action.kind === 'online')
+        return isFree ? this.#follower.view.game.point.online[0] : null
       },
       report: (users) => {
         const { authors, point } = this.#follower.view.game

@@ -1,5 +1,5 @@
 import { produce } from 'immer'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { JoinOptions } from '../../src/index.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
@@ -62,27 +62,80 @@ it('the time is up after 30 s, once, also for a page that came later', async () 
   expect(ben.quiz.current).toEqual({ endsAt: null })
 })
 
-it('offers the state of a checkpoint that a merge has left out', async () => {
-  const options = { partition: 'continue', onWaiting() {} } as const
-  const pages = []
-  for (const user of ['ada', 'ben', 'cy', 'dee', 'eve']) pages.push(await race(user, options))
-  await network.settle()
-  network.partition(['dee', 'eve'])
-  const [ada, , , dee, eve] = pages
-  const first = Promise.all([ada?.game.dispatch('roll'), dee?.game.dispatch('roll')])
-  await network.advance(25_000)
-  await first
-  for (let turn = 0; turn < 70; turn++) {
-    await network.advance(30)
-    await (turn % 2 === 0 ? eve : dee)?.game.dispatch('roll')
+it('the turn passes on when its player has gone', async () => {
+  type Turns = Replicated<{ turn: string }, unknown>
+  const pages = ['ada', 'ben', 'cy'].map((user) => network.page(user))
+  const games: Turns[] = []
+  for (const tab of pages) {
+    const room = await tab.join('room', { user: tab.browser })
+    games.push(await evaluate<Turns>(block("'turns'"), { room, replicate }, 'turns'))
+    await network.advance(1_000)
   }
-  network.heal()
-  await network.settle()
-  const offerToRestore = vi.fn()
-  for (const { room, game } of pages) await evaluate(block('unmergedStates'), { room, game, offerToRestore })
-  await network.settle()
-  expect(offerToRestore.mock.calls[0]?.[0].fields.eve).toBeGreaterThan(25)
-  expect(pages.flatMap(({ room }) => room.unmerged.current)).toEqual([])
+  await games[0]?.dispatch({ type: 'pass' })
+  expect(games[0]?.current).toEqual({ order: ['ada', 'ben', 'cy'], turn: 'ben' })
+  pages[1]?.close()
+  await network.advance(6_000)
+  expect(games[2]?.current).toEqual({ order: ['ada', 'cy'], turn: 'ada' })
+})
+
+it('a new version migrates the race, and an older page is offered a reload', async () => {
+  const ada = await race('ada')
+  const [offerReload, room] = [vi.fn(), await enter('ben')]
+  const game = await evaluate<Race>(block('version: 1'), { room, replicate, offerReload }, 'race')
+  await game.dispatch({ type: 'joker' })
+  expect([game.current, offerReload.mock.calls]).toEqual([{ ...ada.game.current, jokers: { ben: 1 } }, []])
+  replicate(ada.room, 'race', { version: 2, initial: {}, reduce: (state) => state })
+  await network.advance(1_000)
+  expect(offerReload).toHaveBeenCalled()
+})
+
+it('a deleted race begins again', async () => {
+  const { game } = await race('ada')
+  await evaluate(block('game.delete()'), { game })
+  expect(game.current).toEqual({ fields: {}, last: null })
+})
+
+describe('after a merge', () => {
+  /** Cy has rolled last, and then loses the others. */
+  async function apart() {
+    const options = { partition: 'continue', continueAfter: 2_000, onWaiting() {} } as const
+    const [ada, ben, cy] = [await race('ada', options), await race('ben', options), await race('cy', options)]
+    await network.settle()
+    await ben.game.dispatch('roll')
+    await network.settle()
+    network.partition(['cy'])
+    await network.advance(5_000)
+    return { ada, ben, cy }
+  }
+
+  async function meet() {
+    network.heal()
+    await network.advance(8_000)
+    await network.settle()
+  }
+
+  it('a roll that the other group has made impossible is shown once', async () => {
+    const { ada, cy } = await apart()
+    const [showDropped, showError] = [vi.fn(), vi.fn()]
+    await evaluate(block('showDropped'), { game: cy.game, showDropped, showError })
+    await cy.game.dispatch('late roll')
+    await ada.game.dispatch('roll')
+    // Cy also rolls in the other group, from a tab in Ben's browser.
+    const room = await network.page('ben').join('room', { user: 'cy' })
+    await evaluate(block("'race', {"), { room, replicate, draw() {} })
+    await meet()
+    expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[['late roll', 'It is not your turn']], []])
+  })
+
+  it('the state of a game that could not be merged is offered', async () => {
+    const { ada, cy } = await apart()
+    await cy.game.dispatch('roll')
+    const [state, offerToRestore] = [cy.game.current, vi.fn()]
+    await ada.game.delete()
+    await evaluate(block('unmergedStates'), { ...cy, offerToRestore })
+    await meet()
+    expect([offerToRestore.mock.calls, cy.room.unmerged.current]).toEqual([[[state]], []])
+  })
 })
 
 itRunsEveryBlock(page)

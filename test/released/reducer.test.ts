@@ -106,4 +106,42 @@ describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', 
     expect(told).toEqual(Array(70).fill('zoe'))
     expect(today.errors).toEqual([])
   })
+
+  it("it is told after today's first action, and a move that was on its way changes nothing", async () => {
+    const network = startNetwork()
+    const enter = (user: string): Promise<Room> => network.page(user).join(roomName, { user, onWaiting() {} })
+    const [today, other] = [await open(await enter('max'), 'live'), await open(await enter('eve'), 'live')]
+    const old = await open(await enter('zoe'), 'live', released)
+    await rollOnce(old, 'zoe')
+    await network.settle()
+    network.partition(['zoe'])
+    old.game.dispatch({ type: 'roll' }).catch(() => {})
+    await network.advance(2_000)
+    await rollOnce(today, 'max')
+    network.heal()
+    await network.advance(10_000)
+    expect(old.errors).toContainEqual(expect.objectContaining({ name: 'ReducerError', reason: 'unreadable' }))
+    await expect(old.game.dispatch({ type: 'roll' })).rejects.toMatchObject({ reason: 'unreadable' })
+    const reloaded = await open(await enter('zoe'), 'live')
+    for (const { game } of [today, other, reloaded])
+      expect(game.confirmed.rolls.map(({ user }) => user)).toEqual(['zoe', 'max'])
+    expect(reloaded.game.dropped).toMatchObject([{ action: { type: 'roll' }, reason: 'outdated' }])
+  })
+
+  it.each([10, 70])(
+    'a page with a version takes over its game of %i rolls, and says that it has judged them',
+    async (count) => {
+      const network = startNetwork()
+      const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
+      for (let i = 0; i < count; i++) await rollOnce(old, 'zoe')
+      const errors: unknown[] = []
+      const room = await network.page().join(roomName, { user: 'max' })
+      const game = replicate(room, 'live', { ...rules, version: 1, onError: (error) => errors.push(error) })
+      await game.loaded
+      await network.advance(1_000)
+      expect(spell(game.confirmed)).toEqual(spell(old.game.confirmed))
+      expect(await room.store.entries('reducer/live/')).toHaveLength(3)
+      expect(errors).toMatchObject([{ reason: 'diverged' }])
+    },
+  )
 })
