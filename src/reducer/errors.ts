@@ -1,5 +1,5 @@
 /** The errors of `comity/reducer`. */
-import { ComityError } from '../client/errors.js'
+import { ComityError, type LimitExceededError } from '../client/errors.js'
 
 /** `reduce` has thrown for this action. The state is unchanged on every page. */
 export class ActionRefusedError extends ComityError {
@@ -52,4 +52,14 @@ export class ReducerError extends ComityError {
     super('reducer', message, options)
     this.reason = reason
   }
+}
+
+/** The room's errors are told apart by their codes, since the reducer may be in a bundle of its own, with other classes. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  return (error as Partial<ComityError> | null | undefined)?.code === 'outcome-unknown'
+}
+
+export function isStoreFull(error: unknown): error is LimitExceededError {
+  const { code, limit } = (error ?? {}) as Partial<LimitExceededError>
+  return code === 'limit-exceeded' && (limit === 'storeKeys' || limit === 'storeBytes')
 }

@@ -6,7 +6,7 @@
 import { OutcomeUnknownError } from '../client/errors.js'
 import { type Action, idOf, isAccepted, type Played } from './action.js'
 import type { Authors } from './authors.js'
-import { ActionRefusedError } from './errors.js'
+import { ActionRefusedError, isOutcomeUnknown } from './errors.js'
 import type { Game } from './game.js'
 import { nameOf } from './hash.js'
 import { stampBytes } from './mirror.js'
@@ -175,7 +175,7 @@ export class Outbox<S> {
       else if (round === this.#round) for (const one of batch) one.stage = 'written'
     } catch (error) {
       this.#failure = { error }
-      if (error instanceof OutcomeUnknownError) for (const one of batch) one.isInDoubt = true
+      if (isOutcomeUnknown(error)) for (const one of batch) one.isInDoubt = true
     }
     this.#writes -= 1
     if (this.#failure && this.#writes === 0) await this.#recover(this.#failure.error)
@@ -184,7 +184,7 @@ export class Outbox<S> {
 
   /** After a refusal of the store the actions are given up. Otherwise they are written again. */
   async #recover(error: unknown): Promise<void> {
-    if (error instanceof OutcomeUnknownError) await this.#port.review()
+    if (isOutcomeUnknown(error)) await this.#port.review()
     else if (error) this.#reject(({ stage }) => stage !== 'written', error)
     for (const one of this.pending) if (one.stage === 'sent') one.stage = 'unsent'
     this.#failure = null

@@ -1,6 +1,6 @@
 /** `Replica`, the implementation of `Replicated`: it joins the room's game with this page's pending actions. */
 import { endWithBlock } from '../client/disposal.js'
-import { type ComityError, LimitExceededError, OutcomeUnknownError, RoomLeftError } from '../client/errors.js'
+import { type ComityError, LimitExceededError, RoomLeftError } from '../client/errors.js'
 import { LoadableValue, report, type Unsubscribe } from '../client/observable.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { TextStorage } from '../client/page/platform.js'
@@ -10,6 +10,7 @@ import { type Action, type ActionKind, type Content, encodeContent, observerMark
 import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
 import { Dropped } from './dropped.js'
+import { isOutcomeUnknown, isStoreFull } from './errors.js'
 import { Follower, type View } from './follower.js'
 import { batchKey, encodeBatch, type Head, prefixOf } from './format.js'
 import { outdatedMessage } from './game.js'
@@ -226,7 +227,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         resolve: () => resolve(end(false)),
         reject: (error) => {
           // The next page sends an action that was on its way when this one ended.
-          end(this.#stop.signal.aborted && error instanceof OutcomeUnknownError)
+          end(this.#stop.signal.aborted && isOutcomeUnknown(error))
           reject(error)
         },
       }
@@ -266,7 +267,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         this.#dropped.add({
           action,
           message,
-          reason: error instanceof OutcomeUnknownError ? 'unknown' : isOld ? 'outdated' : 'refused',
+          reason: isOutcomeUnknown(error) ? 'unknown' : isOld ? 'outdated' : 'refused',
         })
       },
     }
@@ -393,7 +394,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       return (await room.store.transact(setUnder(this.#prefix, head, { set, value }), { whenNoQuorum: 'wait' }))
         .succeeded
     } catch (error) {
-      if (!(error instanceof LimitExceededError) || !error.limit.startsWith('store')) throw error
+      if (!isStoreFull(error)) throw error
       return this.#writer.squeeze(actions.map(stampOf))
     }
   }
@@ -402,7 +403,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #refused(error: unknown): void {
     const hasPending = this.#outbox.pending.length > 0
     if (hasPending) this.#outbox.fail(error)
-    else if (error instanceof LimitExceededError) queueMicrotask(() => this.#setup.onError(error))
+    else if (isStoreFull(error)) queueMicrotask(() => this.#setup.onError(error))
   }
 
   async #review(): Promise<void> {

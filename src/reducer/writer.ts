@@ -4,12 +4,13 @@
  * A replacement has to cover every batch. So the page first closes the gate in the game's head, which
  * makes later batches fail, and opens it again with the new game. Any page can finish what another began.
  */
-import { LimitExceededError, OutcomeUnknownError } from '../client/errors.js'
+import { LimitExceededError } from '../client/errors.js'
 import type { Room } from '../client/room.js'
 import type { Transaction } from '../client/store/transaction.js'
 import type { Clock, Timer } from '../shared/instant.js'
 import type { Action } from './action.js'
 import { freeze } from './data.js'
+import { isOutcomeUnknown, isStoreFull } from './errors.js'
 import { type Head, headKey, openGate, pastKeys, type StoredBatch } from './format.js'
 import type { Game } from './game.js'
 import { mixText } from './hash.js'
@@ -243,7 +244,7 @@ export class Writer<S, A> {
     try {
       const { succeeded } = await transact(make()).catch((error) => {
         // In a full store the past keeps the keys that it has.
-        if (!(error instanceof LimitExceededError) || !head || mirror.history !== history) throw error
+        if (!isStoreFull(error) || !head || mirror.history !== history) throw error
         return transact(make(pastKeys.filter((key) => mirror.parts.has(key)).length || 1))
       })
       if (isRewrite && succeeded) this.#tries = 0
@@ -252,7 +253,7 @@ export class Writer<S, A> {
       const error = withRemedy(thrown)
       this.#doneFor = null
       this.#release(squeezed, ({ reject }) => reject(error))
-      if (!(error instanceof OutcomeUnknownError)) {
+      if (!isOutcomeUnknown(error)) {
         this.#retryAt = clock.now().monotonic + retryAfter
         // After a refused checkpoint the batches stay, so nothing is lost.
         if (isNeeded) refusal = error
@@ -270,7 +271,7 @@ export class Writer<S, A> {
 }
 
 function withRemedy(error: unknown): unknown {
-  if (!(error instanceof LimitExceededError) || !error.limit.startsWith('store')) return error
+  if (!isStoreFull(error)) return error
   const message = `the store has no space for the game, since ${error.message.replace(/^then\[\d+]: /, '')}: delete finished games or other keys`
   return new LimitExceededError(message, error.limit, error.value)
 }

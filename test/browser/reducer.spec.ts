@@ -26,7 +26,7 @@ test('a roll that is drawn during an outage survives a reload with its dice, and
 
   await player.reload(meadow.room, { ...meadow.options, until: 'local' })
   await openGame(player)
-  expect((await viewOf(player)).rolls).toEqual(rolls)
+  expect(await viewOf(player)).toEqual({ rolls, pending: 1 })
   const returned = await Promise.all(others.map(({ page }) => openTab(page.context())))
   await Promise.all(returned.map((tab) => tab.join(meadow.room, meadow.options).then(() => openGame(tab))))
   for (const tab of [player, ...returned]) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
