@@ -136,8 +136,10 @@ function spaceOf<S>(game: Game<S>): number {
 }
 
 function keptNotices(notices: readonly Notice[], space: number): Notice[] {
-  const sized = notices.map((notice) => ({ ...notice.action, outcome: 'same' as const, dice: notice.message }))
-  return notices.slice(notices.length - latest(sized, space - 10 * notices.length).length)
+  const sized = notices
+    .slice(-recentMax)
+    .map((notice) => ({ ...notice.action, outcome: 'same' as const, dice: notice.message }))
+  return notices.slice(notices.length - latest(sized, space - 10 * sized.length).length)
 }
 
 /** The last actions that fit into so many bytes. */

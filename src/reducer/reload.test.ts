@@ -171,6 +171,15 @@ describe('online', () => {
     expect([ada.game.pending, ada.errors]).toEqual([0, []])
   })
 
+  it('tells a rematch of the users again', async () => {
+    const table = new Table()
+    const ada = await table.open('ada', rules)
+    await table.network.advance(1_000)
+    await table.run(ada.game.delete())
+    await table.network.advance(1_000)
+    expect(ada.game.confirmed).toEqual(['ada'])
+  })
+
   it('follows a silent page through its absence and the merge', async () => {
     const table = new Table({ partition: 'continue', continueAfter: 2_000 })
     const players = await table.seat(['ada', 'ben', 'cy'], rules)

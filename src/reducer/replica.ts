@@ -290,13 +290,15 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         const { authors, point } = this.#follower.view.game
         const key = JSON.stringify([users, point.online])
         if (key === failed) return
-        failed = key
         try {
           const content = { value: online([...users]), online: [users, point.online[1]] } as const
           encodeContent(content)
-          // Another page may report the change first, and `reduce` may refuse it.
-          this.#submit('online', content, { author, count: authors.next(author) }).catch(() => {})
+          // Another page may report the change first, and `reduce` may refuse it. Both are no fault.
+          this.#submit('online', content, { author, count: authors.next(author) }).catch((error) => {
+            if (isStoreFull(error)) failed = key
+          })
         } catch (error) {
+          failed = key
           report(error)
         }
       },

@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import type { Room } from '../index.js'
 import { replicate } from './index.js'
 import { list, Table, words } from './test-pages.js'
 
@@ -75,4 +76,32 @@ it('an action that was pending during the deletion does not begin a new game', a
   await table.meet()
   expect(await late).toMatchObject({ message: expect.stringContaining('the game was deleted') })
   expect([cy.game.current, [...(await table.run(ada.room.store.entries()))]]).toEqual([[], []])
+})
+
+/** Leaves the store less than 1,000 free bytes. */
+async function fillBytes(table: Table, room: Room): Promise<void> {
+  for (let size = 60_000, i = 0; size > 500; i++) {
+    await table.run(room.store.set(`file${i}`, new Uint8Array(size))).catch(() => {
+      size = Math.floor(size / 2)
+    })
+  }
+}
+
+it('an action that no checkpoint can make space for is rejected, and the other pages go on', async () => {
+  const table = new Table()
+  const text = { initial: '', reduce: (all: string, length: number) => all + 'x'.repeat(length) }
+  const [ada, ben] = await table.seat(['ada', 'ben'], text)
+  await table.play(ada, [1])
+  await fillBytes(table, ada.room)
+  // The batches are small, and their checkpoint does not fit.
+  await table.play(ada, [20_000])
+  const results = []
+  for (let i = 0; i < 10; i++) results.push(...(await table.run(Promise.allSettled([ada.game.dispatch(1)]))))
+  expect(results.at(-1)).toMatchObject({ reason: { limit: 'storeBytes' } })
+  await table.run(ada.room.store.delete('file0'))
+  const done = vi.fn()
+  void ben.game.dispatch(1).then(done)
+  await table.network.advance(500)
+  expect(done).toHaveBeenCalled()
+  expect(ben.game.current).toHaveLength(20_002 + results.filter(({ status }) => status === 'fulfilled').length)
 })

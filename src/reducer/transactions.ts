@@ -32,6 +32,10 @@ export function setUnder(prefix: string, head: Head, set: Operation): Transactio
   return { compare: [{ key: prefix + headKey, value: head }], then: [set] }
 }
 
+export function gateOf(prefix: string, head: Head, gate: string): Transaction {
+  return setUnder(prefix, head, { set: prefix + headKey, value: { ...head, gate } })
+}
+
 /** Stores the game and deletes the batches that it covers, unless another page has written a checkpoint first. */
 export function checkpointOf<S>(prefix: string, keys: Keys, covered: Covered<S>, pastParts?: number): Transaction {
   const state = { key: 'state/0', revision: keys.parts.get('state/0')?.revision ?? 0 }

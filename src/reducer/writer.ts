@@ -2,7 +2,8 @@
  * Decides when this page writes a checkpoint, and replaces the stored game for a merge or a migration.
  *
  * A replacement has to cover every batch. So the page first closes the gate in the game's head, which
- * makes later batches fail, and opens it again with the new game. Any page can finish what another began.
+ * makes later batches fail, and opens it again with the new game. If that page ends between
+ * the two, the next page with an action opens the gate again.
  */
 import { LimitExceededError } from '../client/errors.js'
 import type { Room } from '../client/room.js'
@@ -11,13 +12,13 @@ import type { Clock, Timer } from '../shared/instant.js'
 import type { Action } from './action.js'
 import { freeze } from './data.js'
 import { isOutcomeUnknown, isStoreFull } from './errors.js'
-import { type Head, headKey, openGate, pastKeys, type StoredBatch } from './format.js'
+import { type Head, openGate, pastKeys, type StoredBatch } from './format.js'
 import type { Game } from './game.js'
 import { mixText } from './hash.js'
 import type { Covered, History } from './history.js'
 import type { Mirror } from './mirror.js'
 import type { Engine } from './rules.js'
-import { checkpointOf, headOf, rewriteOf, setUnder } from './transactions.js'
+import { checkpointOf, gateOf, headOf, rewriteOf } from './transactions.js'
 
 /** A checkpoint is due at so many batches or bytes: few enough for a newcomer to apply at once. */
 const due = { batches: 64, bytes: 256 * 1024 }
@@ -44,7 +45,7 @@ const after = {
 const reopenAfter = 2_000
 /** Bytes of a state that add one ms to each of those times: 400 kbit/s, a slow line. */
 const bytesPerMs = 50
-/** The pause after the store has refused a write, ms. A pending action ends it. */
+/** The pause after the store has refused a write, ms. A pending action that needs the write ends it. */
 const retryAfter = 10_000
 
 export interface WriterPort<S, A> {
@@ -134,7 +135,7 @@ export class Writer<S, A> {
     const now = clock.now().monotonic
     const job = this.#next(now)
     if (!job) return
-    const at = hasPending() ? job.at : Math.max(job.at, this.#retryAt)
+    const at = hasPending() && this.#isNeeded ? job.at : Math.max(job.at, this.#retryAt)
     if (at <= now) void this.#run(job)
     else this.#timer = clock.after(at - now, () => this.serve())
   }
@@ -158,6 +159,12 @@ export class Writer<S, A> {
     return length >= full.batches || bytes >= full.bytes
   }
 
+  /** True if no batch can be written before this page's next job. */
+  get #isNeeded(): boolean {
+    const { mirror, plan } = this.#port
+    return mirror.head?.gate !== openGate || plan() !== null || this.#squeezed.length > 0 || this.#isFull
+  }
+
   #next(now: number): Job | null {
     const { prefix, mirror, plan, hasPending, draw } = this.#port
     const { head, history } = mirror
@@ -171,17 +178,14 @@ export class Writer<S, A> {
     const slow = freeze(history.game.point.state, 'state').bytes / bytesPerMs
     if (head.gate === openGate) {
       if (!isPlanned) return this.#checkpoint(now, slow)
-      const close = (): Transaction => {
-        const gate = draw() + Math.min(this.#tries++, 5)
-        return setUnder(prefix, head, { set: prefix + headKey, value: { ...head, gate } })
-      }
-      return { at: now, make: close }
+      return { at: now, make: () => gateOf(prefix, head, draw() + Math.min(this.#tries++, 5)) }
     }
     const closedAt = since(this.#seenAt, head, now)
     if (isPlanned) return rewrite(history.doubted ? closedAt + after.gate + slow : now)
     const { certain, open } = history
     if (open.some((batch) => certain.batches.includes(batch))) return this.#covering(now, () => certain)
-    return hasPending() ? rewrite(closedAt + (reopenAfter + 2 * slow) * 2 ** (Number(head.gate.at(-1)) || 0)) : null
+    const at = closedAt + (reopenAfter + 2 * slow) * 2 ** (Number(head.gate.at(-1)) || 0)
+    return hasPending() ? { at, make: () => gateOf(prefix, head, openGate) } : null
   }
 
   /** `slow`: the time that the state may take on a line, ms. */
@@ -231,10 +235,10 @@ export class Writer<S, A> {
   }
 
   async #run({ make, isRewrite }: Job): Promise<void> {
-    const { room, clock, mirror, plan, wrote } = this.#port
+    const { room, clock, prefix, mirror, wrote } = this.#port
     const { history, head } = mirror
     const squeezed = [...this.#squeezed]
-    const isNeeded = isRewrite || plan() !== null || squeezed.length > 0 || this.#isFull
+    const isNeeded = this.#isNeeded
     const transact = (ops: Transaction): Promise<{ succeeded: boolean }> =>
       room.store.transact(ops, { whenNoQuorum: 'wait' })
     this.#isBusy = true
@@ -257,7 +261,11 @@ export class Writer<S, A> {
         this.#retryAt = clock.now().monotonic + retryAfter
         // After a refused checkpoint the batches stay, so nothing is lost.
         if (isNeeded) refusal = error
-        else this.#doneFor = history
+        if (isRewrite && head) {
+          this.#tries = 0
+          // If that fails too, the next page with an action opens the gate.
+          await transact(gateOf(prefix, head, openGate)).catch(() => {})
+        }
       }
     }
     this.#isBusy = false
