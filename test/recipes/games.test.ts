@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import type { Room } from '../../src/index.js'
+import type { JoinOptions, Room } from '../../src/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
@@ -42,6 +42,30 @@ it('neither player sees a hand before both have chosen', async () => {
   await Promise.all([first, play('Ben', 'paper')])
   const values = new Map(Object.entries({ Ada: 'rock', Ben: 'paper' }))
   expect(show.mock.calls).toEqual([[values], [values]])
+})
+
+it('a party goes on while most phones are locked, and counts a late answer', async () => {
+  await using network = createNetwork()
+  const open = async (user: string) => {
+    const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
+    const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
+    const given = { join, replicate, draw, showBanner, showError }
+    const answer = await evaluate<(text: string) => Promise<void>>(blockOf(page, "'party'"), given, 'answer')
+    return { tab, answer, draw, showBanner, showError }
+  }
+  const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
+  await network.settle()
+  for (const { tab } of [ada, ben]) tab.freeze(22_000)
+  void cy.answer('seven')
+  await network.advance(12_000)
+  expect(cy.draw).toHaveBeenLastCalledWith({ online: ['Cy'], round: 1, answers: [{ Cy: 'seven' }] })
+  expect(cy.showBanner.mock.calls).toEqual(expect.arrayContaining([['Looking for the others…']]))
+  await ada.answer('six')
+  await network.advance(10_000)
+  for (const { draw, showBanner, showError } of [ada, ben, cy]) {
+    expect(draw.mock.lastCall?.[0]).toMatchObject({ round: 1, answers: [{ Ada: 'six', Cy: 'seven' }] })
+    expect([showBanner.mock.lastCall?.[0] ?? '', showError.mock.calls]).toEqual(['', []])
+  }
 })
 
 itRunsEveryBlock(page)
