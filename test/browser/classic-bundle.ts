@@ -7,7 +7,10 @@ import { workerSourceInEsbuild } from '../../scripts/worker-bundle.js'
 /** Private fields and `static` blocks are lowered, as Vite 5 and 6 do by default. */
 const target = 'es2020'
 
-const worker = workerSourceInEsbuild(async (script) => (await transform(script, { minify: true, target })).code)
+/** Lowering adds helper functions. `iife` keeps them out of the global scope, which the worker's two scripts share. */
+const worker = workerSourceInEsbuild(
+  async (script) => (await transform(script, { minify: true, target, format: 'iife' })).code,
+)
 
 /** Sets the global `comity`. */
 export async function bundleClassicScript(): Promise<string> {
