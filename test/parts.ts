@@ -43,6 +43,7 @@ export const moreFiles: readonly string[] = [
   // Demos and examples.
   'examples/hierarchy/hierarchy.test.ts',
   'test/package/chess.test.ts',
+  'test/package/quiz.test.ts',
   'src/command/demo/demo.test.ts',
   'test/browser/board.spec.ts',
   'test/browser/demo-pairing.spec.ts',
