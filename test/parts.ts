@@ -28,6 +28,7 @@ export const moreFiles: readonly string[] = [
   'src/reducer/reload.test.ts',
   'src/reducer/space.test.ts',
   // These let phones sleep for longer than two leases.
+  'src/reducer/online.test.ts',
   'test/scenario/phones.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',

@@ -231,8 +231,14 @@ export type HostEvent =
   | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }
-  /** `linked`: all peers that this one hears over any link, members or not. */
-  | { readonly type: 'members'; readonly members: readonly MemberRecord[]; readonly linked?: readonly string[] }
+  | {
+      readonly type: 'members'
+      readonly members: readonly MemberRecord[]
+      /** All peers that this one hears over any link, members or not. */
+      readonly linked?: readonly string[]
+      /** For each member, how long ago it was last heard, ms. 0 without a link to it. */
+      readonly silences?: readonly number[]
+    }
   /**
    * The holder is asked to release a lock. The page acknowledges each such event with a grace, once
    * it has handled it (S7).

@@ -1,24 +1,41 @@
-/** Finds the changes of the users that are online, for the option `online`. */
-import type { Room } from '../client/room.js'
-import type { Clock, Timer } from '../shared/instant.js'
+/**
+ * Finds the changes of the users that are online, for the option `online`. Each page can tell that a user has no
+ * session. Only the leader says that a user with a session is silent, since pages with different links would disagree.
+ */
+import type { PagePeer } from '../client/page/peer.js'
+import type { Member, Room } from '../client/room.js'
+import type { Timer } from '../shared/instant.js'
 
-/** A user counts as gone this long after its last session has ended, ms. A reload on a phone takes less. */
+/** A user counts as gone this long after it was last known to be there, ms. A reload on a phone takes less. */
 const goneAfter = 5_000
+/** A silent user gets at least this long from when this page notices it, ms: this page may be the one that slept. */
+const noticeMin = 500
+/** An absent user is back if it was heard within this time, ms. A new fork shows a page as connected for longer. */
+const backWithin = 1_500
+/** A longer absence that is still not reported counts anew, ms. After a long outage, links return one by one. */
+const staleAfter = 2 * goneAfter
 /** Each member reports a change this much later than the one before it, ms, so that mostly one page writes. */
 const stagger = 200
 
 export interface OnlinePort {
   readonly room: Pick<Room, 'members' | 'status'>
-  readonly clock: Clock
+  readonly peer: Pick<PagePeer, 'connection' | 'members' | 'silences'>
   /** The users as the game has them. Null while this page cannot report a change. */
   known(): readonly string[] | null
   report(users: string[]): void
 }
 
+/** A member with a session, other than a keeper. */
+type Page = Member & { readonly user: string }
+
 export class OnlineWatch {
   readonly #port: OnlinePort
-  /** Since when each user of the game has no session, ms of monotonic time. */
-  #missing = new Map<string, number>()
+  /** The users of the game when this page could last see them. */
+  #known: readonly string[] = []
+  /** For each of them that is absent, since when, ms of monotonic time. */
+  #absent = new Map<string, number>()
+  /** The peers whose present sessions the game has counted. If their user is gone, the leader has found them silent. */
+  #counted: readonly string[] = []
   /** Since when the users differ from those of the game. */
   #changedAt: number | null = null
   #timer: Timer | undefined
@@ -29,23 +46,27 @@ export class OnlineWatch {
 
   /** Called when the members, the room's status or the game have changed. */
   look(): void {
-    const { room, clock, report } = this.#port
+    const { room, peer, report } = this.#port
+    const { clock, status } = peer.connection
     const known = this.#port.known()
-    this.#timer?.cancel()
-    // Without a majority the members are out of date.
-    if (room.status !== 'ready') this.#missing.clear()
-    if (room.status !== 'ready' || !known) return
     const now = clock.now().monotonic
-    const pages = room.members.current.filter(({ user, keeper }) => user !== undefined && !keeper)
-    const present = pages.map(({ user = '' }) => user)
-    const missing = known.filter((user) => !present.includes(user))
-    this.#missing = new Map(missing.map((user) => [user, this.#missing.get(user) ?? now]))
-    const goneAt = (user: string): number => (this.#missing.get(user) ?? Infinity) + goneAfter
-    const users = [...new Set([...known.filter((user) => goneAt(user) > now), ...present])]
+    const pages = room.members.current.filter((one): one is Page => one.user !== undefined && !one.keeper)
+    this.#timer?.cancel()
+    this.#noteAbsent(known ?? this.#known, pages, now)
+    // Without a majority the members are out of date.
+    if (room.status !== 'ready' || !known) return
+    for (const [user, since] of this.#absent) if (now - since > staleAfter) this.#absent.set(user, now)
+    const leads = status?.role === 'leader'
+    const goneAt = (user: string): number =>
+      leads || !pages.some((page) => page.user === user) ? (this.#absent.get(user) ?? Infinity) + goneAfter : Infinity
+    const linked = pages.filter(({ connected }) => connected)
+    const arrived = linked.filter(({ peerId, self }) => leads || self || !this.#counted.includes(peerId))
+    const staying = known.filter((user) => goneAt(user) > now)
+    const users = [...new Set([...staying, ...arrived.map(({ user }) => user)])]
     const isChanged = users.length !== known.length || users.some((user, i) => user !== known[i])
     this.#changedAt = isChanged ? (this.#changedAt ?? now) : null
-    const place = pages.filter(({ connected }) => connected).findIndex(({ self }) => self)
-    const at = this.#changedAt === null ? Math.min(...missing.map(goneAt)) : this.#changedAt + place * stagger
+    const place = leads ? 0 : 1 + linked.findIndex(({ self }) => self)
+    const at = this.#changedAt === null ? Math.min(...known.map(goneAt)) : this.#changedAt + place * stagger
     if (at <= now) {
       this.#changedAt = null
       report(users)
@@ -54,5 +75,28 @@ export class OnlineWatch {
 
   stop(): void {
     this.#timer?.cancel()
+  }
+
+  /** Also runs without a majority, so that the wait for a fork counts as a part of an absence. */
+  #noteAbsent(known: readonly string[], pages: readonly Page[], now: number): void {
+    const { members, silences } = this.#port.peer
+    const votes = pages.some(({ self, role }) => self && role === 'voter')
+    const silenceOf = (page: Page): number => silences[members.findIndex(({ peerId }) => peerId === page.peerId)] ?? 0
+    const isHeard = (page: Page): boolean =>
+      page.connected && (!this.#absent.has(page.user) || silenceOf(page) < backWithin)
+    // Learners have no links to each other.
+    const isThere = (page: Page): boolean => isHeard(page) || (!votes && page.role === 'learner')
+    const absent = new Map<string, number>()
+    for (const user of known) {
+      const own = pages.filter((page) => page.user === user)
+      if (own.some(isThere)) continue
+      const silence = own.length > 0 && this.#known.includes(user) ? Math.min(...own.map(silenceOf)) : 0
+      const since = silence > staleAfter ? now : now - Math.min(silence, goneAfter - noticeMin)
+      absent.set(user, this.#absent.get(user) ?? since)
+    }
+    this.#absent = absent
+    this.#known = known
+    const isCounted = ({ peerId, user }: Page): boolean => known.includes(user) || this.#counted.includes(peerId)
+    this.#counted = pages.filter(isCounted).map(({ peerId }) => peerId)
   }
 }

@@ -281,7 +281,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     let failed = ''
     const watch = new OnlineWatch({
       room,
-      clock: peer.connection.clock,
+      peer,
       known: () => {
         const isFree = this.#mayWrite && !this.#outbox.pending.some(({ action }) => action.kind === 'online')
         return isFree ? this.#follower.view.game.point.online[0] : null

@@ -55,13 +55,13 @@ it('a party goes on while most phones are locked, and counts a late answer', asy
   }
   const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
   await network.settle()
-  for (const { tab } of [ada, ben]) tab.freeze(22_000)
+  for (const { tab } of [ada, ben]) tab.freeze(8_000)
   void cy.answer('seven')
-  await network.advance(12_000)
+  await network.advance(6_000)
   expect(cy.draw).toHaveBeenLastCalledWith({ online: ['Cy'], round: 1, answers: [{ Cy: 'seven' }] })
   expect(cy.showBanner.mock.calls).toEqual(expect.arrayContaining([['Looking for the others…']]))
   await ada.answer('six')
-  await network.advance(10_000)
+  await network.advance(6_000)
   for (const { draw, showBanner, showError } of [ada, ben, cy]) {
     expect(draw.mock.lastCall?.[0]).toMatchObject({ round: 1, answers: [{ Ada: 'six', Cy: 'seven' }] })
     expect([showBanner.mock.lastCall?.[0] ?? '', showError.mock.calls]).toEqual(['', []])

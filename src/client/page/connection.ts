@@ -35,7 +35,7 @@ import { HostWatches, type Watched, type WatchTarget } from './watches.js'
 
 export interface ConnectionListener {
   status?(status: HostStatus): void
-  members?(members: readonly MemberRecord[], linked: readonly string[]): void
+  members?(members: readonly MemberRecord[], linked: readonly string[], silences?: readonly number[]): void
   settings?(settings: RoomSettings): void
   progress?(progress: Progress): void
   failed?(failure: Failure): void
@@ -360,7 +360,7 @@ export class RoomConnection {
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
-        for (const listener of this.#listeners) listener.members?.(event.members, event.linked ?? [])
+        for (const listener of this.#listeners) listener.members?.(event.members, event.linked ?? [], event.silences)
         break
       case 'settings':
         for (const listener of this.#listeners) listener.settings?.(event.settings)

@@ -55,6 +55,8 @@ export class PagePeer implements SharedRoom {
   readonly unmerged: PageUnmerged
   settings: RoomSettings
   members: readonly MemberRecord[] = []
+  /** For each of `members`, how long it had been silent when the worker listed it, ms. */
+  silences: readonly number[] = []
   suspended = false
   #joining: Joining
   readonly platform: PagePlatform
@@ -112,7 +114,8 @@ export class PagePeer implements SharedRoom {
       merges: (merges) => {
         this.#merges = this.storage === 'memory' ? merges : null
       },
-      members: (members, linked) => {
+      members: (members, linked, silences = []) => {
+        this.silences = silences
         if (this.#life) this.#life.members = members
         this.members = members
         const others = members.filter(({ peerId }) => peerId !== this.peerId)

@@ -163,6 +163,7 @@ export class RoomStatus {
       }
     })
     const heard = [...peers.all().filter(({ peerId }) => peers.isReachable(peerId)), ...peers.strangers()]
-    this.#context.emit({ type: 'members', members, linked: heard.map(({ peerId }) => peerId) })
+    const silences = members.map(({ peerId }) => peers.silenceOf(peerId))
+    this.#context.emit({ type: 'members', members, linked: heard.map(({ peerId }) => peerId), silences })
   }
 }

@@ -170,6 +170,12 @@ export class Connections {
     return this.best(peerId) !== null && heardAt !== undefined && now - heardAt < within
   }
 
+  /** How long ago the peer was last heard, ms. 0 without a link to it. */
+  silenceOf(peerId: PeerId): number {
+    const now = this.#now()
+    return now - (this.#heardAt.get(peerId) ?? now)
+  }
+
   /** True if the peer was heard lately over a link that no third peer carries. */
   isDirect(peerId: PeerId): boolean {
     for (const connection of this.to(peerId))

@@ -224,6 +224,11 @@ export class Peers {
     return this.#connections.isReachable(peerId, within)
   }
 
+  /** How long ago the peer was last heard, ms. 0 without a link to it. */
+  silenceOf(peerId: PeerId): number {
+    return this.#connections.silenceOf(peerId)
+  }
+
   /** The room is idle for this host, or is not any more (M6). */
   rest(isResting: boolean): void {
     this.#connections.rest(isResting)
