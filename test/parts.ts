@@ -108,6 +108,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/slow-links.test.ts',
   'test/scenario/succession.test.ts',
   'test/scenario/three.test.ts',
+  'test/scenario/tied-writes.test.ts',
   'test/scenario/update.test.ts',
   'test/scenario/yjs.test.ts',
   'test/simulation/goodbyes.test.ts',

@@ -105,7 +105,7 @@ export class HistoryActions implements OwnHistoryActions {
   leave({ successor, partsAt }: Ending): void {
     const { options, raft, inherited, stateMachine, peers, shutdown } = this.#parts
     const history = this.#parts.history()
-    const { machine: logged, deletions } = this.#afterLog()
+    const { machine: logged, deletions, ties } = this.#afterLog()
     const { tokenBase, appliedIndex } = logged
     const tokenFloor = Math.max(options.tokenFloor, tokenBase + appliedIndex)
     const { roomId } = successor
@@ -126,7 +126,7 @@ export class HistoryActions implements OwnHistoryActions {
     options.emit({
       type: 'reset',
       reset: { cause: 'merged', ...lost },
-      successor: { roomId, tokenFloor, shared, ended: history.lineage && endedStoreOf(logged, history.lineage) },
+      successor: { roomId, tokenFloor, shared, ended: history.lineage && endedStoreOf(logged, history.lineage, ties) },
     })
     // The page repeats what it can, and reports the outcome of other commands as unknown.
     shutdown.end(null)

@@ -6,6 +6,7 @@ import { exportOf, planImport } from './backup/backup.js'
 import { decodeBackup } from './backup/format.js'
 import { Carrier } from './carry/carrier.js'
 import { KeptUnmerged } from './carry/kept-unmerged.js'
+import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
 import { Lookout } from './history/lookout.js'
 import { Recovery } from './history/recover.js'
@@ -21,6 +22,7 @@ export const lateCode = {
   Recovery,
   decodeBackup,
   exportOf,
+  keepTies,
   planImport,
   takeInventory,
 }

@@ -26,7 +26,7 @@ import type { Turns } from './turns.js'
 import type { Peers } from './wire/peers.js'
 
 export interface OutputsParts {
-  readonly options: Pick<HostOptions, 'inMemory' | 'listener' | 'storage'>
+  readonly options: Pick<HostOptions, 'inMemory' | 'late' | 'listener' | 'merges' | 'storage'>
   readonly turns: Pick<Turns, 'now'>
   readonly raft: Pick<
     Raft,
@@ -47,7 +47,7 @@ export interface OutputsParts {
     | 'tell'
     | 'term'
   >
-  readonly stateMachine: Pick<StateMachine, 'apply' | 'compact' | 'install' | 'machine'>
+  readonly stateMachine: Pick<StateMachine, 'apply' | 'compact' | 'install' | 'machine' | 'ties'>
   readonly clusterClock: Pick<ClusterClock, 'stored'>
   readonly writeQueue: Pick<WriteQueue, 'add' | 'addExtra'>
   readonly peers: Pick<Peers, 'configured' | 'flush' | 'peer' | 'rest' | 'send' | 'setJoined' | 'setRoomVersion'>
@@ -126,6 +126,7 @@ export class Outputs {
     if (installed) {
       clusterClock.stored(installed.meta.time, turns.now)
       stateMachine.install(installed)
+      this.#keepTies()
       history.noticeSuccessor()
       this.#checkRoom()
       page.reconcile()
@@ -178,6 +179,13 @@ export class Outputs {
     if (!compacted) return
     raft.compact(compacted.snapshot, Math.min(compacted.keepFrom, this.#firstNeededEntry()))
     writeQueue.addExtra({ compacted: { group: roomGroup, ...compacted } })
+    this.#keepTies()
+  }
+
+  /** A snapshot replaces entries, so a restart will no longer find their ties in the log (N4). */
+  #keepTies(): void {
+    const { options, stateMachine } = this.#parts
+    options.late.whenHere(({ keepTies }) => keepTies(stateMachine.ties, options.merges))
   }
 
   /**

@@ -11,8 +11,8 @@ import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
 import { Carrier } from './carrier.js'
-import { endedStoreOf, forkBaseOf } from './ended-store.js'
-import type { ForkBase } from './records.js'
+import { endedStoreOf, forkBaseOf, tieOf } from './ended-store.js'
+import type { ForkBase, Tie } from './records.js'
 
 const session = 3
 let ids = 0
@@ -24,6 +24,7 @@ class History {
   term = 1
   /** What the browser that began this fork has noted. */
   base: ForkBase | null = null
+  ties: Tie[] = []
 
   static found(version = 4) {
     const history = new History()
@@ -36,7 +37,11 @@ class History {
 
   /** Its log as a peer has it now, by way of a snapshot. */
   copy() {
-    return Object.assign(new History(), { machine: decodeMachine(encodeMachine(this.machine)), term: this.term })
+    return Object.assign(new History(), {
+      machine: decodeMachine(encodeMachine(this.machine)),
+      term: this.term,
+      ties: [...this.ties],
+    })
   }
 
   fork(history: History = this.copy()) {
@@ -48,13 +53,16 @@ class History {
 
   apply(instruction: Instruction) {
     const { machine, term } = this
-    return applyEntry(machine, {
+    const applied = applyEntry(machine, {
       type: 'command',
       term,
       index: machine.appliedIndex + 1,
       time: 0,
       data: encodeInstruction(instruction),
     })
+    const tie = tieOf(applied, machine)
+    if (tie) this.ties.push(tie)
+    return applied
   }
 
   run(command: Command) {
@@ -110,18 +118,19 @@ class History {
 
   /** Carries an ended history into this one. `meanwhile` runs before the first command is applied. */
   async take(other: History, merges = newBrowser(), meanwhile?: () => unknown) {
-    const ended = endedStoreOf(other.copy().machine, { roomId: 'ended', epoch: 0, forkId: '' })
+    const ended = endedStoreOf(other.copy().machine, { roomId: 'ended', epoch: 0, forkId: '' }, other.ties)
     if (other.base) await merges.forked(other.base)
     await merges.save(ended, 'p')
     let sent = 0
-    let overtaking: unknown
+    let overtaking: Promise<unknown> | undefined
     const carrier = new Carrier(
       this,
       {
         id: session,
         submit: (command, { settle }) => {
           const waited = sent++ === 0 && meanwhile?.()
-          if (waited instanceof Promise) overtaking = waited.then(() => settle(this.run(command)))
+          if (waited instanceof Promise) overtaking = waited
+          if (overtaking) overtaking = overtaking.then(() => settle(this.run(command)))
           else settle(this.run(command))
         },
       },
@@ -418,5 +427,90 @@ describe('[N4] the keys of a reducer', () => {
     const main = History.found()
     const fork = main.fork().book('9:00')
     expect([await main.set(log(1), 'a').take(fork), main.store['9:00']]).toEqual([[], 'booked'])
+  })
+})
+
+describe('[N4] tied writes', () => {
+  const order = ({ machine }: History) =>
+    [...machine.store.items].sort(([, a], [, b]) => a.revision - b.revision).map(([key]) => key)
+
+  it.each(['before', 'during'])(
+    'are listed together by way of other keys, after a conflict %s the carry',
+    async (when) => {
+      const main = History.found()
+      const fork = main.fork().book('a', 'b').book('b', 'c').setAll(['a', 'b', 'c', 'free'], 'fork')
+      const change = () => main.set('c', 'main')
+      if (when === 'before') change()
+      const listed = await main.take(fork, newBrowser(), when === 'during' ? change : undefined)
+      expect(listed).toEqual(['key a conditional', 'key b conditional', 'key c changed'])
+      expect(main.store).toEqual({ c: 'main', free: 'fork' })
+    },
+  )
+
+  it('are not tied by a transaction that both histories had', async () => {
+    const main = History.found().book('a', 'b')
+    const fork = main.fork().setAll(['a', 'b'], 'fork')
+    expect([await main.set('a', 'main').take(fork), main.store['b']]).toEqual([['key a changed'], 'fork'])
+  })
+
+  it('stay tied in a third history, where unrelated deletions stay apart', async () => {
+    const third = History.found().setAll(['draft', 'x', 'y'], 'old')
+    const second = third.fork()
+    await second.take(second.fork().setAll(['x', 'y'], null).move('draft', 'final').set('final', 'edited'))
+    expect(await third.set('x', 'new').take(second)).toEqual([
+      'deletion x changed',
+      'deletion draft conditional',
+      'key final conditional',
+    ])
+  })
+
+  it('are listed if an older log of the browser has listed one of them', async () => {
+    const [main, merges] = [History.found().set('draft', 'old'), newBrowser()]
+    const older = main.fork().move('draft', 'final')
+    await main.set('other', 'x').take(older, merges)
+    await main.take(older.set('final', 'edited'), merges)
+    expect(main.store).toEqual({ draft: 'old', other: 'x' })
+  })
+
+  it('include a deletion that the ended history has forgotten', async () => {
+    const main = History.found().set('draft', 'old')
+    const fork = main.fork().move('draft', 'final').set('final', 'edited').forgetDeletions()
+    expect(await main.set('other', 'x').take(fork)).toEqual(['deletion draft conditional', 'key final conditional'])
+  })
+
+  it.each([
+    [128, 0],
+    [129, 129],
+  ])('of %i keys leave %i listed', async (count, listed) => {
+    const main = History.found()
+    const fork = main.fork()
+    for (let i = 1; i < count; i++) fork.book('index', `item ${i}`)
+    expect(await main.take(fork)).toEqual(Array(listed).fill(expect.stringMatching(/ limit$/)))
+    expect(main.machine.store.items.size).toBe(count - listed)
+  })
+
+  it('take the place of the last of them, among writes that keep their order', async () => {
+    const main = History.found()
+    const fork = main.fork().book('b', 'a').set('z', 'x').book('y').set('x', 'x').set('a', 'x').set('w', 'x')
+    await main.take(fork, newBrowser(), () => main.take(fork))
+    expect(order(main)).toEqual(['z', 'y', 'x', 'b', 'a', 'w'])
+  })
+
+  it('are carried separately from a store that release 0.4.0 has saved', async () => {
+    const [main, merges] = [History.found(), newBrowser()]
+    const fork = main.fork().book('a', 'b').set('a', 'fork')
+    const { ties: _, ...ended } =
+      endedStoreOf(fork.machine, { roomId: 'ended', epoch: 0, forkId: '' }, []) ?? expect.unreachable()
+    await merges.update(() => ({ ended: [ended] }))
+    expect([await main.take(History.found(), merges), main.store]).toEqual([[], { a: 'fork', b: 'booked' }])
+  })
+})
+
+describe('[N4] a deletion stays, or is listed, if its mark overtakes a round', () => {
+  it('of several commands', async () => {
+    const behind = History.found().setAll(['k', 'kept', 'last'], 'x')
+    const ahead = behind.copy().set('k', null).forgetDeletions()
+    const main = History.found().set('own', 'x')
+    expect(await main.take(behind, newBrowser(), () => main.take(ahead))).toEqual(['deletion k changed'])
   })
 })

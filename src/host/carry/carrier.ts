@@ -1,5 +1,5 @@
 /**
- * Carries the stores of ended histories into the room, one command at a time (N4). It keeps no
+ * Carries the stores of ended histories into the room, one round of commands at a time (N4). It keeps no
  * progress on the disk: after a reload it begins again, and finds what the room has already.
  */
 import { counter } from '../../machine/counter/counter.js'
@@ -11,6 +11,7 @@ import type { HostContext } from '../context.js'
 import type { OwnSession } from '../page/session.js'
 import { sameLineage } from '../wire/frame.js'
 import { type Batch, Judge } from './judge.js'
+import { settleStore } from './listing.js'
 import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
 
 /** One pass over an ended store. */
@@ -33,7 +34,7 @@ export class Carrier {
   readonly #lineage: () => Lineage | null
   readonly #passed = new Map<string, Obstacles>()
   #pass: Pass | null = null
-  /** A command or a write of the records is under way. */
+  /** A round or a write of the records is under way. */
   #isBusy = false
 
   constructor(
@@ -80,22 +81,26 @@ export class Carrier {
       pass.batches.push(batch)
       if (batch.next === null) this.#finish(pass, machine.version)
     }
-    if (batch.changes.length === 0) {
-      accept()
-      return
-    }
-    this.#isBusy = true
-    this.#session.submit(
-      { type: 'store.carry', basis: machine.appliedIndex, changes: batch.changes },
-      {
-        exempt: true,
-        // After any other result the same revisions are judged again, by the room's newer state.
-        settle: (result) => {
-          this.#isBusy = false
-          if (result && 'isApplied' in result && result.isApplied) accept()
+    const basis = machine.appliedIndex
+    let unanswered = batch.commands.length
+    let areApplied = true
+    this.#isBusy = unanswered > 0
+    if (unanswered === 0) accept()
+    for (const changes of batch.commands) {
+      this.#session.submit(
+        { type: 'store.carry', basis, changes },
+        {
+          exempt: true,
+          settle: (result) => {
+            areApplied &&= Boolean(result && 'isApplied' in result && result.isApplied)
+            if (--unanswered > 0) return
+            this.#isBusy = false
+            // After any other result the same revisions are judged again, by the room's newer state.
+            if (areApplied) accept()
+          },
         },
-      },
-    )
+      )
+    }
   }
 
   #finish({ id, batches }: Pass, version: number): void {
@@ -105,7 +110,7 @@ export class Carrier {
     else this.#passed.delete(id)
     this.#pass = null
     this.#isBusy = true
-    void this.#records.settle(id, left).then(() => {
+    void settleStore(this.#records, id, left).then(() => {
       this.#isBusy = false
     })
   }

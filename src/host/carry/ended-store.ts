@@ -1,15 +1,16 @@
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
-import { beginOrigins, lastChange, originsSince } from '../../machine/store/origins.js'
+import type { Applied } from '../../machine/outcome.js'
+import { beginOrigins, lastChange, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
 import { forgottenOf } from './marks.js'
-import type { EndedStore, ForkBase } from './records.js'
+import type { EndedStore, ForkBase, Tie } from './records.js'
 
 /**
  * What a peer takes along from a history that has ended (N4), or null if nothing was ever written.
  * `machine` has to be a copy, since a machine of an older version is changed.
  */
-export function endedStoreOf(machine: MachineState, lineage: Lineage): EndedStore | null {
+export function endedStoreOf(machine: MachineState, lineage: Lineage, ties: readonly Tie[]): EndedStore | null {
   const inUse = [...counter.in(machine).keys()]
   if (machine.version < originsSince) beginOrigins(machine, inUse)
   const { origins, items } = machine.store
@@ -25,7 +26,19 @@ export function endedStoreOf(machine: MachineState, lineage: Lineage): EndedStor
   const counters = [...new Set([...origins.counters.keys(), ...inUse])].map((name) => {
     return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
   })
-  return { id: last.join('.'), lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters }
+  return { id: last.join('.'), lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters, ties }
+}
+
+/** The tie of the entry that `machine` has just applied, or null if the entry tied no keys. */
+export function tieOf({ answer, events }: Applied, { store, appliedIndex }: MachineState): Tie | null {
+  const keys = events.flatMap((event) =>
+    event.type === 'store.changed' && originOf(store.origins, event.key)?.revision === appliedIndex ? event.key : [],
+  )
+  // A carry packs unrelated deletions into one command.
+  const isTied =
+    keys[1] !== undefined && (answer?.outcome?.type !== 'store.carried' || keys.some((key) => store.items.has(key)))
+  const dot = isTied ? lastChange(store.origins) : null
+  return dot && { dot, keys }
 }
 
 /** The base of a fork that begins in this state, or null if no write has an origin. */

@@ -4,30 +4,29 @@ import type { MachineState } from '../../machine/machine.js'
 import { fillAfter, hasResult, isLocked } from '../../machine/store/carry.js'
 import type { CarriedChange } from '../../machine/store/command.js'
 import { fillOf, overfull } from '../../machine/store/items.js'
-import { transactionBytesMax } from '../../machine/store/limits.js'
 import { isUndated, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Origin } from '../../machine/store/state.js'
 import { clockCovers, type Dot, type DotClock, type Dots, dotsCover } from '../../shared/dots.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
 import { doubtedWriters, hasForgotten } from './doubts.js'
-import { forgottenMark, forgottenOf, isMark, turnMark } from './marks.js'
+import { forgottenMark, forgottenOf, isMark, marksOf } from './marks.js'
 import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from './records.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
+import { Round } from './round.js'
+import { isTooLarge, joinTied } from './ties.js'
 
-/** Bytes that a dot adds to a command, rounded up, with a share of the field names. */
-const dotBytes = 48
-
-/** The writes of one old entry. They are carried together or not at all. */
+/** The writes of one old entry, or of several that are tied. They are carried together or not at all. */
 type Revision = readonly CarriedChange[]
 
-/** The decisions on some revisions. They hold only if the machine applies `changes`. */
+/** The decisions on some revisions. They hold only if the machine applies all `commands`. */
 export interface Batch {
-  readonly changes: readonly CarriedChange[]
+  /** The changes of each command, in their order. */
+  readonly commands: readonly (readonly CarriedChange[])[]
   readonly left: readonly UnmergedRecord[]
   /** The locks for which writes wait. */
   readonly locks: readonly string[]
-  /** Where the next batch begins, or null after the last one. */
+  /** Where the next batch begins, or null after the last one, which has no commands. */
   readonly next: number | null
 }
 
@@ -51,6 +50,8 @@ export class Judge {
   readonly #found = new Set<string>()
   /** The prefixes of the reducers that have a key in the ended store. */
   readonly #reducers: ReadonlySet<string | null>
+  /** The writes that were to be carried while the room knew nothing of their keys. */
+  readonly #created = new Set<CarriedChange>()
 
   constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges) {
     const { origins } = machine.store
@@ -70,62 +71,71 @@ export class Judge {
     const isShared = (dot: Dot): boolean => clockCovers(origins.clock, dot) || clockCovers(this.#forgotten, dot)
     this.#doubtedThere = new Set(doubtedWriters(forgets, own, forgotten, isShared))
     this.#reducers = new Set(ended.changes.flatMap(({ key, value }) => (value && reducerPrefixOf(key)) || []))
-    const open = ended.changes.filter((change) => this.#isOpen(change) && (change.value || !isMark(change.key)))
+    const writes = ended.changes.filter(({ key, value }) => value || !isMark(key))
+    const ties = (ended.ties ?? []).filter(({ dot }) => clockCovers(clock, dot) && !clockCovers(origins.clock, dot))
     // The marks come last, or the room would take this history's own keys for deleted ones.
     const marks = [...new Map([...forgotten, ...(forgets ? clock : [])])].filter((dot) => !isShared(dot))
     this.#revisions = [
-      ...this.#revisionsOf(machine, this.#forgottenDeletions(machine), open),
+      ...joinTied(this.#revisionsOf(machine, this.#forgottenDeletions(machine), writes), ties),
       ...marks.map((dot) => [forgottenMark(dot)]),
     ]
   }
 
-  /** Decides on the revisions from that place on, until a command is full. */
+  /** Decides on the revisions from that place on, until a round is full. */
   batch(machine: MachineState, from: number): Batch {
     const { store } = machine
     this.#lookAt(machine)
     const isUntouched = this.#knowsAllOf(machine)
-    const changes: CarriedChange[] = []
+    const round = new Round(store)
     const left: UnmergedRecord[] = []
     const locks: string[] = []
     let fill = fillOf(store)
-    let bytes = 0
     let at = from
     for (; at < this.#revisions.length; at++) {
-      const unknown = (this.#revisions[at] ?? []).filter((change) => !isKnown(machine, change))
-      const size = unknown.reduce((sum, change) => sum + sizeOf(change), 0)
-      if (bytes > 0 && bytes + size > transactionBytesMax) break
+      const all = (this.#revisions[at] ?? []).filter((change) => !isKnown(machine, change))
+      const unknown = all.filter((change) => this.#isOpen(change))
       const news = unknown.filter((change) => !this.#twinOf(machine, change))
-      for (const change of unknown.filter(({ value }) => !value && machine.version >= originsSince)) {
-        // The room's deletion learns which values this one has replaced, since a late peer may bring them.
-        const twin = this.#twinOf(machine, change)
-        if (twin) changes.push({ ...change, dots: [twin.dots[0], ...change.dots] })
-      }
-      bytes += size
+      // The room's deletion learns which values this one has replaced, since a late peer may bring them.
+      const twins = unknown.flatMap((change): CarriedChange[] => {
+        const twin = !change.value && machine.version >= originsSince && this.#twinOf(machine, change)
+        return twin ? [{ ...change, dots: [twin.dots[0], ...change.dots] }] : []
+      })
       const writes = news.filter((change) => !hasResult(store, change))
       const held = writes.flatMap(({ guard }) => (typeof guard === 'object' ? [guard.lock] : []))
       const after = fillAfter(store, fill, writes)
-      let reason = this.#objection(machine, writes, isUntouched) ?? (overfull(after) ? 'limit' : null)
-      if (!reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))) {
-        reason = 'pending'
-        locks.push(...held)
-      }
+      // An older log of this browser has listed a part of the revision.
+      const isTorn = all.some((change) => !this.#isOpen(change) && !hasResult(store, change))
+      let reason = isTorn ? 'conditional' : this.#objection(machine, writes, isUntouched)
+      if (!reason && (overfull(after) || isTooLarge(writes))) reason = 'limit'
+      const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
+      if (waits) reason = 'pending'
+      if (!round.add(reason ? twins : [...twins, ...news])) break
+      if (waits) locks.push(...held)
       if (reason) {
         // The deletion of a key that the room lacks is listed too, since a late peer may bring that key.
-        for (const change of news.filter((change) => writes.includes(change) || !(change.value || isMark(change.key))))
+        for (const change of news.filter(
+          (change) => !hasResult(store, change) || !(change.value || isMark(change.key)),
+        ))
           left.push(this.#recordOf(change, this.#collides(machine, change) ? 'changed' : reason))
         continue
       }
-      changes.push(...news)
+      for (const change of writes) if (!originOf(store.origins, change.key)) this.#created.add(change)
       fill = after
     }
-    if (changes.length > 0 && !store.items.has(turnMark.key)) changes.push(turnMark)
-    if (at < this.#revisions.length) return { changes, left, locks, next: at }
+    // One more batch follows the last commands, and sees what other carries have brought meanwhile.
+    const commands = round.commands()
+    if (commands.length > 0) return { commands, left, locks, next: at }
     const copies = reducerCopies(this.#ended, machine, {
       had: (key, origin) => this.#had(key, origin),
       isKnown: (change) => isKnown(machine, change),
       collides: (change) => this.#collides(machine, change),
     })
-    return { changes, left: [...left, ...copies, ...this.#counters(machine)], locks, next: null }
+    return {
+      commands,
+      left: [...left, ...this.#restored(machine), ...copies, ...this.#counters(machine)],
+      locks,
+      next: null,
+    }
   }
 
   /** Leaves out the keys of reducers. The deletion of a whole reducer becomes one conditional revision. */
@@ -219,20 +229,30 @@ export class Judge {
     const last = [...clock].at(-1)
     const isDoubted = (dot: Dot): boolean =>
       this.#doubtedThere.has(dot[0]) || Boolean(forgotten && clockCovers(forgotten, dot))
-    return [...store.origins.keys].flatMap(([key, origin]) => {
+    return [...store.origins.keys].flatMap(([key, origin]): CarriedChange[] => {
       if (!last || this.#dots.has(key) || this.#found.has(key)) return []
       const had = this.#had(key, origin)
       if (!had && !this.#base?.has(key) && !origin.dots.some(isDoubted)) return []
       // A log key is written once, so the ended history cannot have had an earlier value.
       if (!had && isLogKey(key)) return []
       this.#found.add(key)
-      const change: CarriedChange = {
-        key,
-        value: null,
-        guard: 'condition',
-        dots: had ? [last, origin.dots[0]] : [last],
-      }
-      return this.#isOpen(change) ? [change] : []
+      return [{ key, value: null, guard: 'condition', dots: had ? [last, origin.dots[0]] : [last] }]
+    })
+  }
+
+  /**
+   * Only the last command of a round notices another carry. So a mark may have overtaken an earlier
+   * command, which then restored a deleted key. That deletion is listed.
+   */
+  #restored({ store: { origins } }: MachineState): UnmergedRecord[] {
+    const marks = marksOf(origins)
+    return [...this.#created].flatMap((change) => {
+      const origin = origins.keys.get(change.key)
+      if (!origin || origin.dots[0].join() !== change.dots[0].join()) return []
+      const isOvertaken = marks.some(
+        ({ dots, revision }) => revision < origin.revision && change.dots.some((dot) => dotsCover(dots, dot)),
+      )
+      return isOvertaken ? [this.#recordOf({ ...change, value: null }, 'changed')] : []
     })
   }
 
@@ -279,11 +299,6 @@ function isKnown({ store: { origins } }: MachineState, { key, dots: [dot] }: Car
 function isLogKey(key: string): boolean {
   const prefix = reducerPrefixOf(key)
   return prefix !== null && key.startsWith('log/', prefix.length)
-}
-
-function sizeOf({ key, value, dots, guard }: CarriedChange): number {
-  const text = key.length + (typeof guard === 'object' ? guard.lock.length : 0)
-  return 2 * text + (value?.length ?? 0) + dots.length * dotBytes
 }
 
 /** The same in every browser that lists this write. */

@@ -16,6 +16,7 @@ import { isCopyId } from '../../shared/reducer-copy.js'
 import { decodeValue } from '../../shared/value.js'
 import type { HostContext } from '../context.js'
 import type { Peer } from '../wire/peers.js'
+import { copyRecords, dropDismissed } from './listing.js'
 import type { MergeRecords, UnmergedRecord } from './records.js'
 
 /**
@@ -107,7 +108,7 @@ export class KeptUnmerged {
     if (listed) this.#answer(peerId, listed, isKeeper)
     const asked = this.#listed().filter(({ id }) => wanted.includes(id))
     if (asked.length > 0) this.#send(peerId, { records: asked })
-    if (dismissed.length > 0) this.#records.dropDismissed(dismissed)
+    if (dismissed.length > 0) dropDismissed(this.#records, dismissed)
     if (isKeeper && records.length > 0) this.#copy(peerId, records)
     return true
   }
@@ -117,7 +118,7 @@ export class KeptUnmerged {
     const { unmerged } = this.#records.current
     const replaced = records.filter((record) => unmerged.some((own) => own.id !== record.id && covers(own, record)))
     if (replaced.length > 0) this.#send(peerId, { dismissed: replaced.map(({ id }) => id) })
-    this.#records.copy(records)
+    copyRecords(this.#records, records)
   }
 
   #answer(peerId: PeerId, listed: readonly string[], isKeeper: boolean): void {

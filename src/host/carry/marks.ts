@@ -4,13 +4,13 @@
  * field for (N4).
  */
 import type { CarriedChange } from '../../machine/store/command.js'
-import type { Origins } from '../../machine/store/state.js'
+import type { Origin, Origins } from '../../machine/store/state.js'
 import { clockCovers, type Dot, type DotClock } from '../../shared/dots.js'
 
 const prefix = '\0comity:'
 
 /**
- * Part of each `store.carry`. Since a command needs its keys unchanged, it is refused if another
+ * Part of the last `store.carry` of each round. Since a command needs its keys unchanged, it is refused if another
  * carry came after its comparison, which may have brought a mark.
  */
 export const turnMark: CarriedChange = { key: prefix, value: null, guard: 'none', dots: [['-', 1]] }
@@ -25,10 +25,14 @@ export function isMark(key: string): boolean {
   return key.startsWith(prefix)
 }
 
+/** The deletions that `forgottenMark` has made. */
+export function marksOf({ deleted }: Origins): Origin[] {
+  return [...deleted].flatMap(([key, origin]) => (isMark(key) && key !== prefix ? origin : []))
+}
+
 /** The writes of other histories that a forgotten deletion may have replaced. */
-export function forgottenOf({ forgotten, deleted }: Origins): DotClock {
-  const all = new Map(forgotten)
-  for (const [key, { dots }] of deleted)
-    if (isMark(key) && key !== prefix && !clockCovers(all, dots[0])) all.set(...dots[0])
+export function forgottenOf(origins: Origins): DotClock {
+  const all = new Map(origins.forgotten)
+  for (const { dots } of marksOf(origins)) if (!clockCovers(all, dots[0])) all.set(...dots[0])
   return all
 }

@@ -18,6 +18,14 @@ export interface EndedStore {
   /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
   readonly forgotten?: DotClock
   readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]
+  /** The ties that the browser knew, also those of other logs. Absent if release 0.4.0 has saved the store. */
+  readonly ties?: readonly Tie[]
+}
+
+/** The lasting keys that one entry changed together. The store shows that only until one of them is written again. */
+export interface Tie {
+  readonly dot: Dot
+  readonly keys: readonly string[]
 }
 
 /** The lasting keys at the point where a fork left its history. */
@@ -51,20 +59,18 @@ export interface Merges {
   readonly archived?: readonly string[]
   /** Of the last forks that the browser's peers have applied. */
   readonly bases?: readonly ForkBase[]
+  /** Of the entries that snapshots have replaced in the browser's logs, the latest last. */
+  readonly ties?: readonly Tie[]
 }
 
 /** The browser's merges, as a host uses them. */
 export interface MergeRecords {
   readonly current: Merges
-  /**
-   * Stores what is left of an ended store after a pass over it. The store itself is dropped unless
-   * a record is `pending`. Never rejects: a failure of the disk stops the host.
-   */
-  settle(id: string, left: readonly UnmergedRecord[]): Promise<void>
-  /** Adds the records of a keeper. A failure of the disk stops the host. */
-  copy(records: readonly UnmergedRecord[]): void
-  /** Dismisses the records that another peer has dismissed. A failure of the disk stops the host. */
-  dropDismissed(ids: readonly string[]): void
+  dismiss(ids: readonly string[]): Promise<void>
+  /** Stops the host, because the disk has failed in work for which no caller waits. */
+  failed(error: unknown): void
   /** Stores the base of a fork. Never rejects: without it a merge lists more, and loses nothing. */
   forked(base: ForkBase): Promise<void>
+  /** Changes the record in one transaction. The fields that `change` does not return stay as they are. */
+  update(change: (merges: Merges) => Partial<Merges>): Promise<void>
 }

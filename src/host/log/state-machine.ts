@@ -5,6 +5,8 @@ import { defaultSettings } from '../../machine/settings.js'
 import { machineVersion, NewerMachineError } from '../../machine/version.js'
 import { type Configuration, type Entry, emptyConfiguration } from '../../raft/entry.js'
 import type { Snapshot } from '../../raft/message.js'
+import { tieOf } from '../carry/ended-store.js'
+import type { Tie } from '../carry/records.js'
 import { Deletions } from './deletions.js'
 
 export interface SnapshotSizes {
@@ -18,6 +20,8 @@ export const defaultSnapshotSizes: SnapshotSizes = { tailEntries: 256, chunkByte
 
 /** The replicated state machine, and what a snapshot contains besides it. */
 export class StateMachine {
+  /** The ties of the applied entries, until `keepTies` has stored them (N4). */
+  readonly ties: Set<Tie> = new Set()
   #machine: MachineState
   /** The configuration at the applied index. That of the log may be newer. */
   #configuration: Configuration
@@ -53,22 +57,34 @@ export class StateMachine {
     if (entry.type === 'configuration') this.#configuration = entry.configuration
     const applied = applyEntry(this.#machine, entry, this.#canApply, decoded)
     this.#deletions.note(applied, this.#machine)
+    const tie = tieOf(applied, this.#machine)
+    if (tie) this.ties.add(tie)
     return applied
   }
 
   /**
-   * The machine and the deletions as they would be after these entries, as far as this code can
+   * The machine, the deletions and the ties as they would be after these entries, as far as this code can
    * apply them.
    */
-  ahead(entries: readonly Entry[]): { readonly machine: MachineState; readonly deletions: Deletions } {
+  ahead(entries: readonly Entry[]): {
+    readonly machine: MachineState
+    readonly deletions: Deletions
+    readonly ties: readonly Tie[]
+  } {
     const machine = decodeMachine(encodeMachine(this.#machine), this.#canApply)
     const deletions = this.#deletions.copy()
+    const ties = [...this.ties]
     try {
-      for (const entry of entries) deletions.note(applyEntry(machine, entry, this.#canApply), machine)
+      for (const entry of entries) {
+        const applied = applyEntry(machine, entry, this.#canApply)
+        deletions.note(applied, machine)
+        const tie = tieOf(applied, machine)
+        if (tie) ties.push(tie)
+      }
     } catch (error) {
       if (!(error instanceof NewerMachineError)) throw error
     }
-    return { machine, deletions }
+    return { machine, deletions, ties }
   }
 
   /** A leader's snapshot replaces everything (S10). */

@@ -1,0 +1,48 @@
+/** Changes the browser's list of unmerged writes (N5). A failure of the disk stops the host. */
+import { dotsCover } from '../../shared/dots.js'
+import { isCopyId } from '../../shared/reducer-copy.js'
+import type { MergeRecords, UnmergedRecord } from './records.js'
+
+/**
+ * Stores what is left of an ended store after a pass over it. The store itself is dropped unless
+ * a record is `pending`. Never rejects.
+ */
+export function settleStore(records: MergeRecords, id: string, left: readonly UnmergedRecord[]): Promise<void> {
+  return records
+    .update((merges) => {
+      // Another tab has finished this store.
+      if (!merges.ended.some((store) => store.id === id)) return merges
+      const others = merges.unmerged.filter(({ from, reason }) => from !== id || reason !== 'pending')
+      const isPending = left.some(({ reason }) => reason === 'pending')
+      return { ended: merges.ended.filter((store) => isPending || store.id !== id), unmerged: newest(others, left) }
+    })
+    .catch((error) => records.failed(error))
+}
+
+/** Adds the records of a keeper. */
+export function copyRecords(records: MergeRecords, added: readonly UnmergedRecord[]): void {
+  records.update(({ unmerged }) => ({ unmerged: newest(unmerged, added) })).catch((error) => records.failed(error))
+}
+
+/** Dismisses the records that another peer has dismissed. */
+export function dropDismissed(records: MergeRecords, ids: readonly string[]): void {
+  const chosen = new Set(ids)
+  // Without this check two peers would tell each other of a dismissal for ever.
+  if (records.current.unmerged.some(({ id, reason }) => chosen.has(id) && reason !== 'dismissed'))
+    records.dismiss(ids).catch((error) => records.failed(error))
+}
+
+/**
+ * Each log of a browser brings its own state of a key. A write is listed once, and not beside a
+ * write that replaced it. A pending record gives way to a decision on the same write.
+ */
+function newest(listed: readonly UnmergedRecord[], added: readonly UnmergedRecord[]): UnmergedRecord[] {
+  const byKey = new Map<string, UnmergedRecord[]>()
+  for (const record of [...listed, ...added]) {
+    const key = `${record.kind === 'counter'} ${isCopyId(record.id)} ${record.key}`
+    const others = (byKey.get(key) ?? []).filter(({ id, reason }) => id !== record.id || reason !== 'pending')
+    if (others.some(({ dots }) => dotsCover(dots, record.dots[0]))) continue
+    byKey.set(key, [...others.filter(({ dots }) => !dotsCover(record.dots, dots[0])), record])
+  }
+  return [...byKey.values()].flat()
+}
