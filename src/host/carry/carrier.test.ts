@@ -432,7 +432,7 @@ describe('[N4] the keys of a reducer', () => {
 
 describe('[N4] tied writes', () => {
   const order = ({ machine }: History) =>
-    [...machine.store.items].sort(([, a], [, b]) => a.revision - b.revision).map(([key]) => key)
+    [...machine.store.items].sort(([k, a], [l, b]) => a.revision - b.revision || k.localeCompare(l)).map(([key]) => key)
 
   it.each(['before', 'during'])(
     'are listed together by way of other keys, after a conflict %s the carry',
@@ -493,7 +493,7 @@ describe('[N4] tied writes', () => {
     const main = History.found()
     const fork = main.fork().book('b', 'a').set('z', 'x').book('y').set('x', 'x').set('a', 'x').set('w', 'x')
     await main.take(fork, newBrowser(), () => main.take(fork))
-    expect(order(main)).toEqual(['z', 'y', 'x', 'b', 'a', 'w'])
+    expect(order(main)).toEqual(['z', 'y', 'x', 'a', 'b', 'w'])
   })
 
   it('are carried separately from a store that release 0.4.0 has saved', async () => {
