@@ -13,6 +13,9 @@ import { type Stoppable, stoppable } from '../browser/stoppable.js'
 const timeout = 60_000
 export const expect = eager.configure({ timeout })
 
+/** With COMITY_TRACE set, each test prints what its pages have shown, with their debug logs. */
+export const isTracing = Boolean(process.env['COMITY_TRACE'])
+
 const laptop = { viewport: { width: 1280, height: 720 } }
 const phone = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }
 
@@ -49,6 +52,8 @@ const stepOf = (question: number): string => `Question ${question + 1} of ${ques
 export class Device {
   readonly name: string
   readonly sights: Sight[] = []
+  /** The lines of its console. */
+  readonly logged: { readonly at: number; readonly text: string }[] = []
   readonly errors: Error[] = []
   /** The points that its page has confirmed, by question. */
   readonly earned = new Map<number, number>()
@@ -69,6 +74,7 @@ export class Device {
     this.#processes = await stoppable(context)
     context.setDefaultTimeout(timeout)
     context.on('weberror', (thrown) => this.errors.push(thrown.error()))
+    context.on('console', (line) => this.logged.push({ at: Math.round(line.timestamp()), text: line.text() }))
     await context.exposeFunction('saw', (sight: Sight) => this.sights.push(sight))
     await context.addInitScript(reportSights)
     this.page = context.pages()[0] ?? (await context.newPage())
@@ -95,6 +101,18 @@ export class Device {
     )
     this.earned.set(question, Number(/\d+/.exec(verdict)?.[0]))
     return at
+  }
+
+  /** Chooses the right answer if the page still shows that question. Its points are expected, confirmed or not. */
+  async answerIfShown(question: number): Promise<void> {
+    const secondsLeft = await this.page.evaluate<number | null>(`(() => {
+      const timer = document.querySelector('[role=timer]')
+      if (!timer || document.querySelector('.step span').textContent !== '${stepOf(question)}') return null
+      const seconds = Number.parseInt(timer.textContent)
+      document.querySelectorAll('.choices button')[${questions[question]?.right}].click()
+      return seconds
+    })()`)
+    if (secondsLeft !== null) this.earned.set(question, 100 + 5 * secondsLeft)
   }
 
   /** Resolves with the first time from `since` on at which the page has shown that question, or its solution. */
@@ -147,7 +165,7 @@ export class Device {
   }
 }
 
-/** The devices of one test. They end with it, and it fails if one of their pages has thrown. */
+/** The devices of one test. They end with it, and it fails if a page has thrown or was told `unreachable`. */
 export class Party {
   readonly devices: Device[] = []
   link = ''
@@ -156,16 +174,22 @@ export class Party {
 
   constructor() {
     const begunAt = Date.now()
-    onTestFailed(() => {
-      const all = this.devices.flatMap(({ name, sights }) => sights.map((sight) => ({ name, ...sight })))
+    const printStory = (): void => {
+      const all = this.devices.flatMap(({ name, sights, logged }) =>
+        [...sights, ...logged].map((sight) => ({ name, ...sight })),
+      )
       const lines = all
         .sort((a, b) => a.at - b.at)
         .map(({ at, ...rest }) => [at - begunAt, ...Object.values(rest)].join(' | '))
       console.log(`What the pages have shown:\n${lines.join('\n')}`)
-    })
+    }
+    if (isTracing) onTestFinished(printStory)
+    else onTestFailed(printStory)
     onTestFinished(async () => {
       await Promise.all(this.devices.map((device) => device.remove()))
       expect(this.devices.flatMap(({ errors }) => errors)).toEqual([])
+      // Each link between these browsers can come up.
+      expect(this.devices.flatMap(({ logged }) => logged.map(({ text }) => text))).not.toContain('waits: unreachable')
     })
   }
 
@@ -185,7 +209,8 @@ export class Party {
     const devices = await Promise.all(names.map((name) => this.add(name)))
     for (const device of devices) {
       await device.page.goto(this.link || site)
-      this.link ||= await device.page.getByLabel('Scan to join').inputValue()
+      await device.shoot('opening')
+      this.link = await device.page.getByLabel('Scan to join').inputValue()
       await device.shoot('invited')
       await device.enter()
     }

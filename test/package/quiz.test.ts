@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -15,7 +15,7 @@ import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { type Device, expect, Party, printWaits } from './quiz-party.js'
+import { type Device, expect, isTracing, Party, printWaits } from './quiz-party.js'
 
 /** Bound for what takes a minute or two on a quiet machine, ms. */
 const busy = 480_000
@@ -23,6 +23,8 @@ const busy = 480_000
 const away = 22_000
 /** A new peer gets its vote after this long at most, ms (M4). No page of the quiz shows that. */
 const votesAfter = 6_000
+/** How long players look at a solution, ms. Actions that have raced keep their points only once a checkpoint has them. */
+const readsSolution = 3_000
 
 const project = new Project()
 let server: ChildProcess | undefined
@@ -44,8 +46,9 @@ function deploy(release: Release): void {
 }
 
 beforeAll(async () => {
-  rmSync(join(project.folder, 'src'), { recursive: true, force: true })
   cpSync(join(root, 'examples/quiz'), project.folder, { recursive: true })
+  const logging = `onWaiting: ({ reason }) => console.debug(\`waits: \${reason}\`), debug: ${isTracing && 'console.debug'},`
+  project.write('src/main.tsx', project.read('src/main.tsx').replace('  secret,\n', `  secret, ${logging}\n`))
   await project.install((await pack(project.folder)).tarball)
   await build('first')
   deploy('first')
@@ -97,11 +100,15 @@ interface Absence {
   readonly newcomer?: Device
 }
 
-/** Some devices go during a question. The others answer it and the next one, and all play a third after the return. */
+/**
+ * Some devices go during a question. The others answer it and the next one, and all play a third after the return.
+ * A sleeper answers the first one in the moment in which it wakes up.
+ */
 async function playThrough(event: string, party: Party, { how, absent, newcomer }: Absence): Promise<void> {
   const players = party.devices.filter((device) => device !== newcomer)
   const awake = players.filter((device) => !absent.includes(device))
   await party.ask([...awake, ...absent])
+  const missed = party.question
   if (how === 'hidden') {
     await Promise.all(absent.map((device) => device.setVisible(false)))
     // A phone lets a hidden page run for a moment.
@@ -131,9 +138,11 @@ async function playThrough(event: string, party: Party, { how, absent, newcomer 
     if (how === 'killed') await device.page.goto(party.link)
     else device.wake()
     if (how === 'hidden') await device.setVisible(true)
+    if (how !== 'killed') await device.answerIfShown(missed)
   }
   await Promise.all(absent.map(comeBack))
-  printWaits(`${event}, and return`, backAt, { 'caught up': await party.allShow(absent, 'solution', backAt) })
+  const caughtUp = await Promise.all(absent.map((device) => party.allShow([device], 'solution', backAt)))
+  printWaits(`${event}, and return`, backAt, { first: Math.min(...caughtUp), last: Math.max(...caughtUp) })
   await party.agree()
   await party.ask([...awake, ...absent])
   const askedAt = Date.now()
@@ -227,6 +236,7 @@ describe.runIf(isThorough).each(['raised', 'forgotten'] as const)(
         const { party, devices } = await begin(...five)
         await party.ask(devices)
         await party.answer(devices)
+        await sleep(readsSolution)
         await Promise.all(devices.map(({ page }) => page.goto('about:blank')))
         deploy(release)
         const backAt = Date.now()

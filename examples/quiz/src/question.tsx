@@ -57,7 +57,7 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
         </button>
       ) : (
         <p className="row">
-          <small>Still thinking: {awaited(game.confirmed).join(', ') || 'no player'}</small>
+          <small>Still thinking: {awaited(game.current).join(', ') || 'no player'}</small>
           <button type="button" className="quiet" onClick={() => send({ type: 'reveal', question })}>
             Stop waiting
           </button>

@@ -236,7 +236,10 @@ export class WaitWatch {
     if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
-    if (others.length + pagesShown > 0) return { reason: 'no-quorum', missing }
+    // The worker's look begins only when its second script has loaded.
+    const isStarting = this.#options.continueAfter && monotonic < this.#workerAt + aloneAfter
+    if (others.length + pagesShown > 0)
+      return isStarting ? { reason: 'loading', missing: [] } : { reason: 'no-quorum', missing }
     return {
       reason: monotonic < Math.max(this.#workerAt, this.#claimingAt) + showWithin ? 'loading' : 'no-member',
       missing,
