@@ -24,8 +24,8 @@ import { checkpointOf, gateOf, headOf, rewriteOf } from './transactions.js'
 const due = { batches: 64, bytes: 256 * 1024 }
 /** From then on the writer of each such batch writes one, so that pages seldom send the same checkpoint together. */
 const tryEvery = 16
-/** While actions come one by one and the state is small, it is due sooner: a page that then closes leaves few keys. */
-const small = { batches: 8, stateBytes: 4 * 1024 }
+/** In a short game with a small state it is due sooner, so that many such games leave few keys if their pages close. */
+const small = { batches: 8, actions: 64, stateBytes: 4 * 1024 }
 /** At so many batches or bytes pages wait for a checkpoint, so that they cannot fill the store: an eighth of it. */
 const full = { batches: 512, bytes: 2 * 1024 * 1024 }
 /** Times until a checkpoint, ms. */
@@ -202,7 +202,8 @@ export class Writer<S, A> {
     if (!last) return forced ?? null
     const isLast = last.writer === name
     const isResting = isLast && !hasPending()
-    const isSmall = isResting && open.length === 0 && slow * bytesPerMs <= small.stateBytes
+    const isShort = certain.game.position <= small.actions && slow * bytesPerMs <= small.stateBytes
+    const isSmall = isResting && open.length === 0 && isShort
     const isDue = isSmall ? length >= small.batches : length >= due.batches && length % tryEvery === 0
     const lastAt = since(this.#seenAt, last, now)
     const times = [lastAt + (isResting ? slow + (open.length > 0 ? after.race : after.rest) : absent)]
