@@ -8,7 +8,7 @@ import { prefixOf } from './format.js'
 import { Game } from './game.js'
 import { Mirror } from './mirror.js'
 import type { Engine } from './rules.js'
-import { outdatedError } from './transactions.js'
+import { outdatedError, touchOf } from './transactions.js'
 
 /** The mirror keeps its points for one to two times this long, ms: more than a batch takes to arrive. */
 const forgetEvery = 3_000
@@ -197,11 +197,16 @@ export class Follower<S, A> {
 
   async #readAndEnd(): Promise<Game<S> | null> {
     const { copies } = this
+    const { room } = this.#port
     const asked = copies.ids
     const stored = await this.#read()
     if (stored.fault || Math.max(stored.head?.version ?? 0, copies.version) > this.#port.engine.version) return null
     const game = stored.settled()
     const spent = [...copies.mergeInto(game, stored).spent].filter(([id]) => asked.includes(id))
+    // This tab may still be in the copy's own history. Without a later write, the copy that this history
+    // leaves when it ends would count as the deleted one.
+    const touch = spent.some(([, as]) => as === 'merged') && touchOf(this.#prefix, stored)
+    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait' })).succeeded) return null
     for (const [id, as] of spent) copies.end(id, as)
     if (spent.length > 0) this.#update([], false)
     return copies.ids.length === 0 ? game : null

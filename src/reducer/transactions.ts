@@ -57,6 +57,18 @@ export function rewriteOf<S>(prefix: string, keys: Keys, game: Game<S>, pastPart
   }
 }
 
+/** Writes `state/0` again, if the store still has these keys. Null if the game has no checkpoint. */
+export function touchOf(prefix: string, { parts, batches }: Keys): Transaction | null {
+  const key = `${prefix}state/0`
+  const value = parts.get('state/0')?.value
+  if (value === undefined) return null
+  const last = [...batches.values()].sort((a, b) => a.revision - b.revision).slice(-1)
+  return {
+    compare: [{ key, value }, ...last.map(({ key, revision }) => ({ key: prefix + key, revision }))],
+    then: [{ set: key, value }],
+  }
+}
+
 /**
  * Deletes all keys of the game. Resolves with the revision of the last deletion, or with 0 if it had none.
  * Rejects with a `ReducerError` if the game has a higher version.
