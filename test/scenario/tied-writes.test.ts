@@ -54,6 +54,20 @@ describe('[N4] a transaction whose key a later write has replaced', () => {
     expect(listedBy(ann)).toEqual(['deletion draft conditional', 'key final conditional'])
   })
 
+  it('is carried with 200 others that share its index', async () => {
+    const { story, office, ann, meet } = await apart('index')
+    const add = (i: number) =>
+      ann.page.room.store.transact({
+        then: [
+          { set: `item ${i}`, value: i },
+          { set: 'items', value: i + 1 },
+        ],
+      })
+    await story.settle(Promise.all(Array.from({ length: 200 }, (_, i) => add(i))))
+    await meet()
+    expect([(await keysByRevision(story, office, 'item')).length, listedBy(ann)]).toEqual([201, []])
+  })
+
   it('is listed whole if it is tied to more than one command can take', async () => {
     const { story, office, ann, meet } = await apart('too large')
     for (let i = 0; i < 6; i++) {

@@ -48,13 +48,13 @@ export function joinTied(revisions: readonly (readonly CarriedChange[])[], ties:
   return [...groups.values()]
 }
 
-/** Whether ties have joined more writes than one transaction takes. The deletion of a reducer has no such limit. */
+/** Whether ties have joined more bytes than one transaction takes. The deletion of a reducer has no such limit. */
 export function isTooLarge(writes: readonly CarriedChange[]): boolean {
   const [first] = writes
   if (!first || reducerPrefixOf(first.key) || writes.every(({ dots }) => dots[0].join() === first.dots[0].join()))
     return false
   const bytes = writes.reduce((sum, { key, value }) => sum + itemSize(key, value ?? new Uint8Array()), 0)
-  return writes.length > transactionOpsMax || bytes > transactionBytesMax
+  return bytes > transactionBytesMax
 }
 
 /**
