@@ -32,6 +32,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/phones.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
+  'test/simulation/planted-in-games.test.ts',
   'test/simulation/planted.test.ts',
   // The installs from git, and beside old versions of the optional packages.
   'test/package/git.test.ts',

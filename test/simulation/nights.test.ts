@@ -2,11 +2,11 @@ import { expect, it } from 'vitest'
 import { runNights } from '../../src/simulation/nights/nights.js'
 import { isThorough } from '../thorough.js'
 
-/** A seed takes about a second of one core. */
+/** A seed takes one to three seconds of one core. */
 const seeds = Array.from({ length: isThorough ? 200 : 10 }, (_, i) => i + 1)
 let merged = 0
 
-it.each(seeds)('[N4][N5] no acknowledged write or deletion disappears in week %i', async (seed) => {
+it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in week %i', async (seed) => {
   const keeper = seed % 2 === 0
   const { violation, histories, unmerged } = await runNights(seed, keeper ? { keeper } : {})
   expect(violation, `replay: npm run soak -- --nights${keeper ? ' --keeper' : ''} --seed ${seed} --trace`).toBeNull()

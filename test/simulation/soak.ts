@@ -40,6 +40,7 @@ npm run soak -- --coverage           and shows how often each fault and branch w
 npm run soak -- --variables          variables in a world of their own (test/variables); also with --seed, --seeds, --minutes
 npm run soak -- --nights             weeks of people who are seldom online together; also with --seed, --seeds, --minutes
 npm run soak -- --nights --keeper --seeds 1000   every week has a keeper
+npm run soak -- --nights --games --seeds 1000    every week has a game
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -56,6 +57,7 @@ const { values } = readOptions({
     variables: { type: 'boolean', default: false },
     nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
+    games: { type: 'boolean', default: false },
     keeper: { type: 'boolean', default: false },
     cores: { type: 'string', default: '2' },
     /** For child processes only: "1/2" runs every second seed. */
@@ -74,13 +76,14 @@ const runOptions: RunOptions = {
   ...(values['all-primitives'] && { users: allPrimitives }),
   keeper: values.keeper,
 }
-const nightsOptions = values.keeper ? { keeper: true } : {}
+const nightsOptions = { ...(values.keeper && { keeper: true }), ...(values.games && { games: true }) }
 /** The options that change a run, for child processes and for the command that replays it. */
 const runFlags = [
   ...(values.variables ? ['--variables'] : []),
   ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.keeper ? ['--keeper'] : []),
+  ...(values.games ? ['--games'] : []),
   ...(values.chaos === undefined ? [] : ['--chaos', values.chaos]),
 ]
 const flags = runFlags.map((flag) => ` ${flag}`).join('')

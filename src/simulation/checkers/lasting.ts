@@ -9,6 +9,7 @@ import { readCounter } from '../../machine/counter/counter.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Entry } from '../../raft/entry.js'
+import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Simulation } from '../simulation.js'
 import type { TrueChange } from './changes.js'
@@ -125,12 +126,13 @@ export class LastingChecker {
       if (reason === 'pending') world.convict('liveness', `${key} is still pending, and no lock is held`)
   }
 
-  /** The changes of all histories. Also checks that no history has applied a write twice. */
+  /** The changes of all histories, except those of reducers. Also checks that no history has applied a write twice. */
   #steps(): Step[] {
     return this.#sim.checkers.all.flatMap(({ log }) => {
       const seen = new Set<string>()
       const carries = new Map<number, boolean>()
-      return log.changes.all.map(({ key, revision, now, previous }: TrueChange): Step => {
+      const changes = log.changes.all.filter(({ key }) => !reducerPrefixOf(key))
+      return changes.map(({ key, revision, now, previous }: TrueChange): Step => {
         if (!carries.has(revision)) carries.set(revision, isCarry(log.entryAt(revision)))
         const to = textOf(now)
         if (to !== null && seen.has(key + to)) this.#sim.world.convict('written-twice', `${key} = ${to} at ${revision}`)

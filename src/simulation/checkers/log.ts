@@ -6,6 +6,7 @@ import type { Applied, Outcome } from '../../machine/outcome.js'
 import { userOf } from '../../machine/state.js'
 import type { Configuration, Entry } from '../../raft/entry.js'
 import { encode } from '../../shared/codec.js'
+import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
 import { coverApplied } from '../branches.js'
 import type { SimDisk } from '../doubles/disk.js'
@@ -305,8 +306,8 @@ export class LogChecker {
   #executedOnce(command: Command, outcome: Extract<Outcome, { revision: number }>): void {
     for (const { key, value } of writtenBy(command, outcome)) {
       const text = executionOf(key, value)
-      // Each booking of a calendar writes null to the same key.
-      if (this.#executed.has(text) && decodeValue(value) !== null)
+      // Each booking of a calendar writes null to the same key, and a reducer writes the same head again.
+      if (this.#executed.has(text) && decodeValue(value) !== null && !reducerPrefixOf(key))
         this.#world.convict('at-most-once', `entry ${outcome.revision} wrote ${key} a second time`)
       this.#executed.add(text)
     }

@@ -2,20 +2,23 @@
  * A week of people who are seldom online together. Browsers open the room, write, lose their
  * network, close and crash, also in the middle of a founding or a merge. Newcomers arrive, and a
  * keeper comes and goes. At the end all meet, and `checkers/lasting.ts` looks for each acknowledged
- * write and deletion.
+ * write and deletion. In some weeks they also play a game through deploys, which `checkers/games.ts` judges.
  */
 import type { Room } from '../../client/room.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import type { Host } from '../../host/host.js'
 import { defaultSettings } from '../../machine/settings.js'
+import { replicate } from '../../reducer/index.js'
 import { LastingChecker } from '../checkers/lasting.js'
 import type { SimBrowser } from '../doubles/browser.js'
 import { Prng } from '../doubles/prng.js'
 import { Trace } from '../doubles/trace.js'
 import { Violation } from '../doubles/world.js'
 import { historyKey } from '../history-key.js'
+import type { SimPage } from '../page.js'
 import { Simulation } from '../simulation.js'
 import type { SimTab } from '../tab.js'
+import { NightGames, type OpenGame } from './night-games.js'
 import { NightKeeper } from './night-keeper.js'
 import { NightWrites } from './night-writes.js'
 
@@ -23,7 +26,7 @@ export interface NightsResult {
   readonly violation: string | null
   readonly tail: readonly string[]
   readonly virtualMs: number
-  /** The number of acknowledged writes. */
+  /** The number of acknowledged writes and confirmed actions. */
   readonly updates: number
   readonly histories: number
   readonly unmerged: number
@@ -43,22 +46,29 @@ const nightLasts = 60_000
 const skew = 20_000
 /** Most browsers before the last morning. More make a run slower, and add no new kind of meeting. */
 const peopleMax = 4
-/** The share of weeks with floods of deletions. Such a week takes several times as long. */
-const floodedShare = 0.15
+/** The share of weeks with floods of deletions. Such a week takes several times as long, and a game adds to that. */
+const floodedShare = { plain: 0.15, withGame: 0.03 }
 /** Most rounds of dismissals: a keeper's records of two floods, 256 at a time, and a reserve. */
 const dismissalsMax = 40
 
 export interface NightsOptions {
   /** The room gets a keeper, at once or later. Default: in every third week. */
   readonly keeper?: boolean
+  /** Pages play a game. Default: in every second week. */
+  readonly games?: boolean
+  /** Takes the place of `replicate`, for a planted bug. */
+  readonly replicate?: OpenGame
   /** Is called with each line of the run. */
   readonly print?: (line: string) => void
 }
 
 /** One run, which its seed decides. */
-export async function runNights(seed: string | number, { keeper, print }: NightsOptions = {}): Promise<NightsResult> {
+export async function runNights(seed: string | number, options: NightsOptions = {}): Promise<NightsResult> {
+  const { keeper, games, print } = options
   const hasKeeper = keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3)
-  const week = new Week(`nights ${seed}`, hasKeeper, new Trace(print ?? null))
+  const hasGames = games ?? new Prng(`games of ${seed}`).chance(1 / 2)
+  const open = hasGames ? (options.replicate ?? replicate) : null
+  const week = new Week(`nights ${seed}`, hasKeeper, open, new Trace(print ?? null))
   const { world, checkers } = week.sim
   let unmerged = 0
   try {
@@ -71,7 +81,7 @@ export async function runNights(seed: string | number, { keeper, print }: Nights
     violation: world.violation?.message ?? null,
     tail: world.trace.tail,
     virtualMs: world.now,
-    updates: week.checker.acknowledged,
+    updates: week.checker.acknowledged + (week.games?.checker.confirmed ?? 0),
     histories: checkers.all.length,
     unmerged,
   }
@@ -80,6 +90,7 @@ export async function runNights(seed: string | number, { keeper, print }: Nights
 class Week {
   readonly sim: Simulation
   readonly checker: LastingChecker
+  readonly games: NightGames | null
   readonly #prng: Prng
   readonly #writes: NightWrites
   readonly #keeper: NightKeeper | null
@@ -93,10 +104,11 @@ class Week {
   /** Pages that become ready write nothing. */
   #isQuiet = false
 
-  constructor(seed: string, hasKeeper: boolean, trace: Trace) {
+  /** `open` is null in a week without a game. */
+  constructor(seed: string, hasKeeper: boolean, open: OpenGame | null, trace: Trace) {
     const prng = new Prng(`plan of ${seed}`)
     this.#prng = prng
-    this.#floods = prng.chance(floodedShare) ? 2 : 0
+    this.#floods = prng.chance(open ? floodedShare.withGame : floodedShare.plain) ? 2 : 0
     const settings = {
       ...defaultSettings,
       timing: { ...defaultSettings.timing, lease, heartbeat: 150, electionMin: 300, electionMax: 600 },
@@ -111,12 +123,14 @@ class Week {
     this.sim = sim
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng)
+    this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open)
     this.#continuing = prng.pick(this.#floods > 0 ? [0.5, 1, 1] : [0, 0, 0, 0.5, 1, 1])
     const createMachine = (): SimBrowser => this.#connect(sim.createKeeper({ wallOffset: prng.between(-skew, skew) }))
     this.#keeper = hasKeeper ? new NightKeeper(sim, prng, createMachine) : null
     for (let count = prng.pick([2, 2, 3]); count > 0; count--) this.#addPerson()
     sim.onpage = (page, tab) => {
       if (tab.browser.isKeeper) return
+      this.games?.loaded(page, tab.browser.id)
       page.room.addEventListener('reset', () => this.#disturbMerge(tab))
       page.room.ready.then(
         () => (this.#isQuiet ? undefined : this.#writes.work(page)),
@@ -140,6 +154,7 @@ class Week {
       else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
       else this.#end(prng.pick(tabs))
       for (const { page } of this.#open) if (prng.chance(0.5)) void this.#writes.work(page)
+      this.games?.step(this.#open.map(({ page }) => page))
       if (prng.chance(0.15)) await this.#keeper?.change()
       await this.sim.world.run(prng.pick([500, 2_000, 5_000, 5_000, 10_000]))
       if (this.#floods > 0 && steps < 8 && prng.chance(0.5)) await this.#flood()
@@ -151,16 +166,18 @@ class Week {
     const { sim } = this
     const prng = this.#prng
     this.#writes.isOver = true
+    this.games?.end()
     await this.#night()
     sim.registrar?.comeUp(false)
     for (const browser of this.#people) this.#setOnline(browser, true)
     if (prng.chance(0.2)) this.#addPerson()
     const keeper = this.#keeper?.start()
-    const rooms: Room[] = []
+    const pages: SimPage[] = []
     for (const browser of prng.shuffled(this.#people)) {
-      rooms.push(sim.openTab(browser).page.room)
+      pages.push(sim.openTab(browser).page)
       await sim.world.run(prng.pick([0, 0, 0, 8_000]))
     }
+    const rooms = pages.map(({ room }) => room)
     const lists = rooms.map(({ unmerged }) => unmerged)
     const hasMerged = await this.#merge(rooms, keeper?.page.room)
     const { leader } = sim
@@ -171,6 +188,7 @@ class Week {
       sim.world.convict('liveness', `no common room: ${rooms.map(({ status }) => status)}; ${hosts.join('; ')}`)
       return 0
     }
+    await this.#checkGame(pages)
     // A keeper shows only a part of its records at a time, so the pages dismiss until nothing follows.
     const listed: Unmerged[] = []
     for (let round = 0; round < dismissalsMax && lists.some(({ current }) => current.length > 0); round++) {
@@ -181,6 +199,15 @@ class Week {
     this.checker.check(leader.host.machine, listed)
     this.checker.checkDismissed()
     return listed.length
+  }
+
+  async #checkGame(pages: readonly SimPage[]): Promise<void> {
+    const { games, sim } = this
+    if (!games) return
+    if (!(await sim.world.run(recoverAfter, () => games.isResting(pages))))
+      sim.world.convict('liveness', 'actions stay pending in a room that is ready')
+    await sim.world.run(quietFor)
+    games.check(pages, sim.checkers.all.length > 1)
   }
 
   /** Resolves with true once all are ready in one history. Only a lost disk makes a person call `recover()`. */
@@ -214,6 +241,7 @@ class Week {
     browser.joinOptions = {
       partition: prng.chance(this.#continuing) ? 'continue' : 'pause',
       until: prng.pick(['ready', 'local']),
+      ...(this.games && { user: browser.id }),
     }
     this.#people.push(browser)
     return browser

@@ -1,0 +1,172 @@
+/**
+ * Checks the promise of a reducer by what apps see: a confirmed action stays applied, with its result and
+ * after the actions that its page had seen, or its user is told. A refused action stays refused.
+ */
+import { ComityError } from '../../client/errors.js'
+import { type DroppedAction, ReducerError, type Replicated } from '../../reducer/index.js'
+import type { World } from '../doubles/world.js'
+import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
+
+export interface Player {
+  /** The name of its page. */
+  readonly name: string
+  readonly user: string
+  readonly game: Replicated<Match, Step>
+  isAlive(): boolean
+}
+
+interface Dispatch {
+  readonly move: Move
+  readonly player: Player
+  /** The page's confirmed rows at the call. */
+  readonly seen: readonly Row[]
+  /** What the page has heard. `failed`: an error other than a refusal, which says that nothing was applied. */
+  answer: 'none' | 'confirmed' | 'refused' | 'failed' | 'unknown'
+  /** Its row when it was confirmed. */
+  row?: Row | undefined
+  /** Another tab has opened the game while it was pending, and may have sent it to another history too. */
+  isTakenOver?: boolean
+}
+
+/** Entries of `dropped`, by the id of the move. */
+type Told = Map<string, DroppedAction<Step>>
+
+export class GamesChecker {
+  readonly #world: World
+  readonly #deploys: Deploys
+  readonly #dispatches: Dispatch[] = []
+  /** What any page has listed. */
+  readonly #told: Told = new Map()
+  readonly #dismissed = new Set<string>()
+
+  constructor(world: World, deploys: Deploys) {
+    this.#world = world
+    this.#deploys = deploys
+  }
+
+  get confirmed(): number {
+    return this.#dispatches.filter(({ answer }) => answer === 'confirmed').length
+  }
+
+  /** Follows `onAction` and `dropped` of a page. */
+  watch(player: Player): void {
+    const { game, name } = player
+    for (const one of this.#dispatches)
+      if (one.answer === 'none' && one.player.user === player.user) one.isTakenOver = true
+    const heard = new Set<string>()
+    game.onAction(({ action }) => {
+      if (action.type === 'online') return
+      if (heard.has(action.id)) this.#world.convict('told-twice', `onAction of ${name} tells ${action.id} again`)
+      heard.add(action.id)
+    })
+    game.subscribe(() => {
+      if (!player.isAlive()) return
+      for (const [id, entry] of toldOf(player)) {
+        if (!this.#told.has(id)) this.#world.note(`${name} lists ${id} as ${entry.reason}: ${entry.message}`)
+        this.#told.set(id, entry)
+      }
+    })
+  }
+
+  /** For `onError`. */
+  reported(name: string, error: ComityError): void {
+    const expected = this.#deploys === 'forgotten' ? 'diverged' : 'outdated'
+    if (!(error instanceof ReducerError) || error.reason !== expected)
+      this.#world.convict('uncaught', `onError of ${name}: ${error}`)
+  }
+
+  /** Resolves when the page has its answer. */
+  async dispatch(player: Player, move: Move): Promise<void> {
+    const { game, name } = player
+    const one: Dispatch = { move, player, seen: game.confirmed.rows, answer: 'none' }
+    this.#dispatches.push(one)
+    this.#world.note(`${name} dispatches ${move.type} ${move.id}`)
+    const answer = await game.dispatch(move).then(
+      () => 'confirmed' as const,
+      (error: unknown) => this.#answerOf(name, error),
+    )
+    if (!player.isAlive()) return
+    one.answer = answer
+    one.row = game.confirmed.rows.find(([id]) => id === move.id)
+    this.#world.note(`${move.id} is ${answer}`)
+  }
+
+  /** The user has read the list. */
+  dismiss(player: Player): void {
+    for (const id of toldOf(player).keys()) this.#dismissed.add(id)
+    player.game.dismiss(player.game.dropped.map(({ id }) => id)).catch((error) => this.#answerOf(player.name, error))
+  }
+
+  /** `players`: one page of each user, at rest in one room. `hasMerged`: the room has had several histories. */
+  check(players: readonly Player[], hasMerged: boolean): void {
+    const [first] = players
+    if (!first) return
+    const { confirmed } = first.game
+    for (const { name, game } of players) {
+      if (JSON.stringify(game.confirmed) !== JSON.stringify(confirmed))
+        this.#world.convict('other-game', `${name} and ${first.name} have different states`)
+    }
+    const places = new Map(confirmed.rows.map(([id], i) => [id, i]))
+    const twice = confirmed.rows.find(([id], i) => places.get(id) !== i)
+    if (twice) this.#world.convict('applied-twice', twice[0])
+    const lists = new Map(players.map((player) => [player.user, toldOf(player)]))
+    /** The place of each page's last confirmed move so far. */
+    const lastOf = new Map<Player, number>()
+    for (const one of this.#dispatches) {
+      const place = places.get(one.move.id)
+      if (place === undefined) {
+        this.#checkAbsent(one, lists.get(one.player.user) ?? new Map(), hasMerged)
+        continue
+      }
+      if (one.isTakenOver && hasMerged) continue
+      this.#checkApplied(one, confirmed.rows[place] as Row, hasMerged)
+      if (one.answer !== 'confirmed') continue
+      const later = one.seen.find(([id]) => (places.get(id) ?? -1) > place)
+      if (later || place < (lastOf.get(one.player) ?? -1))
+        this.#world.convict('action-order', `${one.move.id} is before ${later?.[0] ?? 'an earlier move of its page'}`)
+      lastOf.set(one.player, place)
+    }
+  }
+
+  #checkApplied({ move, answer, row }: Dispatch, now: Row, hasMerged: boolean): void {
+    const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
+    if (answer === 'refused' || answer === 'failed') convict('refusal-undone', `was ${answer}, and is applied`)
+    if (!row) return
+    // Under one version, a merge cannot know which of two rules is the author's.
+    const keepsPoints = this.#deploys !== 'forgotten' || !hasMerged
+    if (row[2] !== now[2] || (keepsPoints && row[1] !== now[1])) convict('changed-result', `was ${row}, and is ${now}`)
+  }
+
+  /** `listed`: what its user's page has in `dropped` now. */
+  #checkAbsent({ move, answer }: Dispatch, listed: Told, hasMerged: boolean): void {
+    const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
+    const reason = this.#told.get(move.id)?.reason
+    if (answer === 'confirmed' && !listed.has(move.id) && !this.#dismissed.has(move.id))
+      convict('lost-action', 'was confirmed, and is neither applied nor dropped')
+    if (answer === 'none' && !reason) convict('lost-pending', 'was pending, and is neither applied nor dropped')
+    // The next page of its browser may be in another history, which does not have the game of a saved action.
+    if (reason === 'unknown' && hasMerged && answer !== 'confirmed') return
+    if (reason && !this.#mayDrop(move, reason)) convict('needless-drop', `is dropped as ${reason}`)
+  }
+
+  #mayDrop(move: Move, reason: string): boolean {
+    if (reason === 'outdated') return this.#deploys === 'version'
+    if (reason === 'unknown') return false
+    if (move.type === 'joker') return this.#deploys === 'forgotten'
+    if (move.type === 'goal') return false
+    return this.#dispatches.some(({ move: one }) => one !== move && one.type === 'seat' && one.seat === move.seat)
+  }
+
+  #answerOf(name: string, error: unknown): Dispatch['answer'] {
+    const code = error instanceof ComityError && error.code
+    if (code === 'action-refused') return 'refused'
+    if (code === 'outcome-unknown') return 'unknown'
+    if (code !== 'room-left' && !(error instanceof ReducerError && error.reason === 'outdated'))
+      this.#world.convict('uncaught', `${name}: ${String(error)}`)
+    return 'failed'
+  }
+}
+
+function toldOf({ game }: Player): Told {
+  return new Map(game.dropped.flatMap((entry) => (entry.action.type === 'online' ? [] : [[entry.action.id, entry]])))
+}

@@ -1,0 +1,121 @@
+/** What the pages of a week of nights play. A page keeps the release that was deployed when it loaded. */
+import type { replicate } from '../../reducer/index.js'
+import { GamesChecker, type Player } from '../checkers/games.js'
+import type { Prng } from '../doubles/prng.js'
+import type { World } from '../doubles/world.js'
+import type { SimPage } from '../page.js'
+import { type Deploys, type Match, type Move, releaseMax, rulesOf, type Step } from './night-rules.js'
+
+export type OpenGame = typeof replicate<Match, Step>
+
+/** Most moves of a week: fewer than a checkpoint keeps, so that each merge is possible. */
+const movesMax = 600
+/** Moves of a long burst: more than the 64 batches at which a checkpoint is due. */
+const longBurst = 70
+/** A bulk write is so many values of so many bytes: 1 MB, which a merge carries in several commands. */
+const bulk = { keys: 20, bytes: 50 * 1024 }
+
+export class NightGames {
+  readonly checker: GamesChecker
+  readonly #world: World
+  readonly #prng: Prng
+  readonly #replicate: OpenGame
+  readonly #deploys: Deploys
+  readonly #hasOnline: boolean
+  readonly #players = new Map<SimPage, Player & { readonly release: number }>()
+  /** The chance of a deploy at each step of the week. */
+  readonly #deployChance: number
+  #release = 0
+  #moves = 0
+  /** How many more long bursts and bulk writes this week may have. Each takes as long as the rest of a run. */
+  #longBursts: number
+  #bulks: number
+  #isOver = false
+
+  constructor(world: World, prng: Prng, open: OpenGame) {
+    this.#world = world
+    this.#prng = prng
+    this.#replicate = open
+    this.#deploys = prng.pick(['forgotten', 'version', 'converted'])
+    this.#deployChance = prng.pick([0, 0.1, 0.3])
+    this.#hasOnline = prng.chance(0.3)
+    this.#longBursts = prng.pick([0, 0, 0, 1, 3])
+    this.#bulks = Number(prng.chance(0.25))
+    this.checker = new GamesChecker(world, this.#deploys)
+  }
+
+  /** True if each of these pages has the game, and no pending action. */
+  isResting(pages: readonly SimPage[]): boolean {
+    return pages.every((page) => this.#players.get(page)?.game.pending === 0)
+  }
+
+  /** For a new page. Some open the game before the room is ready, as with `until: 'local'`, and some never do. */
+  loaded(page: SimPage, user: string): void {
+    if (!this.#isOver && this.#prng.chance(0.1)) return
+    const release = this.#release
+    const start = (): Promise<void> => {
+      const { name } = page.thread
+      const game = this.#replicate(page.room, 'match', {
+        ...rulesOf(release, this.#deploys, this.#hasOnline),
+        onError: (error) => this.checker.reported(name, error),
+      })
+      const player = { name, user, game, release, isAlive: () => !page.thread.isDead }
+      this.#world.note(`${name} opens the game of release ${release}`)
+      this.#players.set(page, player)
+      this.checker.watch(player)
+      return this.#play(page)
+    }
+    const opened = this.#prng.chance(0.3) ? page.thread.sleep(50) : page.room.ready.catch(() => {})
+    void opened.then(start).catch((error) => this.#world.convict('uncaught', `${page.thread.name}: ${error}`))
+  }
+
+  /** One step of the week: perhaps a deploy, and moves of some open pages. */
+  step(pages: readonly SimPage[]): void {
+    if (this.#release < releaseMax && this.#prng.chance(this.#deployChance))
+      this.#world.note(`release ${++this.#release} is deployed (${this.#deploys})`)
+    for (const page of pages) if (this.#prng.chance(0.6)) void this.#play(page)
+  }
+
+  /** Pages make no more moves, and each new page opens the game. */
+  end(): void {
+    this.#isOver = true
+  }
+
+  check(pages: readonly SimPage[], hasMerged: boolean): void {
+    const players = pages.flatMap((page) => this.#players.get(page) ?? [])
+    this.checker.check(players, hasMerged)
+  }
+
+  /** A few bursts of moves. A long one has a write for each move, so that checkpoints fall into it. */
+  async #play(page: SimPage): Promise<void> {
+    const prng = this.#prng
+    const player = this.#players.get(page)
+    if (!player) return
+    if (!this.#isOver && player.game.dropped.length > 0 && prng.chance(0.3)) this.checker.dismiss(player)
+    for (let bursts = prng.integer(0, 3); bursts > 0; bursts--) {
+      const isLong = this.#longBursts > 0 && prng.chance(0.1)
+      if (isLong) this.#longBursts -= 1
+      const length = isLong ? longBurst : prng.pick([1, 1, 1, 2, 2, 5])
+      const pause = prng.pick(isLong ? [5, 20] : [0, 5, 100])
+      for (let i = 0; i < length && this.#moves < movesMax && !this.#isOver; i++) {
+        void this.checker.dispatch(player, this.#moveOf(player, player.release))
+        if (pause > 0) await page.thread.sleep(pause)
+      }
+      if (isLong && this.#bulks > 0 && !this.#isOver) this.#writeBulk(page)
+      await page.thread.sleep(prng.pick([0, 50, 400, 1_500]))
+    }
+  }
+
+  #moveOf({ name, game }: Player, release: number): Move {
+    const id = `${name}#${++this.#moves}`
+    // The next free seat, so that groups which play apart want the same one.
+    if (this.#prng.chance(0.2)) return { type: 'seat', id, seat: Object.keys(game.current.seats).length + 1 }
+    return { type: release > 0 && this.#prng.chance(0.3) ? 'joker' : 'goal', id }
+  }
+
+  #writeBulk({ room }: SimPage): void {
+    this.#bulks -= 1
+    // The week's own checker follows what becomes of writes.
+    for (let i = 0; i < bulk.keys; i++) room.store.set(`bulk ${i}`, 'x'.repeat(bulk.bytes)).catch(() => {})
+  }
+}

@@ -1,0 +1,56 @@
+/** The game of a week of nights, in three releases of its app. Its state lists each action with its result. */
+import type { ActionContext, ReplicateOptions } from '../../reducer/index.js'
+
+export type Move =
+  /** `release` is set by `migrateAction`, so that an old goal keeps its points. */
+  | { readonly type: 'goal'; readonly id: string; readonly release?: number }
+  | { readonly type: 'seat'; readonly id: string; readonly seat: number }
+  | { readonly type: 'joker'; readonly id: string }
+
+export type Step = Move | { readonly type: 'online'; readonly users: readonly string[] }
+
+/** An applied move: its id, its points and its die. A seat has its number in place of points. */
+export type Row = readonly [id: string, points: number, die: number]
+
+export interface Match {
+  readonly rows: readonly Row[]
+  /** The id of the move that has taken each seat. */
+  readonly seats: Readonly<Record<number, string>>
+  readonly online: readonly string[]
+  /** Only a release that raises `version` adds this field. */
+  readonly jokers?: number
+}
+
+/** What the app does at a deploy: nothing, raise `version`, or also convert old actions. */
+export type Deploys = 'forgotten' | 'version' | 'converted'
+
+export const releaseMax = 2
+
+/** Release 1 adds jokers and gives more points for a goal, and release 2 gives more again. */
+export function rulesOf(release: number, deploys: Deploys, hasOnline: boolean): ReplicateOptions<Match, Step> {
+  const hasField = release > 0 && deploys !== 'forgotten'
+  const reduce = (state: Match, step: Step, { random }: ActionContext): Match => {
+    const withRow = (id: string, points: number): Match => {
+      return { ...state, rows: [...state.rows, [id, points, Math.floor(random() * 1_000)]] }
+    }
+    if (step.type === 'online') return { ...state, online: step.users }
+    if (step.type === 'goal') return withRow(step.id, 1 + 2 * (step.release ?? release))
+    if (step.type === 'seat') {
+      if (state.seats[step.seat]) throw new Error('the seat is taken')
+      return { ...withRow(step.id, step.seat), seats: { ...state.seats, [step.seat]: step.id } }
+    }
+    if (release === 0) throw new Error('this release has no jokers')
+    if (!hasField) return withRow(step.id, 0)
+    if (state.jokers === undefined) throw new Error('the state was not migrated')
+    return { ...withRow(step.id, 0), jokers: state.jokers + 1 }
+  }
+  return {
+    initial: { rows: [], seats: {}, online: [], ...(hasField && { jokers: 0 }) },
+    reduce,
+    ...(hasOnline && { online: (users: string[]): Step => ({ type: 'online', users }) }),
+    ...(hasField && { version: release, migrate: (state: Match): Match => ({ jokers: 0, ...state }) }),
+    ...(deploys === 'converted' && {
+      migrateAction: (step: Step, from: number): Step => (step.type === 'goal' ? { release: from, ...step } : step),
+    }),
+  }
+}

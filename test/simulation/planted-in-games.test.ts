@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest'
+import { replicate } from '../../src/reducer/index.js'
+import type { OpenGame } from '../../src/simulation/nights/night-games.js'
+import type { Match, Step } from '../../src/simulation/nights/night-rules.js'
+import { runNights } from '../../src/simulation/nights/nights.js'
+
+/** A reducer whose members `change` replaces. */
+const withMembers =
+  (change: (game: ReturnType<OpenGame>) => Record<string, unknown>): OpenGame =>
+  (...args) => {
+    const game = replicate(...args)
+    const changed = change(game)
+    return new Proxy(game, {
+      get(_, key) {
+        const member = Reflect.get(key in changed ? changed : game, key)
+        return typeof member === 'function' ? member.bind(game) : member
+      },
+    })
+  }
+
+const bugs: [name: string, rule: string, planted: OpenGame][] = [
+  ['a merge drops an action in silence', 'lost-action', withMembers((game) => ({ dropped: game.dropped.slice(0, 0) }))],
+  [
+    'a reload drops a pending action',
+    'lost-pending',
+    withMembers((game) => ({
+      dispatch: (action: Step) => (game.pending > 0 ? new Promise(() => {}) : game.dispatch(action)),
+    })),
+  ],
+  [
+    'an action is sent twice',
+    'told-twice',
+    withMembers((game) => ({ dispatch: (action: Step) => game.dispatch(action).then(() => game.dispatch(action)) })),
+  ],
+  [
+    'a deploy judges past actions again',
+    'changed-result',
+    (room, name, options) => {
+      const migrate = (state: Match): Match => ({
+        jokers: 0,
+        ...state,
+        rows: state.rows.map(([id, , die]) => [id, 9, die]),
+      })
+      return replicate(room, name, { ...options, migrate })
+    },
+  ],
+]
+
+it.each(bugs)('the nights find that %s', async (_, rule, planted) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation } = await runNights(seed, { games: true, replicate: planted })
+    if (violation?.startsWith(`${rule}:`)) return
+  }
+  expect.unreachable('20 weeks did not show it')
+})
