@@ -53,6 +53,20 @@ describe('online', () => {
     }
   })
 
+  it.each([
+    ['a voter', 1],
+    ['a learner', 3],
+  ])('tells %s within 6 s of a learner that falls silent with the other voters', async (_which, place) => {
+    const table = new Table(hurried)
+    const players = await seat(table, 5)
+    for (const { room } of players.slice(3)) await table.run(room.setRole('learner'))
+    await table.network.advance(7_000)
+    const [awake] = players.splice(place, 1)
+    for (const { page } of players) page.freeze(away)
+    await table.network.advance(waitMax)
+    expect(awake?.game.confirmed).toEqual([awake?.room.user])
+  })
+
   it('tells once of a silent page in an idle room', async () => {
     const table = new Table()
     const [sleeper, ...awake] = (await seat(table, 5)).reverse()

@@ -10,8 +10,11 @@ import type { Timer } from '../shared/instant.js'
 const goneAfter = 5_000
 /** A silent user gets at least this long from when this page notices it, ms: this page may be the one that slept. */
 const noticeMin = 500
-/** An absent user is back if it was heard within this time, ms. A new fork shows a page as connected for longer. */
-const backWithin = 1_500
+/**
+ * Without a majority, or after an absence, a user is there only if it was heard within this time, ms. Voters ping
+ * each second, and a silent page is shown as `connected` for longer than a fork takes.
+ */
+const heardWithin = 1_500
 /** A longer absence that is still not reported counts anew, ms. After a long outage, links return one by one. */
 const staleAfter = 2 * goneAfter
 /** Each member reports a change this much later than the one before it, ms, so that mostly one page writes. */
@@ -80,12 +83,16 @@ export class OnlineWatch {
   /** Also runs without a majority, so that the wait for a fork counts as a part of an absence. */
   #noteAbsent(known: readonly string[], pages: readonly Page[], now: number): void {
     const { members, silences } = this.#port.peer
+    const isReady = this.#port.room.status === 'ready'
     const votes = pages.some(({ self, role }) => self && role === 'voter')
-    const silenceOf = (page: Page): number => silences[members.findIndex(({ peerId }) => peerId === page.peerId)] ?? 0
-    const isHeard = (page: Page): boolean =>
-      page.connected && (!this.#absent.has(page.user) || silenceOf(page) < backWithin)
-    // Learners have no links to each other.
-    const isThere = (page: Page): boolean => isHeard(page) || (!votes && page.role === 'learner')
+    // Learners link to each other only when the majority is missing, and that has been silent for a while by then.
+    const isUnseen = ({ connected, role }: Page): boolean => !connected && !votes && role === 'learner'
+    const silenceOf = (page: Page): number =>
+      isUnseen(page) ? heardWithin : (silences[members.findIndex(({ peerId }) => peerId === page.peerId)] ?? 0)
+    const isThere = (page: Page): boolean =>
+      isReady && !this.#absent.has(page.user)
+        ? page.connected || isUnseen(page)
+        : (page.connected && silenceOf(page) < heardWithin) || (isReady && isUnseen(page))
     const absent = new Map<string, number>()
     for (const user of known) {
       const own = pages.filter((page) => page.user === user)
