@@ -206,6 +206,19 @@ describe('continueAfter in comity/testing', () => {
     expect((await asleep.store.get('answer'))?.value).toBe(42)
   })
 
+  it('counts the silence from its beginning, although slow links have made elections slow', async () => {
+    await using network = createNetwork({ latency: 200 })
+    const [phone, laptop] = [network.page(), network.page()]
+    await phone.join('quiz', hurried)
+    const awake = await laptop.join('quiz', { ...hurried, onWaiting() {} })
+    await network.advance(10_000)
+    const statuses: string[] = []
+    awake.addEventListener('statuschange', () => statuses.push(awake.status))
+    phone.freeze(away)
+    await network.advance(goesOnWithin)
+    expect(statuses).toEqual(['no-quorum', 'ready'])
+  })
+
   it.each([
     [{ ...hurried, continueAfter: 1_999 }, RangeError, 'expected 2000 to 3600000, got 1999'],
     [{ ...hurried, continueAfter: Number.NaN }, RangeError, 'got NaN'],

@@ -62,3 +62,18 @@ it.each([
   vi.advanceTimersByTime(500)
   expect(reasons).toEqual(['loading', 'no-quorum'])
 })
+
+it('with continueAfter, a page is loading while all voters are linked and elect their first leader', () => {
+  vi.useFakeTimers({ now: 10_000 })
+  const others = [{ peerId: 'laptop', role: 'voter', connected: true } as MemberRecord]
+  const watch = new WaitWatch({
+    connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
+    surroundings: () => ({ hasIdentity: true, others, shown: ['laptop'], dialing: [] }),
+    leaseIfContinuing: () => null,
+    continueAfter: 2_000,
+    goOn: async () => {},
+    warn: () => {},
+    isLeft: () => false,
+  })
+  expect(watch.reason).toBe('loading')
+})

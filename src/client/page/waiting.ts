@@ -236,8 +236,9 @@ export class WaitWatch {
     if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
-    // The worker's look begins only when its second script has loaded.
-    const isStarting = this.#options.continueAfter && monotonic < this.#workerAt + aloneAfter
+    // The worker's look begins only when its second script has loaded, and an election may follow it.
+    const isElecting = status?.phase === 'joining' && others.length > 0 && missing.length === 0
+    const isStarting = this.#options.continueAfter && (isElecting || monotonic < this.#workerAt + aloneAfter)
     if (others.length + pagesShown > 0)
       return isStarting ? { reason: 'loading', missing: [] } : { reason: 'no-quorum', missing }
     return {

@@ -259,6 +259,7 @@ export class OwnHistory {
   #goOver(lineage: Lineage): void {
     this.#lineage = lineage
     this.recovery.ended()
+    this.#context.lookout?.wentOver()
     this.#context.peers.setLineage(lineage)
     this.#options.actions.wentOver(lineage)
   }

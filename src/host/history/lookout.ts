@@ -55,6 +55,11 @@ export class Lookout {
     if (elapsedAtMost(since, this.#context.now) >= this.#continueAfter) this.#begin()
   }
 
+  /** This peer has moved to a fork. A further attempt before its leader is heard would make the others stand by. */
+  wentOver(): void {
+    this.#electingUntil = this.#context.now.monotonic + electWithin
+  }
+
   tick(): void {
     if (this.#look && elapsedAtMost(this.#look.since, this.#context.now) >= lookWithin) this.#end(this.#look)
   }

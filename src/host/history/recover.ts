@@ -100,7 +100,7 @@ export class Recovery {
       return
     }
     if (lookout?.expectsQuorum) {
-      done(refused('this peer has just started or woken up, and still looks for the others'))
+      done(refused('this peer has just started, woken up or joined a fork, and still looks for the others'))
       return
     }
     const isOutside = raft.configuration.voters.length === 0

@@ -5,6 +5,7 @@ import type { MachineEvent } from '../../machine/outcome.js'
 import { listSessions } from '../../machine/session/view.js'
 import { isVoter, votersOf } from '../../raft/configuration.js'
 import type { Entry } from '../../raft/entry.js'
+import { quorumValue } from '../../raft/quorum.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
@@ -113,7 +114,7 @@ export class RoomStatus {
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, now, lookout, continueAfter = Number.POSITIVE_INFINITY } = this.#context
+    const { raft, peers, now, lookout, continueAfter = Number.POSITIVE_INFINITY } = this.#context
     const certain = this.#isCertain()
     if (raft.hasQuorum && !lookout?.isLooking) {
       if (certain) this.#wasReady = true
@@ -122,6 +123,9 @@ export class RoomStatus {
     const member = raft.configuration.voters.length > 0
     const patience = Math.max(noQuorumAfter, Math.min(continueAfter, noQuorumElections * this.#context.patience))
     if (elapsedAtMost(this.#quorumSeenAt, now) >= (member ? patience : foundAnewAfter)) return 'no-quorum'
+    // N6: after stalls or over slow links, the core notices a silent leader late.
+    const isHeard = (peerId: string): number => Number(peers.silenceOf(peerId) < continueAfter)
+    if (member && lookout && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard)) return 'no-quorum'
     return this.#wasReady ? (this.#status?.phase ?? 'ready') : 'joining'
   }
 

@@ -172,8 +172,8 @@ export class Connections {
 
   /** How long ago the peer was last heard, ms. 0 without a link to it. */
   silenceOf(peerId: PeerId): number {
-    const now = this.#now()
-    return now - (this.#heardAt.get(peerId) ?? now)
+    const now = this.#restingSince ?? this.#now()
+    return Math.max(0, now - (this.#heardAt.get(peerId) ?? now))
   }
 
   /** True if the peer was heard lately over a link that no third peer carries. */
