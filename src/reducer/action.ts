@@ -49,6 +49,10 @@ export function idOf({ author, count }: Pick<Action, 'author' | 'count'>): strin
   return `${author}/${count}`
 }
 
+export function isObserver(author: string): boolean {
+  return author.startsWith(observerMark)
+}
+
 export function isAccepted(outcome: Outcome): boolean {
   return outcome === 'same' || outcome === 'changed'
 }

@@ -1,4 +1,5 @@
 /** How many actions of each author a game has. An action that is written twice counts once, and two copies can be compared. */
+import { isObserver } from './action.js'
 import { mix, mixText } from './hash.js'
 
 /** Authors that a checkpoint remembers: about 10 KiB. Each page load that dispatches is one. */
@@ -29,6 +30,13 @@ export class Authors {
 
   get records(): AuthorRecord[] {
     return [...this.#records.values()]
+  }
+
+  /** The last action, except those for `online`, which a merge may leave out. */
+  get last(): readonly [author: string, count: number] | null {
+    let last: AuthorRecord | undefined
+    for (const record of this.#records.values()) if (!isObserver(record[0])) last = record
+    return last ? [last[0], last[1] - 1] : null
   }
 
   /** The count of the author's next action. */

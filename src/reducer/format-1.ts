@@ -42,7 +42,7 @@ export function readOldBatch(value: Value, name: string): Batch | null {
       const [dice, bytes] = [`${name}/${author}/${count}`, encodeContent({ value: action })]
       return { author, count, user, time, version: 0, kind: 'app', outcome: 'same', dice, bytes }
     })
-    return { game: '', version: 0, writer: author, shift, saw, actions, result: null }
+    return { game: '', version: 0, writer: author, shift, saw, after: null, actions, result: null }
   } catch {
     return null
   }

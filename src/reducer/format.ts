@@ -41,6 +41,8 @@ export interface Batch {
   readonly shift: number
   /** The chain of the actions that the writer had applied, and the hash of its state after them. */
   readonly saw: readonly [chain: number, hash: number]
+  /** The last of those actions. The batch has no effect in a game that lacks it. */
+  readonly after: readonly [author: string, count: number] | null
   /** Each with the outcome that the writer has predicted from there. All have one user. */
   readonly actions: readonly Played[]
   /** The hash of the predicted state, and the patch that leads to it. Null in format 1. */
@@ -60,6 +62,7 @@ const batchSchema = v.object({
   user: v.string(),
   shift: natural,
   saw: v.tuple([natural, natural]),
+  after: v.nullable(v.tuple([authorSchema, natural])),
   /** Author, count, time, kind, outcome, dice and content. */
   played: v.array(v.tuple([authorSchema, natural, natural, natural, natural, v.nullable(natural), bytesSchema])),
   result: v.tuple([natural, v.nullable(bytesSchema)]),
@@ -95,14 +98,14 @@ export function encodeBatch({ actions, ...rest }: Batch): Value {
 /** Null unless `encodeBatch` has written this value. */
 export function readBatch(value: Value): Batch | null {
   if (!v.is(batchSchema, value)) return null
-  const { game, version, writer, user, shift, saw, result } = value
+  const { game, version, writer, user, shift, saw, after, result } = value
   const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
     const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
     return { author, count, user, time, version, dice, bytes, ...judged }
   })
   try {
     actions.forEach(contentOf)
-    return { game, version, writer, shift, saw, actions, result }
+    return { game, version, writer, shift, saw, after, actions, result }
   } catch {
     return null
   }

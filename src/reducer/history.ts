@@ -112,10 +112,13 @@ export class History<S, A> {
   }
 
   /** The actions that are the next ones of their authors. A later one waits until its page writes it again. */
-  #freshOf({ actions, result }: StoredBatch): Played[] {
+  #freshOf({ actions, after, result }: StoredBatch): Played[] {
+    const { authors } = this.game
+    // The writer was in a history that has ended. It writes the actions again after its merge.
+    if (after && authors.next(after[0]) <= after[1] && !authors.mayHaveDropped(after[0], 0)) return []
     const counts = new Map<string, number>()
     return actions.filter(({ author, count }) => {
-      const next = counts.get(author) ?? this.game.authors.next(author)
+      const next = counts.get(author) ?? authors.next(author)
       // Format 1 has gaps in its counts.
       const isFresh = result ? count === next : count >= next
       if (isFresh) counts.set(author, count + 1)

@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { encodeContent } from './action.js'
+import { Game } from './game.js'
 import { type ActionContext, replicate } from './index.js'
+import { merge } from './merge.js'
+import { Engine } from './rules.js'
 import { list, Table, words } from './test-pages.js'
 
 const apart = { partition: 'continue', continueAfter: 2_000 } as const
@@ -171,6 +175,42 @@ describe('if both have acted', () => {
     await table.play(players[2], ['d'])
     await table.play(players[0], ['e'])
     for (const { game } of players) expect(game.current).toEqual(['b', 'c', 'a', 'd', 'e'])
+  })
+
+  it('they become one also if a saved action has reached both', () => {
+    const engine = new Engine('game', list)
+    const gameOf = (id: string, played: [author: string, word: string][]) => {
+      const game = Object.assign(new Game(engine), { ids: [id] })
+      for (const [author, value] of played) {
+        const stamp = { author, count: game.authors.next(author), user: author, time: 0, version: 0 }
+        game.add(engine.step(game.point, { ...stamp, kind: 'app', bytes: encodeContent({ value }) }))
+      }
+      return game
+    }
+    const here = gameOf('one', [
+      ['ada', 'a'],
+      ['ada', 'b'],
+      ['cy', 'saved'],
+    ])
+    const there = gameOf('other', [
+      ['cy', 'saved'],
+      ['ben', 'c'],
+    ])
+    expect(merge(engine, here, there)?.point.state).toEqual(['a', 'b', 'saved', 'c'])
+  })
+
+  it('an action that is dispatched during the merge follows the actions that its page has seen', async () => {
+    const { table, players } = await split(list, ['first'])
+    const [ada, , cy] = players
+    await table.play(ada, ['a', 'b', 'c'])
+    await table.play(cy, ['question'])
+    cy.page.close()
+    const again = await table.open('cy', list)
+    const reset = new Promise((resolve) => again.room.addEventListener('reset', resolve))
+    table.network.heal()
+    await table.run(reset.then(() => again.game.dispatch('answer')))
+    await table.meet()
+    expect(ada.game.current).toEqual(['first', 'a', 'b', 'c', 'question', 'answer'])
   })
 
   it('the merge gets through while the room dispatches in each frame', async () => {

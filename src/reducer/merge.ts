@@ -1,5 +1,5 @@
 /** Makes one game of the games of two groups that have played apart. */
-import { type Action, idOf, isAccepted, observerMark, type Played } from './action.js'
+import { type Action, idOf, isAccepted, isObserver, type Played } from './action.js'
 import { noticesKept } from './checkpoint.js'
 import type { Game } from './game.js'
 import type { Engine } from './rules.js'
@@ -22,7 +22,9 @@ interface Side<S> {
  * Both games have the version of `engine`, and stay as they are.
  */
 export function merge<S, A>(engine: Engine<S, A>, room: Game<S>, ended: Game<S>): Game<S> | null {
-  const counts = room.isRelatedTo(ended) ? room.authors.compare(ended.authors) : [countsOf(room), countsOf(ended)]
+  const counts = room.isRelatedTo(ended)
+    ? room.authors.compare(ended.authors)
+    : [countsBeyond(room, ended), countsBeyond(ended, room)]
   if (!counts) return null
   const [here, there] = [sideOf(room, counts[0]), sideOf(ended, counts[1])]
   if (there.own === 0 && overruled(room, ended).length === 0) return room
@@ -74,14 +76,12 @@ function overruled<S>(base: Game<S>, other: Game<S>): Played[] {
   return other.recent.filter((one) => one.kind === 'app' && isAccepted(one.outcome) && refused.has(idOf(one)))
 }
 
-function countsOf<S>({ authors }: Game<S>): Map<string, number> {
-  return new Map(authors.records.map(([author, next]) => [author, next]))
+/** For games that began apart. They can still share an action that a page had saved before it knew a game. */
+function countsBeyond<S>({ authors }: Game<S>, other: Game<S>): Map<string, number> {
+  const counts = authors.records.map(([author, next]) => [author, next - other.authors.next(author)] as const)
+  return new Map(counts.filter(([, count]) => count > 0))
 }
 
 function sideOf<S>(game: Game<S>, counts: ReadonlyMap<string, number> = new Map()): Side<S> {
   return { game, counts, own: [...counts].reduce((sum, [author, count]) => sum + (isObserver(author) ? 0 : count), 0) }
-}
-
-function isObserver(author: string): boolean {
-  return author.startsWith(observerMark)
 }

@@ -381,13 +381,14 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   async #write(actions: readonly Result<S>[]): Promise<boolean> {
     const { room } = this.#setup
     const { mirror } = this.#follower
-    const { position, chain, point } = mirror.history.game
+    const { position, chain, point, authors } = mirror.history.game
     const head = this.#writer.openHead()
     if (!head) return false
     const { state, hash } = actions.at(-1)?.point ?? point
     const value = encodeBatch({
       ...{ game: head.id, version: head.version, writer: this.#name, shift: this.#clock.shift, actions },
       saw: [chain, point.hash],
+      after: authors.last,
       result: [hash, patchOf(point.state, state)],
     })
     this.#position = Math.max(this.#position, position)
