@@ -21,6 +21,7 @@ const lengthMax = 2 ** 20
 const kinds = ['Array', 'Object', 'Map', 'Set'] as const
 export type Kind = (typeof kinds)[number]
 
+const stringSeed = mixText(0, 'string')
 const measures = new WeakMap<object, Measure>()
 
 /**
@@ -91,7 +92,7 @@ function measureLeaf(value: unknown): Measure {
   if (typeof value === 'number' && Object.is(value, value | 0))
     return { bytes: headBytes(Math.abs(value)), hash: mix(kinds.length, value), depth: 0 }
   const text = String(value)
-  const hash = mixText(mixText(0, typeof value), text)
+  const hash = mixText(typeof value === 'string' ? stringSeed : mixText(0, typeof value), text)
   if (typeof value === 'string' && /^[ -~]*$/.test(text))
     return { bytes: headBytes(text.length) + text.length, hash, depth: 0 }
   return { bytes: typeof value === 'number' ? 9 : encodeValue(value).length, hash, depth: 0 }

@@ -53,6 +53,8 @@ export interface OutboxPort<S> {
 
 export class Outbox<S> {
   pending: Pending<S>[] = []
+  /** How many of `pending` the app has dispatched. */
+  dispatched = 0
   readonly #port: OutboxPort<S>
   /** The author and the count of this page's next action. */
   #next: Pick<Action, 'author' | 'count'>
@@ -75,6 +77,7 @@ export class Outbox<S> {
     const { author, count } = one.action
     if (author === this.#next.author) this.#next = { author, count: count + 1 }
     this.pending.push(one)
+    if (one.action.kind === 'app') this.dispatched += 1
   }
 
   send(): void {
@@ -150,6 +153,7 @@ export class Outbox<S> {
   take(isChosen: (one: Pending<S>) => boolean): Pending<S>[] {
     const chosen = this.pending.filter(isChosen)
     if (chosen.length > 0) this.pending = this.pending.filter((one) => !isChosen(one))
+    this.dispatched -= chosen.filter(({ action }) => action.kind === 'app').length
     return chosen
   }
 

@@ -126,7 +126,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   get pending(): number {
-    return this.#outbox.pending.reduce((sum, { action }) => sum + Number(action.kind === 'app'), 0)
+    return this.#outbox.dispatched
   }
 
   get outdated(): boolean {
