@@ -210,22 +210,22 @@ describe.runIf(isThorough).each(['raised', 'forgotten'] as const)(
       async () => {
         const { party, devices } = await begin(...five)
         const [ann, ben, ...others] = devices
-        await party.ask(devices)
-        await ann.answer(party.question)
         deploy(release)
         const reloadedAt = Date.now()
         await ben.page.reload()
         printWaits(`version ${release}, one phone reloads`, reloadedAt, {
-          back: await party.allShow([ben], 'question', reloadedAt),
+          back: await party.allShow([ben], 'solution', reloadedAt),
         })
         if (release === 'raised') {
           for (const device of [ann, ...others]) await device.sees(({ banner }) => banner.includes('Reload to play on'))
           await others[0].shoot('outdated')
           await Promise.all([ann, ...others].map(({ page }) => page.reload()))
         }
-        await party.answer([ben, ...others])
         await party.agree()
-        expect(hasNewPoints(party)).toEqual([false, true, ...others.map(() => release === 'raised')])
+        await party.ask(devices)
+        await party.answer(devices)
+        await party.agree()
+        expect(hasNewPoints(party)).toEqual(devices.map((device) => device === ben || release === 'raised'))
       },
       busy,
     )
