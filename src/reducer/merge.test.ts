@@ -59,6 +59,19 @@ describe('if one group has acted', () => {
     expect([...shown]).toEqual([3_001])
   })
 
+  it('a game that it has begun arrives, also after more deletions than a store remembers', async () => {
+    const { table, players } = await split(list, [])
+    const [ada, , cy] = players
+    await table.play(cy, ['alone'])
+    for (let i = 0; i < 9; i++) {
+      const keys = words(128, `${i}/`)
+      await table.run(cy.room.store.transact({ then: keys.map((set) => ({ set, value: 0 })) }))
+      await table.run(cy.room.store.transact({ then: keys.map((key) => ({ delete: key })) }))
+    }
+    await table.meet()
+    expect(ada.game.current).toEqual(['alone'])
+  })
+
   it('an action that it has refused stays refused', async () => {
     const seats = {
       initial: {} as Record<string, string>,

@@ -128,7 +128,6 @@ export class Judge {
     const copies = reducerCopies(this.#ended, machine, {
       had: (key, origin) => this.#had(key, origin),
       isKnown: (change) => isKnown(machine, change),
-      collides: (change) => this.#collides(machine, change),
     })
     return {
       commands,

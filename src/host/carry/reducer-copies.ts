@@ -15,8 +15,6 @@ export interface Knowledge {
   had(key: string, origin: Origin): boolean
   /** The room has had this write of the ended history. */
   isKnown(change: CarriedChange): boolean
-  /** The room has set or deleted this key by a write that the ended history did not have. */
-  collides(change: CarriedChange): boolean
 }
 
 /** The items of each key that `keyOf` gives, in their order. Items without a key are left out. */
@@ -38,7 +36,9 @@ export function reducerCopies(ended: EndedStore, { store }: MachineState, knowle
     const head = changes.find(({ key }) => key === headKey)
     const roomHead = store.origins.keys.get(headKey)
     const deletion = store.origins.deleted.get(headKey)
-    const isDeleted = deletion ? !knowledge.had(headKey, deletion) : !roomHead && !!head && knowledge.collides(head)
+    // The room had an earlier head, and has forgotten its deletion. A mark is no such proof: this carry may have set it.
+    const isGone = !roomHead && !!head?.dots.some((dot) => clockCovers(store.origins.clock, dot))
+    const isDeleted = deletion ? !knowledge.had(headKey, deletion) : isGone
     const own = inRoom.get(prefix) ?? []
     const hadAll = own.every(([key, origin]) => knowledge.had(key, origin))
     const copy: ReducerCopy = {
