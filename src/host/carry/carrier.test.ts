@@ -478,15 +478,12 @@ describe('[N4] tied writes', () => {
     expect(await main.set('other', 'x').take(fork)).toEqual(['deletion draft conditional', 'key final conditional'])
   })
 
-  it.each([
-    [128, 0],
-    [129, 129],
-  ])('of %i keys leave %i listed', async (count, listed) => {
+  it.each([128, 129])('of %i keys are carried', async (count) => {
     const main = History.found()
     const fork = main.fork()
     for (let i = 1; i < count; i++) fork.book('index', `item ${i}`)
-    expect(await main.take(fork)).toEqual(Array(listed).fill(expect.stringMatching(/ limit$/)))
-    expect(main.machine.store.items.size).toBe(count - listed)
+    expect(await main.take(fork)).toEqual([])
+    expect(main.machine.store.items.size).toBe(count)
   })
 
   it('take the place of the last of them, among writes that keep their order', async () => {
