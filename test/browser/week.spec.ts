@@ -188,7 +188,7 @@ test('[N6] an invited page hears that no member is there, and then that it canno
   await join(guest, { signaling: server.url, create: false, until: 'local', serverRelay: false })
   await hears(guest, { reason: 'no-member', missing: [] })
   const host = await visit(profile(), { signaling: server.url })
-  await hears(guest, { reason: 'unreachable', missing: [host.peerId] })
+  await hears(guest, { reason: 'unreachable', missing: [host.peerId], cause: 'blocked', message: expect.any(String) })
 })
 
 test(
