@@ -342,7 +342,7 @@ describe('[F5] the version of the machine', () => {
     expect(versionOf(story)).toBe(baseVersion)
     named.reload()
     await story.until(() => first.page.room.members.current.some(({ user }) => user === 'ada'), 10_000, 'ada')
-    expect(versionOf(story)).toBe(machineVersion)
+    expect(versionOf(story)).toBe(releases['0.4.0'].machineVersion)
   })
 
   it('admits a page of 0.4.0 after a page has named its user', async () => {
