@@ -16,7 +16,7 @@ import type { Answers, Call, CallType, HostEvent, Notice, Reply } from './messag
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached.
  */
-export const bridgeVersion = 10
+export const bridgeVersion = 11
 
 /** A message of one life, in either direction. The page numbers the lives in a worker. */
 export interface Envelope {

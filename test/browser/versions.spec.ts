@@ -137,7 +137,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
               return names
             })
             const joining = meadow.open((tab) => loadBuild(tab, coming))
-            await expect(joining).rejects.toThrow(/join: IncompatiblePeerError.*5 to 6/)
+            await expect(joining).rejects.toThrow(/join: IncompatiblePeerError.*5 to 7/)
             await expect.poll(() => errors.jsonValue()).toContain('IncompatiblePeerError')
             await work([member])
           },

@@ -138,7 +138,7 @@ describe('[F1] neighbouring versions', () => {
       const ready = story.watch(late.page.room.ready)
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
       expect(late.page.room.error).toMatchObject({ name: 'IncompatiblePeerError', code: 'incompatible-peer' })
-      expect(late.page.room.error?.message).toMatch(/version 5 to 6, .* 7|version 7, .* 5 to 6/)
+      expect(late.page.room.error?.message).toMatch(/version 5 to 7, .* 8|version 8, .* 5 to 7/)
       expect(ready.error).toBe(late.page.room.error)
       for (const codes of told) expect(codes).toEqual(['incompatible-peer'])
       expect(tabs.map(({ page }) => page.room.status)).toEqual(['ready', 'ready'])
@@ -199,7 +199,7 @@ describe('[F1] earlier releases', () => {
       await story.until(() => late.page.room.status === 'failed', 10_000, 'a typed end')
       expect(late.page.room.error).toMatchObject({
         name: 'IncompatiblePeerError',
-        message: expect.stringContaining('5 to 6'),
+        message: expect.stringContaining('5 to 7'),
       })
       expect(told).toEqual([['incompatible-peer'], ['incompatible-peer']])
       await lockEach(story, tabs)

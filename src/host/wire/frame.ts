@@ -96,6 +96,10 @@ export type Item =
   | { readonly type: 'claim'; readonly claim: HistoryClaim }
   /** To a peer of another history: the identities of the sender's browser that have left their histories (N2). */
   | { readonly type: 'archived'; readonly peerIds: readonly PeerId[] }
+  /** Asks what the receiver remembers of a session that has ended (S2). */
+  | { readonly type: 'askAnswers'; readonly session: number }
+  /** The last answers of that session, as `page/ended-sessions.ts` encodes them. Empty if the sender has none. */
+  | { readonly type: 'answers'; readonly session: number; readonly body: Uint8Array }
   | { readonly type: 'ping'; readonly time: number }
   /**
    * The sender, one of two voters, gives up leadership. The receiver may use its vote in this term

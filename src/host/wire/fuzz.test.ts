@@ -161,6 +161,8 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
   }),
   archived: fc.record({ peerIds: fc.array(peerId, { maxLength: 4 }) }),
   lastVote: fc.record({ peerId, incarnation, to: peerId, term: index }),
+  askAnswers: fc.record({ session: index }),
+  answers: fc.record({ session: index, body: fc.uint8Array({ maxLength: 20 }) }),
   yield: fc.record({ vote: index }),
   condition: fc.record({
     ...{ visible: fc.boolean(), phone: fc.boolean(), frozen: fc.boolean(), learnerOnly: fc.boolean() },

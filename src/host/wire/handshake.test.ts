@@ -128,7 +128,7 @@ describe('[F1] versions', () => {
     cid.up(link)
     const speaks = { oldest: 3, newest: 4 }
     cid.receive(link, encodeFrame(frameOfBob({ to: 'cid', toIncarnation: null, items: [{ ...hello, speaks }] })))
-    expect(told).toEqual(['it speaks protocol version 3 to 4, and this peer 5 to 6'])
+    expect(told).toEqual(['it speaks protocol version 3 to 4, and this peer 5 to 7'])
   })
 
   it('a frame of another version than agreed is dropped', () => {

@@ -62,6 +62,8 @@ const codeOf = {
   linksChanged: 41,
   lastVote: 43,
   archived: 47,
+  askAnswers: 60,
+  answers: 61,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 /** A `raft` item with the field `shortened`. */
@@ -183,6 +185,13 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       break
     case 'replica':
     case 'unmerged':
+      writeBytes(writer, item.body)
+      break
+    case 'askAnswers':
+      writeCount(writer, item.session)
+      break
+    case 'answers':
+      writeCount(writer, item.session)
       writeBytes(writer, item.body)
       break
     case 'part':
@@ -315,6 +324,10 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return { type: 'replica', body: readBytes(reader) }
     case codeOf.unmerged:
       return { type: 'unmerged', body: readBytes(reader) }
+    case codeOf.askAnswers:
+      return { type: 'askAnswers', session: readCount(reader) }
+    case codeOf.answers:
+      return { type: 'answers', session: readCount(reader), body: readBytes(reader) }
     case codeOf.part:
       return readPart(reader)
     case codeOf.partReply:

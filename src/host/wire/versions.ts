@@ -28,20 +28,30 @@ export interface Dialect {
 export type Protocol = readonly [Dialect, ...Dialect[]]
 
 /** The newest protocol version. Raised with every addition. Versions below 3 had no greeting. */
-export const protocolVersion = 6
+export const protocolVersion = 7
 /** The first version in which a leader lets a peer close its own session (M8). */
 export const closeVersion = 6
 
-/** The types of items that wire 5 does not know. A peer of wire 5 would drop the whole frame, so it is not sent them. */
+/** The types of items that wire 6 does not know. A peer of wire 6 would drop the whole frame, so it is not sent them. */
+const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers'])
+
+function isKnownToVersion6(item: Item): boolean {
+  return !unknownToVersion6.has(item.type)
+}
+
+/** The types of items that wire 6 knows, and wire 5 does not. */
 const unknownToVersion5: ReadonlySet<Item['type']> = new Set(['unmerged', 'lastVote', 'archived'])
 
 function isKnownToVersion5(item: Item): boolean {
-  return item.type === 'raft' ? !isStableWithRead(item.message) : !unknownToVersion5.has(item.type)
+  return item.type === 'raft'
+    ? !isStableWithRead(item.message)
+    : isKnownToVersion6(item) && !unknownToVersion5.has(item.type)
 }
 
 /** The versions of the releases from 0.3.0 on. Older peers are refused with an `IncompatiblePeerError`. */
 export const protocol: Protocol = [
   { version: 5, knows: isKnownToVersion5, writeItem, readItem },
+  { version: 6, knows: isKnownToVersion6, writeItem, readItem },
   { version: protocolVersion, knows: () => true, writeItem, readItem },
 ]
 
