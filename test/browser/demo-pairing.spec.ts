@@ -279,8 +279,7 @@ test.describe('under npm start', () => {
     const [ann, bob] = [await device(), await device()]
     await ann.goto(demo)
     await expect(ann.locator('#status-text')).toContainText('“Pair a device” works without it')
-    // People take longer to pair than the room looks for a member.
-    await expect(ann.getByTestId('status')).toHaveText('no-quorum')
+    await expect(ann.getByTestId('status')).toHaveText('ready')
     await pair(ann, bob)
     await expectMembers([ann, bob])
     await play([ann, bob], [1])

@@ -8,15 +8,13 @@ import type { StatusLine } from '../status-line.js'
 import { takeInvitation } from './address.js'
 import { PairingSteps } from './steps.js'
 
-/** A paired device that has the room gets this long to show it, ms. In one Wi-Fi that takes less than a second. */
-const showWithin = 3_000
 /** Where this tab remembers over a reload that it had a pairing. */
 const storageKey = 'comity-demo:paired'
 
 export class Devices {
   /** For the option `signaling`. */
   readonly transport: Pairing = createPairing({ onChange: (count) => this.#changed(count) })
-  readonly #steps = new PairingSteps(this.transport, () => void this.#foundIfNoneHas())
+  readonly #steps = new PairingSteps(this.transport)
   readonly #log: EventLog
   readonly #status: StatusLine
   #room: Room<Person> | null = null
@@ -69,14 +67,5 @@ export class Devices {
       !self && connected && link !== 'broadcast' && link !== 'memory'
     setText(byId('unpaired-text', HTMLElement), `${this.#loss} What this browser has saved is still here.`)
     byId('unpaired', HTMLElement).hidden = this.#loss === '' || Boolean(this.#room?.members.current.some(isFar))
-  }
-
-  /** With a server in `signaling`, only that server confirms a new room. While it is away, the inviter begins the room. */
-  async #foundIfNoneHas(): Promise<void> {
-    while (this.#count > 0 && (this.#room?.status === 'joining' || this.#room?.status === 'no-quorum')) {
-      await new Promise((resolve) => setTimeout(resolve, showWithin))
-      // The room refuses this during its first 10 s, in which it looks for a member.
-      if (this.#status.findsNoMember) await this.#room.recover({ acceptDataLoss: true }).catch(() => {})
-    }
   }
 }

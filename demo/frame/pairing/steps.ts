@@ -10,7 +10,6 @@ const invitationLasts = 10 * 60_000
 
 export class PairingSteps {
   readonly #pairing: Pairing
-  readonly #onAccepted: () => void
   readonly #view = new PairingView({
     take: (text) => void this.#take(text),
     scan: () => void this.#scan(),
@@ -27,10 +26,8 @@ export class PairingSteps {
   /** Set while the camera runs, with the step to go back to. */
   #scanning: { readonly controller: AbortController; readonly from: Step } | null = null
 
-  /** `onAccepted` is called when a device that this page has invited is connected. */
-  constructor(pairing: Pairing, onAccepted: () => void) {
+  constructor(pairing: Pairing) {
     this.#pairing = pairing
-    this.#onAccepted = onAccepted
   }
 
   /** Opens the dialog. A code that is still on its way stays valid; otherwise a new invitation is made. */
@@ -118,7 +115,6 @@ export class PairingSteps {
     try {
       await invitation.accept(answer)
       this.#show('paired')
-      this.#onAccepted()
     } catch (error) {
       if (!signal.aborted) this.#fail(error, before)
     }

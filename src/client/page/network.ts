@@ -44,6 +44,9 @@ export interface NetworkExtras {
   readonly Transports: typeof TransportChannel | null
 }
 
+/** The pages whose last life has ended while transports stood in for the servers. The next life does not wait for those again. */
+const withoutServers = new WeakSet<RoomConnection>()
+
 /** Begins what needs no identity, while the worker starts. */
 export function prepareNetwork(urls: readonly string[]): void {
   for (const url of urls) prepareSocket(url)
@@ -204,6 +207,7 @@ export class PageNetwork {
     this.#topologyTimer = null
     this.#mesh.destroy()
     this.#tabs?.close()
+    if (this.#signaling?.isWithoutServers) withoutServers.add(this.#connection)
     this.#signaling?.close()
   }
 
@@ -275,6 +279,7 @@ export class PageNetwork {
       incarnation: incarnation.counter,
       ...(token && { token: () => (this.#joining.token ?? token)() }),
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
+      hasWaited: withoutServers.delete(this.#connection),
       createSocket: this.#platform.createSocket,
       onEvent: (event) => this.#onSignaling(event),
     })

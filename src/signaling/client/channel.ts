@@ -23,6 +23,7 @@ import {
   pingMs,
   pongMs,
   probeLimitMs,
+  registerSilenceMs,
   relaySilenceMs,
   replacedMs,
   stableMs,
@@ -40,8 +41,12 @@ export interface ChannelIdentity {
 }
 
 /** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
-export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain'> &
-  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain'>> & { readonly remedy?: string | undefined }
+export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids'> &
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids'>> & {
+    readonly remedy?: string | undefined
+    /** Ends this peer's claim to the room, which another founder has won. */
+    withdraw?(): void
+  }
 
 export interface ChannelSettings {
   readonly identity: ChannelIdentity
@@ -70,10 +75,12 @@ export interface ChannelListener {
 }
 
 /** The refusals that a client acts upon. After any other one it tries again. */
-const refused = { unauthorized: 'unauthorized', replaced: 'replaced', quota: 'relay-quota' } as const satisfies Record<
-  string,
-  Refusal
->
+const refused = {
+  unauthorized: 'unauthorized',
+  replaced: 'replaced',
+  quota: 'relay-quota',
+  full: 'room-full',
+} as const satisfies Record<string, Refusal>
 
 type State = 'idle' | 'dialing' | 'up' | 'waiting' | 'stopped'
 
@@ -183,6 +190,11 @@ export class Channel {
     return this.registering ? this.#objection : undefined
   }
 
+  /** Whether the server has objected to this peer's founding, or found the room full. That holds also while it is down. */
+  get forbids(): boolean {
+    return this.#objection !== undefined || (!this.up && this.#lastRefusal === refused.full)
+  }
+
   /** The STUN and TURN servers that this server named last. They outlive the socket. */
   get iceServers(): Ice['servers'] {
     const { stunPort, servers = [] } = this.#ice ?? {}
@@ -236,6 +248,7 @@ export class Channel {
     this.#cancelWait()
     this.#asked = { existing }
     this.#ownId = roomId
+    if (!existing && this.#pongDueAt === null) this.#arm(registerSilenceMs, () => this.#ping(pongMs))
     this.#send({ type: 'register', roomId, existing })
   }
 
@@ -379,7 +392,7 @@ export class Channel {
     switch (message.type) {
       case 'registered':
         this.#endWait()
-        this.#objection = undefined
+        if (message.roomId === this.#ownId) this.#objection = undefined
         this.#heldId = message.roomId
         this.#listener.registration()
         break

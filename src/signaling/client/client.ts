@@ -8,6 +8,7 @@ import type { RoutedPacket } from '../packet.js'
 import { dataBytesMax, type Ice, isSignalData, type SignalingPeer } from '../protocol.js'
 import { Channel, type ChannelListener, type ChannelSettings, type SignalingChannel } from './channel.js'
 import type { RelayListener } from './channel-relay.js'
+import { absentAfterMs } from './dial-times.js'
 import { decide, leading } from './majority.js'
 import { type ChannelPlatform, createPlatform } from './platform.js'
 
@@ -32,6 +33,8 @@ export interface SignalingClientOptions extends Partial<ChannelPlatform> {
   token?: () => string | Promise<string>
   /** Without it, the servers relay nothing to or from this peer. */
   relay?: RelayListener
+  /** True if the page's previous client has ended `isWithoutServers`. Then a founding does not wait for them again. */
+  hasWaited?: boolean
   /** Called in order, never after `close()`. It may call any method. */
   onEvent: (event: SignalingEvent) => void
 }
@@ -104,6 +107,9 @@ export class SignalingClient {
   /** The channels that decide a founding: the servers, or without one the transports (N7). */
   readonly #referees: readonly SignalingChannel[]
   readonly #onEvent: (event: SignalingEvent) => void
+  /** True once the servers have had `absentAfterMs` to answer. */
+  #hasWaited: boolean
+  #cancelWait = () => {}
   #state: 'idle' | 'open' | 'closed' = 'idle'
   /** Whether the last event was `up` rather than `down`. */
   #isUp = false
@@ -116,6 +122,8 @@ export class SignalingClient {
   #registration: Registration | null = null
   /** The id of the room that this peer waits for, without having the room itself. */
   #expected: string | null = null
+  /** The channels that have held that id. */
+  readonly #witnesses = new Set<SignalingChannel>()
   #cancelAskAgain = () => {}
   /** The calls of `lookUp` that wait. */
   readonly #lookUps: ((roomId: string | null) => void)[] = []
@@ -124,15 +132,12 @@ export class SignalingClient {
     if (options.urls.length === 0 && !options.transports)
       throw new TypeError('urls: expected at least one signaling URL')
     this.#onEvent = options.onEvent
+    this.#hasWaited = options.hasWaited ?? false
     this.#platform = createPlatform(options)
     const listener: ChannelListener = {
       up: (channel) => this.#onUp(channel),
       down: (lostPeers) => this.#onDown(lostPeers),
-      registration: () => {
-        this.#answerLookUps()
-        this.#pursueRegistration()
-        this.#lookForExpected()
-      },
+      registration: () => this.#review(),
       peerEntered: (channel, peer, isNew) => {
         // Several servers may report the same new peer. The event is sent once.
         if (isNew && this.#isSeen(peer.peerId, channel)) return
@@ -154,6 +159,7 @@ export class SignalingClient {
   connect(): void {
     if (this.#state !== 'idle') return
     this.#state = 'open'
+    if (!this.#hasWaited) this.#waitForServers()
     this.#startFirst()
     for (const channel of this.#channels) channel.connect()
   }
@@ -197,12 +203,19 @@ export class SignalingClient {
 
   /** Why a server does not let this peer found the room, if one has said so. */
   get objection(): string | undefined {
-    const referees = this.#referees
-    // Else a transport shows no member, and the page would wait for a server without a word.
+    const deciders = this.#deciders()
+    const objection = deciders.find(({ objection }) => objection)?.objection
+    // Else the page would wait for a server without a word.
     const lacksRoom = this.#lookUps.length > 0 || this.#registration?.existing === false
-    const absent = this.#isUp && lacksRoom && !referees.some(({ up }) => up)
-    if (absent) return this.#failure('signaling', 'expected a signaling server to confirm the founding').message
-    return referees.find(({ objection }) => objection)?.objection
+    const down = deciders.filter(({ up }) => !up)
+    const isHeldUp = down.length >= deciders.length / 2 || down.some(({ forbids }) => forbids)
+    if (objection || !(this.#isUp && lacksRoom && isHeldUp)) return objection
+    return this.#failure('signaling', 'expected a signaling server to confirm the founding').message
+  }
+
+  /** True if all servers are absent, and the transports decide a founding in their place. */
+  get isWithoutServers(): boolean {
+    return this.#deciders().some((channel) => !this.#referees.includes(channel))
   }
 
   /** What helps a page that finds too few members, if one of its transports knows. */
@@ -234,7 +247,8 @@ export class SignalingClient {
 
   /**
    * Resolves with the id of the room, or with null if there is none (N1). Beside a server, a
-   * transport can name a room, but only the server can say that there is none. There is no time-out.
+   * transport can name a room. It can say that there is none only when all servers are absent. There
+   * is no time-out.
    */
   lookUp(): Promise<string | null> {
     return new Promise((resolve) => {
@@ -245,8 +259,9 @@ export class SignalingClient {
 
   /**
    * Registers the id of a room (N1) that this peer has founded (`existing: false`), or that was
-   * founded before and that this peer has. Resolves with the id that a majority of the configured
-   * servers holds, which may be another founder's. There is no time-out.
+   * founded before and that this peer has. Resolves with the id that a majority of the servers
+   * holds, which may be another founder's. Servers that are absent after `absentAfterMs` do not count.
+   * There is no time-out.
    * Rejects with SignalingFailure when the client is closed, when so many servers refused this peer
    * that no majority is left, or when it is called again for another room id.
    * If a server forgets a room that this peer has, the client registers it there again, as
@@ -275,10 +290,11 @@ export class SignalingClient {
 
   /**
    * This peer was given the id of a room and waits for a peer that has that room (N1). Emits
-   * `forgotten` once when a majority of the servers is reached and no longer holds the id. Null
-   * ends the wait.
+   * `forgotten` once when a majority of the servers is reached and no longer holds the id, or when
+   * another id has won. Null ends the wait.
    */
   expect(roomId: string | null): void {
+    if (roomId !== this.#expected) this.#witnesses.clear()
     this.#expected = roomId
     this.#cancelAskAgain()
     if (roomId === null || this.#state !== 'open') return
@@ -312,6 +328,7 @@ export class SignalingClient {
     this.#isUp = false
     this.#cancelFirstTimer()
     this.#cancelAskAgain()
+    this.#cancelWait()
     for (const channel of this.#channels) channel.close()
     this.#rejectRegistration({ code: 'signaling', message: closedMessage })
     this.#registration = null
@@ -320,6 +337,9 @@ export class SignalingClient {
   #onUp(channel: SignalingChannel): void {
     this.#triesFirst = false
     this.#cancelFirstTimer()
+    // The page's own network may have been down, so the other servers may follow.
+    const isFirstServer = this.#referees.every((other) => other.up === (other === channel))
+    if (this.#hasWaited && isFirstServer && this.#referees.includes(channel)) this.#waitForServers()
     if (this.#isUp) {
       for (const [peerId, browserId] of channel.peers) {
         if (!this.#isSeen(peerId, channel)) this.#emit({ type: 'peer-entered', peerId, browserId })
@@ -330,17 +350,41 @@ export class SignalingClient {
       this.#emit({
         type: 'up',
         peers,
-        roomId: this.#referees.includes(channel) ? decide(this.#heldIds()) : channel.heldId,
+        roomId: this.#referees.includes(channel) ? decide(heldIds(this.#referees)) : channel.heldId,
       })
     }
+    this.#review()
+  }
+
+  #waitForServers(): void {
+    this.#hasWaited = false
+    this.#cancelWait = this.#platform.setTimer(() => {
+      this.#hasWaited = true
+      this.#review()
+    }, absentAfterMs)
+  }
+
+  /**
+   * The referees without the absent servers, or the transports if all servers are absent. A server that
+   * has refused this peer or its founding is not absent.
+   */
+  #deciders(): readonly SignalingChannel[] {
+    const present = (channels: readonly SignalingChannel[]) =>
+      channels.filter(({ up, stopped, forbids }) => up || stopped || forbids)
+    const choices = this.#hasWaited ? [present(this.#referees), present(this.#channels)] : []
+    return choices.find(({ length }) => length > 0) ?? this.#referees
+  }
+
+  #review(): void {
     this.#answerLookUps()
     this.#pursueRegistration()
     this.#lookForExpected()
   }
 
   #answerLookUps(): void {
-    const roomId = this.#referees.some(({ up }) => up)
-      ? decide(this.#heldIds())
+    const deciders = this.#deciders()
+    const roomId = deciders.some(({ up }) => up)
+      ? decide(heldIds(deciders))
       : this.#channels.find(({ up, heldId }) => up && heldId !== null)?.heldId
     if (roomId !== undefined) for (const resolve of this.#lookUps.splice(0)) resolve(roomId)
   }
@@ -363,7 +407,7 @@ export class SignalingClient {
     } else if (this.#channels.every((channel) => channel.stopped || channel.failures >= firstDials)) {
       this.#failFirst()
     }
-    this.#pursueRegistration()
+    this.#review()
   }
 
   #startFirst(): void {
@@ -391,31 +435,39 @@ export class SignalingClient {
   #pursueRegistration(): void {
     const registration = this.#registration
     if (!registration) return
-    const winner = decide(this.#heldIds())
+    const deciders = this.#deciders()
+    const winner = winnerAmong(deciders, registration)
     if (winner !== null && registration.waiting) {
       const { waiting } = registration
       registration.waiting = null
       // This peer has lost its founding, and does not have the other founder's room yet.
-      if (!registration.existing && winner !== registration.roomId) this.#registration = null
+      if (!registration.existing && winner !== registration.roomId) {
+        this.#registration = null
+        for (const channel of this.#channels) channel.withdraw?.()
+      }
       registration.existing = true
       waiting.resolve(winner)
     }
     if (this.#registration !== registration) return
     const { existing } = registration
-    const candidate = existing ? registration.roomId : (leading(this.#heldIds()) ?? registration.roomId)
-    const isFirstStep = !existing && leading(this.#heldIds()) === null
+    const leader = leading(heldIds(deciders))
+    const candidate = existing ? registration.roomId : (leader ?? registration.roomId)
+    const isFirstStep = !existing && leader === null
     if (isFirstStep && this.#channels.some((channel) => channel.registering)) return
-    const ready = (existing ? this.#channels : this.#referees).filter((channel) =>
-      channel.canRegister(existing, candidate),
-    )
+    const ready = (existing ? this.#channels : deciders).filter((channel) => channel.canRegister(existing, candidate))
     for (const channel of isFirstStep ? ready.slice(0, 1) : ready) channel.register(candidate, existing)
   }
 
   #lookForExpected(): void {
     const expected = this.#expected
     if (expected === null) return
-    const without = this.#referees.filter(({ up, heldId }) => up && heldId !== expected)
-    if (without.length <= this.#referees.length / 2) return
+    for (const channel of this.#channels) if (channel.heldId === expected) this.#witnesses.add(channel)
+    const lacks = ({ up, heldId }: SignalingChannel) => up && heldId !== expected
+    const deciders = this.#deciders()
+    // A server that has named the room and is absent now has not taken its word back.
+    const isTakenBack = deciders.every(lacks) && deciders.some((channel) => this.#witnesses.has(channel))
+    const hasLost = (decide(heldIds(this.#referees)) ?? expected) !== expected
+    if (!isTakenBack && !hasLost && this.#referees.filter(lacks).length <= this.#referees.length / 2) return
     this.expect(null)
     this.#emit({ type: 'forgotten' })
   }
@@ -425,10 +477,6 @@ export class SignalingClient {
     if (!waiting) return
     this.#registration = null
     waiting.reject(new SignalingFailure(failure))
-  }
-
-  #heldIds(): (string | null)[] {
-    return this.#referees.map((channel) => channel.heldId)
   }
 
   #isSeen(peerId: string, except?: SignalingChannel): boolean {
@@ -458,6 +506,20 @@ export class SignalingClient {
   #emit(event: SignalingEvent): void {
     if (this.#state === 'open') this.#onEvent(event)
   }
+}
+
+function heldIds(channels: readonly SignalingChannel[]): (string | null)[] {
+  return channels.map((channel) => channel.heldId)
+}
+
+/** The id with which a registration ends, or null while it has to wait. */
+function winnerAmong(deciders: readonly SignalingChannel[], { roomId, existing }: Registration): string | null {
+  // To join another founder's room founds nothing, so this does not wait for a server whose dial has failed.
+  const winner = decide(heldIds(deciders.filter(({ up, failures }) => up || failures === 0)))
+  if (existing || winner !== roomId) return winner
+  // Each server that is reached may still object. If it names a room after that, that room wins.
+  const objector = deciders.find(({ up, heldId, forbids }) => forbids || (up && heldId === null))
+  return objector ? objector.heldId : decide(heldIds(deciders))
 }
 
 function refusedCall(message: string): SignalingFailure {

@@ -18,6 +18,16 @@ export const replacedMs = 1_000
 export const dialMs = 5_000
 export const dialMsMax = 60_000
 /**
+ * A founding waits this long for servers that are not reached, and then goes on without them, ms. It
+ * is the time of one dial, covers a quick restart, and leaves time for a claim (N7) within 10 s.
+ */
+export const absentAfterMs = 5_000
+/**
+ * A server that has not answered a founder for this long is pinged, ms, since it may hang. An answer
+ * takes one round trip.
+ */
+export const registerSilenceMs = 1_500
+/**
  * A page cannot see the server's pings, so it sends its own: one after `pingMs` of silence. It
  * waits `pongMs` for the answer.
  */

@@ -202,13 +202,13 @@ describe('[N7] transports', () => {
     expect([[...ann.shown], [...bob.shown]]).toEqual([['bob'], ['ann']])
   })
 
-  it('leave a founding to the server in their list, say why it waits, and still show members', async () => {
+  it('leave a founding to the server in their list at first, say why it waits, and still show members', async () => {
     const bus = busOf('server')
     const urls = ['ws://127.0.0.1:1/']
     const ann = enter('ann', bus, { urls })
     const winner = vi.fn()
     ann.client.register('new', false).then(winner, () => {})
-    await pass(10_000)
+    await pass(4_000)
     expect([winner.mock.calls, ann.client.objection]).toEqual([[], expect.stringContaining('ws://127.0.0.1:1/')])
     enter('bob', bus, { urls })
       .client.register('old', true)
@@ -219,13 +219,13 @@ describe('[N7] transports', () => {
     expect(cat.events[0]).toMatchObject({ type: 'up', roomId: 'old' })
   })
 
-  it('name the room of a member that comes late, and never say for an absent server that there is none', async () => {
+  it('name the room of a member that comes late, while the page waits for its server', async () => {
     const bus = busOf('late')
     const urls = ['ws://127.0.0.1:1/']
     const ann = enter('ann', bus, { urls })
     const found = vi.fn()
     void ann.client.lookUp().then(found)
-    await pass(10_000)
+    await pass(2_000)
     expect([found.mock.calls, ann.client.objection]).toEqual([[], expect.stringContaining('ws://127.0.0.1:1/')])
     enter('bob', bus, { urls })
       .client.register('old', true)

@@ -112,6 +112,12 @@ export class TransportChannel implements SignalingChannel {
     this.#review()
   }
 
+  withdraw(): void {
+    this.#claim = null
+    this.#has = null
+    this.#told = this.heldId
+  }
+
   signal(to: string, data: string): boolean {
     return this.#peers.get(to)?.stream.add(data) ?? false
   }
