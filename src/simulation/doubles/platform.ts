@@ -123,7 +123,7 @@ export class SimPlatform implements PagePlatform {
   #linksOf(worker: Thread, peerId: string): PageLinks {
     const stage = this.#stage
     const own = this.#place.browser
-    const registrar = stage.registrar?.of(worker) ?? null
+    const registrar = stage.registrar?.of(worker, own.isKeeper) ?? null
     const seat = stage.mesh?.enter(peerId, own.id)
     if (seat) worker.onDeath(seat.close)
     const isOther = ({ isWell, peer }: OpenPage) => isWell && peer !== this.#peer
@@ -136,6 +136,7 @@ export class SimPlatform implements PagePlatform {
           dialing: others()
             .filter(isApart)
             .map(({ peer }) => peer.peerId),
+          objection: stage.registrar?.objectionTo(worker),
         }
       },
       registrar: registrar && {

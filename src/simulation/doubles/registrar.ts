@@ -1,3 +1,4 @@
+import { keptMessage } from '../../signaling/rooms/kept-names.js'
 import type { Registrar } from '../../tabs/browser.js'
 import type { Prng } from './prng.js'
 import type { Thread } from './thread.js'
@@ -14,6 +15,7 @@ const backInMs = 2_000
 interface Carrier {
   readonly thread: Thread
   readonly roomId: string
+  readonly isKeeper: boolean
 }
 
 /** The signaling server's register of room ids, and the part of its clients in N1. */
@@ -24,6 +26,10 @@ export class SimRegistrar {
   #roomId: string | null = null
   #settledAt = 0
   #isUp = true
+  /** True once a keeper has registered the room. No page founds it again then (M7). */
+  #isKept = false
+  /** The clients whose founding waits for that reason. */
+  readonly #refused = new WeakSet<Thread>()
   readonly #carriers: Carrier[] = []
 
   /** `delay` is the typical time from a client to the server, ms. */
@@ -37,15 +43,21 @@ export class SimRegistrar {
     return this.#isUp
   }
 
-  of(thread: Thread): Registrar {
+  of(thread: Thread, isKeeper = false): Registrar {
     return {
       lookUp: () => this.#ask(thread, 'look up', () => ({ value: this.#roomId })),
       register: async (roomId, existing) => {
-        const winner = await this.#ask(thread, `register ${roomId}`, () => this.#register(roomId, existing))
-        this.#carriers.push({ thread, roomId: winner })
+        const client = { thread, roomId, isKeeper }
+        const winner = await this.#ask(thread, `register ${roomId}`, () => this.#register(client, existing))
+        this.#carriers.push({ ...client, roomId: winner })
         return winner
       },
     }
+  }
+
+  /** Why the server does not let this client found the room, if it has said so. */
+  objectionTo(thread: Thread): string | undefined {
+    return this.#isUp && this.#roomId === null && this.#refused.has(thread) ? keptMessage : undefined
   }
 
   /** How long a signal takes from one client to another, ms. */
@@ -68,24 +80,37 @@ export class SimRegistrar {
     // second one, which is the subject of N2.
     if (!forgets || living.length === 0) return
     this.#roomId = null
+    this.#isKept = false
     this.#settledAt = this.#world.now + settleMs
-    for (const [i, { thread, roomId }] of living.entries()) {
+    for (const [i, { thread, roomId, isKeeper }] of living.entries()) {
       this.#world.after(this.#prng.between(0, backInMs), `${thread.name} registers again`, () => {
         if (i === 0 || !thread.isDead) this.#roomId ??= roomId
+        this.#isKept ||= isKeeper && !thread.isDead
       })
     }
   }
 
   /**
    * The server forgets the room, and no client registers it again. So the next founder founds a
-   * second room (N2).
+   * second room (N2), unless the server has seen a keeper of the room.
    */
   forget(): void {
     this.#roomId = null
   }
 
+  /** The operator frees the name, so that the server no longer waits for the room's keeper (M7). */
+  free(): void {
+    this.#isKept = false
+  }
+
   /** Null if the client has to ask again later. */
-  #register(roomId: string, existing: boolean): { readonly value: string } | null {
+  #register({ thread, roomId, isKeeper }: Carrier, existing: boolean): { readonly value: string } | null {
+    if (this.#roomId === null && !existing && this.#isKept) {
+      this.#refused.add(thread)
+      return null
+    }
+    this.#refused.delete(thread)
+    this.#isKept ||= isKeeper && existing
     if (this.#roomId === null && !existing && this.#world.now < this.#settledAt) return null
     this.#roomId ??= roomId
     return { value: this.#roomId }

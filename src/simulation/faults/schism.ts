@@ -172,6 +172,7 @@ class Schism {
     const newcomers = Array.from({ length: this.#prng.integer(1, 2) }, () => this.#sim.createBrowser())
     const mend = this.#cut([browsers, newcomers])
     this.#sim.registrar?.forget()
+    this.#sim.registrar?.free()
     for (const browser of newcomers) for (let i = this.#prng.integer(1, 2); i > 0; i--) this.#sim.openTab(browser)
     return mend
   }

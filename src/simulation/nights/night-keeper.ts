@@ -58,6 +58,7 @@ export class NightKeeper {
       process.browser.forgetRoom()
       this.#machine = null
       this.wasWiped = true
+      this.#sim.registrar?.free()
     }
     if (this.#prng.chance(0.5)) return
     await world.run(this.#prng.pick([100, 3_000]))
