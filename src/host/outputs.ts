@@ -114,6 +114,7 @@ export class Outputs {
     raft.persisted(ready.sequence)
     history.persisted()
     for (const message of ready.messagesAfterWrite) this.#send(message)
+    this.#compact()
   }
 
   /** Does what the core asks of its caller, in the required order (`raft/ready.ts`). */

@@ -17,6 +17,7 @@ import { GapBooks } from './checkers/gaps.js'
 import { HistoryChecker } from './checkers/history.js'
 import type { LogChecker } from './checkers/log.js'
 import { LogMatchingChecker } from './checkers/log-matching.js'
+import { LogSizeChecker } from './checkers/log-size.js'
 import type { RaftChecker } from './checkers/raft.js'
 import { SimBrowser } from './doubles/browser.js'
 import type { DeviceClockOptions } from './doubles/clock.js'
@@ -73,6 +74,7 @@ export class Simulation implements Stage {
   readonly #hosts = new Set<HostRecord>()
   readonly checkers: CheckersByHistory
   readonly logMatching: LogMatchingChecker
+  readonly #logSize: LogSizeChecker
   readonly belief: BeliefChecker
   readonly history: HistoryChecker
   readonly fence: FenceRegister
@@ -91,6 +93,7 @@ export class Simulation implements Stage {
     this.ether.signaling = () => this.registrar?.isUp ?? false
     this.ether.onframe = (frame) => coverFrame(this.world.coverage, frame)
     this.logMatching = new LogMatchingChecker(this.world)
+    this.#logSize = new LogSizeChecker(this.world, this.options.snapshotSizes.tailEntries)
     this.checkers = new CheckersByHistory(this.world, this.logMatching, (peerId) => this.#diskOf(peerId))
     this.belief = new BeliefChecker(this.world, this.log, (record) => this.checkers.of(record).log)
     this.history = new HistoryChecker(this.world, this.log)
@@ -178,6 +181,7 @@ export class Simulation implements Stage {
 
   applied(record: HostRecord, entry: Entry, machine: MachineState): void {
     this.gaps.applied(record, entry.index)
+    this.#logSize.applied(record, machine)
     this.checkers.of(record).log.applied(record, entry, machine, this.hosts)
   }
 
@@ -202,6 +206,7 @@ export class Simulation implements Stage {
     const lineage = batch.lineage ?? before.lineage
     const key = lineage ? historyKey(lineage) : ''
     for (const { entries } of batch.groups) this.logMatching.written(peerId, key, entries)
+    for (const record of this.#hosts) if (record.self.peerId === peerId) this.#logSize.written(record, before)
   }
 
   #check(): void {

@@ -26,6 +26,8 @@ export class StateMachine {
   /** The configuration at the applied index. That of the log may be newer. */
   #configuration: Configuration
   #snapshotIndex: number
+  /** The next snapshot, until its entries are durable. */
+  #waiting: Snapshot | null = null
   #deletions: Deletions
   readonly #tailEntries: number
 
@@ -92,21 +94,24 @@ export class StateMachine {
     this.#machine = decodeMachine(data, this.#canApply)
     this.#configuration = meta.configuration
     this.#snapshotIndex = meta.index
+    this.#waiting = null
     this.#deletions = new Deletions(meta.index + 1)
   }
 
   /**
-   * Returns a snapshot of everything applied if the room's settings require one and the log is
-   * durable up to there, else null.
+   * Takes a snapshot if the room's settings require one, and returns it once the log is durable up
+   * to there; else null. The snapshot waits for the disk, since in a busy room a learner or a slow
+   * disk never has all applied entries.
    */
   compact(stableIndex: number): { readonly snapshot: Snapshot; readonly keepFrom: number } | null {
     const { limits } = this.#machine.settings ?? defaultSettings
-    const { appliedIndex: index } = this.#machine
-    if (index - this.#snapshotIndex < Math.min(limits.snapshotEvery, limits.logEntries) || index > stableIndex)
-      return null
-    this.#snapshotIndex = index
-    const keepFrom = Math.max(1, index - this.#tailEntries + 1)
-    return { snapshot: this.snapshot(), keepFrom }
+    if (this.#machine.appliedIndex - this.#snapshotIndex >= Math.min(limits.snapshotEvery, limits.logEntries))
+      this.#waiting ??= this.snapshot()
+    const snapshot = this.#waiting
+    if (!snapshot || snapshot.meta.index > stableIndex) return null
+    this.#waiting = null
+    this.#snapshotIndex = snapshot.meta.index
+    return { snapshot, keepFrom: Math.max(1, this.#snapshotIndex - this.#tailEntries + 1) }
   }
 
   /** Everything that is applied. */
