@@ -96,6 +96,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/channels.test.ts',
   'test/scenario/deciding.test.ts',
   'test/scenario/flush.test.ts',
+  'test/scenario/forgotten-votes.test.ts',
   'test/scenario/handover.test.ts',
   'test/scenario/hostile.test.ts',
   'test/scenario/idle-holding.test.ts',

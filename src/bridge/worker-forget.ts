@@ -1,4 +1,4 @@
-/** Deletes all databases and records that this browser has of a room. */
+/** Deletes all databases and records that this browser has of a room. Only tombstones stay (N8). */
 import { failureIn, HostFailure } from '../host/failure.js'
 import { forgettingLockName, identityLockName } from '../shared/life.js'
 import { storageFailure } from '../shared/storage-fault.js'
@@ -11,7 +11,7 @@ import type { LifeScope } from './worker-scope.js'
 const freeWithin = 1_000
 
 /** Fails with `conflict` while a tab has the room open. */
-export async function forget(room: string, { locks, clock }: LifeScope): Promise<Reply<null>> {
+export async function forget(room: string, { locks, clock, signal }: LifeScope): Promise<Reply<null>> {
   const held = new LockSet(locks)
   const take = async (name: string): Promise<void> => {
     if (await held.take(name, { clock, ms: freeWithin })) return
@@ -25,7 +25,7 @@ export async function forget(room: string, { locks, clock }: LifeScope): Promise
     const prefix = identityLockName(room, '')
     for (const name of await locks.heldNames())
       if (name.startsWith(prefix) && !name.includes(':', prefix.length)) await take(name)
-    const identities = await Identities.openRegistry(room)
+    const identities = await Identities.openRegistry(room, signal)
     await identities.forgetRoom().finally(() => identities.close())
     return { ok: true, value: null }
   } catch (error) {

@@ -59,7 +59,10 @@ export interface InboxParts {
   readonly conditions: Pick<PageConditions, 'met' | 'told'>
   readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'unreachable'>
   readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick'>
-  readonly history: Pick<OwnHistory, 'claimed' | 'found' | 'isBetweenHistories' | 'metStranger' | 'recovery'>
+  readonly history: Pick<
+    OwnHistory,
+    'claimed' | 'found' | 'isBetweenHistories' | 'lostVotes' | 'metStranger' | 'recovery'
+  >
   readonly presence: Pick<Presence, 'ended' | 'linksChanged' | 'met' | 'receive'>
   readonly channels: Pick<Channels, 'departed' | 'met' | 'receive'>
   readonly page: Pick<PageSide, 'beat' | 'echoed' | 'membersChanged'>
@@ -161,6 +164,9 @@ export class Inbox implements PeersListener {
       case 'position':
       case 'lead':
         this.#parts.history.recovery.item(peer.peerId, item)
+        break
+      case 'forgotten':
+        this.#parts.history.lostVotes.need((votes) => votes.receive(peer.peerId, item.body))
         break
       case 'yield':
         this.#takeVote(peer, item.vote, true)

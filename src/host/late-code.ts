@@ -9,6 +9,7 @@ import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
 import { Lookout } from './history/lookout.js'
+import { LostVotes } from './history/lost-votes.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
 import { Presence } from './presence/presence.js'
@@ -18,6 +19,7 @@ export const lateCode = {
   KeptUnmerged,
   Channels,
   Lookout,
+  LostVotes,
   Presence,
   Recovery,
   decodeBackup,

@@ -10,6 +10,7 @@ import type { Failure } from '../shared/failure.js'
 import type { Clock } from '../shared/instant.js'
 import type { Late } from '../shared/late.js'
 import type { Lineage, Storage, StoredState } from '../storage/storage.js'
+import type { Tombstone } from '../storage/tombstones.js'
 import type { MergeRecords } from './carry/records.js'
 import type { Shared } from './history/losses.js'
 import type { LateCode } from './late-code.js'
@@ -64,6 +65,8 @@ export interface HostOptions {
   readonly user?: string | null | undefined
   /** The stores of ended histories that this peer carries into the room (N4). */
   readonly merges?: MergeRecords
+  /** What `forget()` has left of the room in this browser, the latest last (N8). Never rejects. */
+  readonly tombstones?: Promise<readonly Tombstone[]> | undefined
   /** The page has chosen `partition: 'continue'`, so its writes go on into a fork (N6). */
   readonly continues?: boolean
   /** The page's option `continueAfter`, ms (N6). */

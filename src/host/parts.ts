@@ -191,6 +191,9 @@ export class HostParts {
       askToBeAdmitted: () => this.admission.ask(peers.all()),
     })
     this.history = this.#createHistory()
+    void options.tombstones?.then((found) => {
+      if (found.length > 0) this.history.lostVotes.need((votes) => votes.read(found))
+    })
     this.timing = new HostTiming(this.context, timing, {
       after: options.idleAfter ?? defaultIdleAfter,
       // N6: an idle room would notice too late that its majority is silent.
@@ -373,6 +376,7 @@ export class HostParts {
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),
       archived: (peerIds) => this.history.merge.noteArchived(peerIds),
+      forgotten: (peer, item) => this.inbox.item(peer, item),
       channelItem: (peer, item) => this.inbox.channelItem(peer, item),
       replicated: (peer, body) => this.inbox.replicated(peer, body),
     }

@@ -85,6 +85,20 @@ it('[K11] keeps a private room apart from the open one, and forgets only the one
   expect((await (await enter({ directory, secret })).store.get('key'))?.value).toBe('private')
 })
 
+it('[N8] goes on after the peer that left last has forgotten a private room', async () => {
+  const options = { signaling: (await serve()).url, webrtc: false, secret: await createSecret('room') }
+  const [first, last] = [temporaryPath(), temporaryPath()]
+  const [ann, bob] = [await enter({ ...options, directory: first }), await enter({ ...options, directory: last })]
+  await ann.counter('visits').add(2)
+  await ann.leave()
+  await bob.leave()
+  await forget('room', { directory: last, secret: options.secret, acceptDataLoss: true })
+  const waiting = await enter({ ...options, directory: first, until: 'local' })
+  const back = await enter({ ...options, directory: last, create: false })
+  await waiting.ready
+  expect(await back.counter('visits').get()).toBe(2)
+})
+
 it('merges two rooms that were founded apart', async () => {
   const directories = [temporaryPath(), temporaryPath()]
   for (const [i, directory] of directories.entries()) {

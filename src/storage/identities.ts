@@ -8,10 +8,11 @@ import type { Incarnation } from '../raft/entry.js'
 import { variablesName, yjsPrefix } from '../shared/life.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
-import { newIdentity, randomText } from './new-identity.js'
+import { hashOf, newIdentity, randomText } from './new-identity.js'
 import { deleteDatabase, openDatabase, refuseIfAborted, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
 import type { SharedRecord, Storage } from './storage.js'
+import { type LogEnd, logEndOf, type Tombstone, withTombstones } from './tombstones.js'
 
 export { randomText }
 
@@ -20,8 +21,8 @@ interface Schema extends DBSchema {
   /** By room and peer id. */
   identities: { key: [string, string]; value: StoredIdentity }
   /**
-   * The id of each room by its name. The room's `merges` are here too, under a key that older
-   * releases never read. A store of their own would need an upgrade, which stops the tabs of those.
+   * The id of each room by its name. The room's `merges` and all tombstones are here too, under keys
+   * that older releases never read. A store of their own would need an upgrade, which stops the tabs of those.
    */
   rooms: { key: string | string[]; value: string }
 }
@@ -47,6 +48,8 @@ const registryName = 'comity'
 const schemaVersion = 1
 /** Saved archives that are kept, to prove the deaths of a browser's last voters (L2). Each has a whole log. */
 const archivesMax = 8
+/** The key of the tombstones of all rooms. No room has a key of this form. */
+const tombstonesKey = ['tombstones']
 
 export class Identities {
   readonly #database: IDBPDatabase<Schema>
@@ -130,21 +133,54 @@ export class Identities {
 
   /** What the browser keeps of the room's ended histories (N4, N5). */
   merges<T>(): SharedRecord<T> {
-    return new IndexedDbRecord(this.#database as unknown as IDBPDatabase, 'rooms', this.#mergesKey, this.#signal)
+    return this.#record(this.#mergesKey)
+  }
+
+  #record<T>(key: string[]): SharedRecord<T> {
+    return new IndexedDbRecord(this.#database as unknown as IDBPDatabase, 'rooms', key, this.#signal)
   }
 
   get #mergesKey(): string[] {
     return [this.#room, 'merges']
   }
 
-  /** Deletes all of the room, its id last. A call that was interrupted can be repeated. */
+  /** Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. */
   async forgetRoom(): Promise<void> {
-    for (const { peerId } of await this.#all()) await this.remove(peerId)
+    const ends = new Map<string, LogEnd | null>()
+    const merges = (await this.#database.get('rooms', this.#mergesKey)) as { archived?: string[] } | undefined
+    for (const peerId of merges?.archived ?? []) ends.set(peerId, null)
+    const all = await this.#all()
+    for (const { peerId } of all) {
+      const name = databaseName(this.#room, peerId)
+      // A damaged log and a full disk must not keep the data from being deleted.
+      const storage = await IndexedDbStorage.open(name, '').catch(() => null)
+      storage?.close()
+      ends.set(peerId, storage && logEndOf(storage.stored))
+      await deleteDatabase(name)
+    }
+    // After the logs, so that a tombstone is always true. Before the list, so that a repeated call finds the ids.
+    const room = await this.#hash()
+    const more = [...ends].map(([peerId, end]) => ({ room, peerId, end }))
+    await this.#record<Tombstone[]>(tombstonesKey)
+      .update((stored) => withTombstones(stored, more))
+      .catch(() => {})
+    for (const { peerId } of all) await this.remove(peerId)
     await deleteDatabase(variablesName(this.#room))
     for (const { name } of await indexedDB.databases())
       if (name?.startsWith(yjsPrefix(this.#room))) await deleteDatabase(name)
     await this.#database.delete('rooms', this.#mergesKey)
     await this.#database.delete('rooms', this.#room)
+  }
+
+  /** The identities of the room that `forgetRoom` has deleted, the latest last. */
+  async tombstones(): Promise<readonly Tombstone[]> {
+    const hash = await this.#hash()
+    const stored = (await this.#database.get('rooms', tombstonesKey)) as Tombstone[] | undefined
+    return stored?.filter(({ room }) => room === hash) ?? []
+  }
+
+  #hash(): Promise<string> {
+    return hashOf(new TextEncoder().encode(this.#room))
   }
 
   async tokenFloor(): Promise<number> {

@@ -19,8 +19,12 @@ async function generateKeys(): Promise<CryptoKeyPair> {
 
 /** The hash of the public key, as base64 for URLs. */
 async function peerIdOf(publicKey: CryptoKey): Promise<string> {
-  const hash = await crypto.subtle.digest('SHA-256', await crypto.subtle.exportKey('raw', publicKey))
-  return base64Url(new Uint8Array(hash, 0, peerIdBytes))
+  return hashOf(await crypto.subtle.exportKey('raw', publicKey))
+}
+
+/** 128 bits of the SHA-256 of the bytes, as base64 for URLs. */
+export async function hashOf(bytes: Parameters<typeof crypto.subtle.digest>[1]): Promise<string> {
+  return base64Url(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes), 0, peerIdBytes))
 }
 
 /** 128 random bits as base64 for URLs. */

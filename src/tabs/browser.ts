@@ -4,6 +4,7 @@
  */
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import type { Storage } from '../storage/storage.js'
+import type { Tombstone } from '../storage/tombstones.js'
 
 /** One life of a peer. */
 export interface PeerLife {
@@ -53,6 +54,8 @@ export interface IdentityStore {
   archive(peerId: PeerId, tokenFloor: number): Promise<void>
   /** Archived identities are never reopened, but their deaths can be proven (L2). */
   archived(): Promise<readonly { readonly peerId: PeerId }[]>
+  /** The identities that `forget()` has deleted, the latest last (N8). A store in memory has none. */
+  tombstones?(): Promise<readonly Tombstone[]>
   /** The highest token that the archived ones know of, 0 if there are none (T1). */
   tokenFloor(): Promise<number>
   /**

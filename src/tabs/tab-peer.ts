@@ -218,6 +218,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       inMemory: tab.storage === 'memory',
       state: request.state,
       user: request.user,
+      // A disk that has failed stops the host in another way.
+      tombstones: identities.tombstones?.().catch(() => []),
       continues: request.continues,
       continueAfter: request.continueAfter,
       ...(this.#merges && { merges: this.#merges }),

@@ -289,3 +289,34 @@ test('forget is refused under an open tab, then deletes this room alone, and an 
   expect(await tab.page.evaluate((data) => window.kit.room.import(data), backup)).toEqual({ written: 2, skipped: [] })
   expect(await storeOf(tab)).toEqual({ p1: 'of Ann' })
 })
+
+test('[N8] the room goes on after the browser that left last has called forget', async ({ profile, server }) => {
+  const options = { signaling: server.url, linger: 0 }
+  const [ann, bob] = [profile(), profile()]
+  const [a, b] = [await visit(ann, options), await visit(bob, options)]
+  await hasVoters(b, 2)
+  await save(a, 'p1', 'of Ann')
+  await a.page.evaluate(() => window.kit.room.leave())
+  await hasVoters(b, 1)
+  await save(b, 'p2', 'of Bob')
+  await b.page.evaluate(async (name) => {
+    await window.kit.room.leave()
+    await window.kit.comity.forget(name, { acceptDataLoss: true })
+  }, name)
+  const registry = await b.page.evaluate(async () => {
+    const resultOf = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((resolve) => request.addEventListener('success', () => resolve(request.result)))
+    const database = await resultOf(indexedDB.open('comity'))
+    const stores = [...database.objectStoreNames].map((store) => database.transaction(store).objectStore(store))
+    const all = await Promise.all(stores.flatMap((store) => [resultOf(store.getAllKeys()), resultOf(store.getAll())]))
+    database.close()
+    return JSON.stringify(all)
+  })
+  expect(registry).toContain(`"voters":["${b.peerId}"]`)
+  expect(registry).not.toContain(name)
+  await join(a, { ...options, until: 'local' })
+  await hears(a, { reason: 'no-quorum', missing: [b.peerId] })
+  const back = await visit(bob, { ...options, user: 'another' })
+  await save(back, 'p3', 'of another')
+  await allHave([a, back], { p1: 'of Ann', p3: 'of another' })
+})

@@ -19,6 +19,7 @@ import { foundingVersion } from '../wire/abilities.js'
 import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import type { HistoryClaim } from './compare.js'
+import type { LostVotes } from './lost-votes.js'
 import { HistoryMerge } from './merge.js'
 import type { RecoveryActions } from './recover.js'
 
@@ -96,6 +97,7 @@ export interface OwnHistoryActions {
 export class OwnHistory {
   readonly recovery: RecoveryPart
   readonly merge: HistoryMerge
+  readonly lostVotes: Late<LostVotes>
   readonly #context: HostContext
   readonly #options: OwnHistoryOptions
   #lineage: Lineage | null
@@ -127,6 +129,7 @@ export class OwnHistory {
       logged: () => actions.logged(),
       archived: () => actions.archived(),
     })
+    this.lostVotes = late.map(({ LostVotes }) => new LostVotes(context, this, actions))
   }
 
   /** The lineage that other peers are told. */
@@ -174,6 +177,7 @@ export class OwnHistory {
     this.#context.lookout?.tick()
     this.recovery.tick()
     this.merge.tick()
+    this.lostVotes.value?.tick()
   }
 
   /** A write has become durable. */

@@ -100,6 +100,8 @@ export type Item =
   | { readonly type: 'askAnswers'; readonly session: number }
   /** The last answers of that session, as `page/ended-sessions.ts` encodes them. Empty if the sender has none. */
   | { readonly type: 'answers'; readonly session: number; readonly body: Uint8Array }
+  /** To a peer of any history: the identities that are gone for good, and the newest known voters (`history/lost-votes.ts`). */
+  | { readonly type: 'forgotten'; readonly body: Uint8Array }
   | { readonly type: 'ping'; readonly time: number }
   /**
    * The sender, one of two voters, gives up leadership. The receiver may use its vote in this term

@@ -160,6 +160,7 @@ const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary
     }),
   }),
   archived: fc.record({ peerIds: fc.array(peerId, { maxLength: 4 }) }),
+  forgotten: fc.record({ body: fc.uint8Array({ maxLength: 40 }) }),
   lastVote: fc.record({ peerId, incarnation, to: peerId, term: index }),
   askAnswers: fc.record({ session: index }),
   answers: fc.record({ session: index, body: fc.uint8Array({ maxLength: 20 }) }),

@@ -62,6 +62,7 @@ const codeOf = {
   linksChanged: 41,
   lastVote: 43,
   archived: 47,
+  forgotten: 48,
   askAnswers: 60,
   answers: 61,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
@@ -185,6 +186,7 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       break
     case 'replica':
     case 'unmerged':
+    case 'forgotten':
       writeBytes(writer, item.body)
       break
     case 'askAnswers':
@@ -328,6 +330,8 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
       return { type: 'askAnswers', session: readCount(reader) }
     case codeOf.answers:
       return { type: 'answers', session: readCount(reader), body: readBytes(reader) }
+    case codeOf.forgotten:
+      return { type: 'forgotten', body: readBytes(reader) }
     case codeOf.part:
       return readPart(reader)
     case codeOf.partReply:

@@ -52,6 +52,8 @@ export interface PeersListener {
   claimed(stranger: Stranger, claim: HistoryClaim): void
   /** A stranger has named the identities of its browser that have left their histories. */
   archived?(peerIds: readonly PeerId[]): void
+  /** A stranger has reported identities that `forget()` has deleted. */
+  forgotten?(stranger: Stranger, item: Extract<Item, { type: 'forgotten' }>): void
   /** The peer uses an unknown version, or its life is not plausible (F2). */
   refused(refusal: Refusal): void
   /** A frame was ignored. */
@@ -329,7 +331,7 @@ export class Peers {
   }
 
   /** Sends at once, since strangers get few messages. */
-  sendToStranger(to: PeerId, item: Extract<Item, { type: 'claim' | 'archived' }>): void {
+  sendToStranger(to: PeerId, item: Extract<Item, { type: 'claim' | 'archived' | 'forgotten' }>): void {
     for (const connection of this.#connections)
       if (connection.stranger?.peerId === to) this.#outbox.sendNow(connection, connection.stranger, 'control', [item])
   }
@@ -404,7 +406,7 @@ export class Peers {
     return null
   }
 
-  /** Strangers may only describe their history and their browser's archives. All other items are ignored. */
+  /** Strangers may only describe their history and the identities that are gone. All other items are ignored. */
   #acceptFromStranger(stranger: Stranger, version: number, frame: Frame): null {
     const { lineage, fromIncarnation, toIncarnation, items } = frame
     const isOfItsHistory = lineage !== null && sameLineage(lineage, stranger.lineage) && frame.version === version
@@ -413,6 +415,7 @@ export class Peers {
     for (const item of items) {
       if (item.type === 'claim') this.#listener.claimed(stranger, item.claim)
       if (item.type === 'archived') this.#listener.archived?.(item.peerIds)
+      if (item.type === 'forgotten') this.#listener.forgotten?.(stranger, item)
     }
     return null
   }

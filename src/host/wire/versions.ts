@@ -33,7 +33,7 @@ export const protocolVersion = 7
 export const closeVersion = 6
 
 /** The types of items that wire 6 does not know. A peer of wire 6 would drop the whole frame, so it is not sent them. */
-const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers'])
+const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers', 'forgotten'])
 
 function isKnownToVersion6(item: Item): boolean {
   return !unknownToVersion6.has(item.type)

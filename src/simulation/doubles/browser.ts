@@ -4,6 +4,7 @@ import type { Incarnation, PeerId } from '../../raft/entry.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
 import type { SharedRecord, Storage } from '../../storage/storage.js'
+import { logEndOf, type Tombstone, withTombstones } from '../../storage/tombstones.js'
 import type { IdentityStore } from '../../tabs/browser.js'
 import type { CleanupStore, Remains } from '../../tabs/cleanup.js'
 import { DeviceClock, type DeviceClockOptions } from './clock.js'
@@ -43,6 +44,8 @@ export class SimBrowser {
   > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined
+  /** What `forgetRoom` has left (N8). */
+  #tombstones: readonly Tombstone[] = []
   readonly #mergeReaders = new Set<() => void>()
   /** When each identity was claimed last, wall time. */
   readonly #lastUsed = new Map<PeerId, number>()
@@ -80,6 +83,7 @@ export class SimBrowser {
         ),
       archive: (peerId, tokenFloor) => later('archive', () => void this.archived.set(peerId, tokenFloor)),
       archived: () => later('archived identities', () => [...this.archived.keys()].map((peerId) => ({ peerId }))),
+      tombstones: async () => this.#tombstones,
       tokenFloor: () => later('token floor', () => Math.max(0, ...this.archived.values())),
       create: () => later('new identity', () => ({ peerId: this.#create(thread) })),
       roomId: () => later('room id', () => this.roomId),
@@ -101,8 +105,13 @@ export class SimBrowser {
     return memory
   }
 
-  /** Deletes all that is stored of the room, which no tab may have open. */
+  /** Deletes all that is stored of the room, which no tab may have open. Tombstones stay, as after `forget()`. */
   forgetRoom(): void {
+    const more = [...new Set([...(this.merges?.archived ?? []), ...this.disks.keys()])].map((peerId): Tombstone => {
+      const stored = this.disks.get(peerId)?.read()
+      return { room: '', peerId, end: stored ? logEndOf(stored) : null }
+    })
+    this.#tombstones = withTombstones(this.#tombstones, more)
     for (const peerId of [...this.disks.keys()]) this.lose(peerId)
     this.archived.clear()
     this.notes.stored.clear()

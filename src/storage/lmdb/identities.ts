@@ -2,8 +2,9 @@
 import type { Incarnation } from '../../raft/entry.js'
 import { randomText } from '../new-identity.js'
 import type { SharedRecord, Storage } from '../storage.js'
+import { type Tombstone, withTombstones } from '../tombstones.js'
 import type { Directory } from './directory.js'
-import { incarnationIn, LmdbStorage, type Remains, remainsIn } from './log.js'
+import { incarnationIn, LmdbStorage, logEndIn, type Remains, remainsIn } from './log.js'
 import { type Key, keyPartOf, type Records } from './records.js'
 
 interface Identity {
@@ -16,6 +17,8 @@ interface Identity {
 
 /** Archives that are kept, as in a browser. Each has a whole log. */
 const archivesMax = 8
+/** The key of the tombstones of all rooms. Older releases never read it. */
+const tombstonesKey = ['tombstones']
 
 /** What all keys of a room begin with. `room` is its local name, so a private room lies apart from an open one (K11). */
 export function roomKeyOf(room: string): Key {
@@ -115,9 +118,31 @@ export class LmdbIdentities {
     }
   }
 
-  /** Deletes all of the room, or nothing. */
-  forgetRoom(): Promise<void> {
-    return this.#directory.transact(this.#key, (records) => records.delete(this.#key))
+  /** Deletes all of the room, or nothing. Leaves tombstones (N8), unless the disk is full or damaged. */
+  async forgetRoom(): Promise<void> {
+    const bury = (records: Records): void => {
+      const more = this.#tombstonesIn(records)
+      if (more.length > 0) records.put(tombstonesKey, withTombstones(records.get(tombstonesKey), more))
+      records.delete(this.#key)
+    }
+    await this.#directory
+      .transact([], bury)
+      .catch(() => this.#directory.transact(this.#key, (records) => records.delete(this.#key)))
+  }
+
+  async tombstones(): Promise<readonly Tombstone[]> {
+    const all = await this.#directory.read((records) => records.get<Tombstone[]>(tombstonesKey) ?? [])
+    return all.filter(({ room }) => room === this.#key[1])
+  }
+
+  /** A keeper forgets each room that it never got. Such identities must not displace the tombstones of voters. */
+  #tombstonesIn(records: Records): Tombstone[] {
+    const room = String(this.#key[1])
+    const { archived = [] } = records.get<{ archived?: string[] }>([...this.#key, 'merges']) ?? {}
+    const hasLog = ({ peerId }: Identity): boolean => records.count([...this.#logKey(peerId), 'journal']) > 0
+    const listed = this.#newestFirst(records).filter(hasLog).reverse()
+    const peerIds = new Set([...archived, ...listed.map(({ peerId }) => peerId)])
+    return [...peerIds].map((peerId) => ({ room, peerId, end: logEndIn(records, this.#logKey(peerId)) }))
   }
 
   /** A directory shows a failure only when it is used. */

@@ -7,6 +7,7 @@ import type { Snapshot } from '../../raft/message.js'
 import { StorageFault } from '../../shared/storage-fault.js'
 import { Journal, type JournalKey, type JournalRecord, lastIndexIn, nothingReplayed, replay } from '../journal.js'
 import type { GroupId, Lineage, Storage, StoredGroup, StoredState, WriteBatch } from '../storage.js'
+import { type LogEnd, logEndOf } from '../tombstones.js'
 import type { Directory } from './directory.js'
 import type { Key, Records } from './records.js'
 
@@ -105,6 +106,15 @@ export function incarnationIn(records: Records, key: Key): Incarnation | null {
 export function remainsIn(records: Records, key: Key): Remains {
   const lastIndex = journalIn(records, key).reduce((last, [, record]) => lastIndexIn(record, 0) ?? last, 0)
   return { incarnation: incarnationIn(records, key), lineage: records.get([...key, 'lineage']) ?? null, lastIndex }
+}
+
+/** The end of the identity's log. Null if the log is empty or damaged. */
+export function logEndIn(records: Records, key: Key): LogEnd | null {
+  try {
+    return logEndOf(stateIn(records, key, journalIn(records, key)))
+  } catch {
+    return null
+  }
 }
 
 function journalIn(records: Records, key: Key): [JournalKey, JournalRecord][] {

@@ -1,0 +1,163 @@
+/**
+ * Lets a room go on whose majority was deleted by `forget()` (N8). Peers without a quorum tell each
+ * other which identities are gone for good, and which voters the newest known log names. If the gone
+ * voters make a majority impossible and all other voters are there, a peer begins a new history (N3).
+ */
+import type { PeerId } from '../../raft/entry.js'
+import { decode, encode } from '../../shared/codec.js'
+import { elapsedAtLeast, elapsedAtMost, type Instant } from '../../shared/instant.js'
+import { integer, list, type Of, object, text } from '../../shared/shape.js'
+import type { Lineage } from '../../storage/storage.js'
+import type { LogEnd, Tombstone } from '../../storage/tombstones.js'
+import type { HostContext } from '../context.js'
+import type { OwnHistory, OwnHistoryActions } from './history.js'
+
+/** Time between two reports, ms. Only peers that wait or belong to two histories get them. */
+const tellEvery = 1_000
+/** A voter counts as present for this long after its last report, ms, so one report may be lost or late. */
+const presentFor = 2.5 * tellEvery
+/**
+ * A peer goes on when nothing has spoken against it for this long, ms. Within that time an election
+ * ends, and a browser reopens the logs of its closed tabs (L4), which may be newer.
+ */
+const goOnAfter = 4_000
+/** Most ids in one list of a report, and most log ends. With ids of 22 characters a list has 6 KB. */
+const idsMax = 256
+/** Most ids of each kind that a peer remembers of other browsers: several full reports. */
+const heardMax = 4 * idsMax
+/** Most items in the arrays and objects of one report. Honest log ends name a few voters each. */
+const itemsMax = 64 * idsMax
+
+const ids = list(text(64, 1), idsMax)
+const reportShape = object({
+  forgotten: ids,
+  archived: ids,
+  ends: list(object({ roomId: text(64, 1), term: integer(), index: integer(), voters: ids, outgoing: ids }), idsMax),
+})
+
+type History = Pick<OwnHistory, 'lineage' | 'recovery'>
+type Actions = Pick<OwnHistoryActions, 'archived'>
+
+export class LostVotes {
+  readonly #context: HostContext
+  readonly #history: History
+  readonly #actions: Actions
+  /** Of this browser, the latest first. */
+  #tombstones: readonly Tombstone[] = []
+  /** What other peers have reported, the latest last. */
+  readonly #forgotten = new Set<PeerId>()
+  readonly #archived = new Set<PeerId>()
+  #newestHeard: LogEnd | null = null
+  /** When the peers of this history that lack a quorum have last reported. */
+  readonly #reportedAt = new Map<PeerId, Instant>()
+  #toldAt: Instant | null = null
+  /** Since when this peer could go on from that history. */
+  #hopeless: { readonly lineage: Lineage; readonly since: Instant } | null = null
+  #isRecovering = false
+
+  constructor(context: HostContext, history: History, actions: Actions) {
+    this.#context = context
+    this.#history = history
+    this.#actions = actions
+  }
+
+  /** Takes this browser's tombstones of the room, the latest last. */
+  read(tombstones: readonly Tombstone[]): void {
+    // One place in a report is for the newest log end.
+    this.#tombstones = tombstones.slice(1 - idsMax).reverse()
+  }
+
+  /** A report from a peer of any history. One that is malformed is ignored. */
+  receive(from: PeerId, body: Uint8Array): void {
+    const report = readReport(body)
+    if (!report) return
+    remember(this.#forgotten, report.forgotten)
+    remember(this.#archived, report.archived)
+    this.#newestHeard = this.#newestOf([this.#newestHeard, ...report.ends])
+    if (this.#context.peers.peer(from)) this.#reportedAt.set(from, this.#context.now)
+  }
+
+  tick(): void {
+    const { raft, peers, now } = this.#context
+    const { lineage } = this.#history
+    if (raft.hasQuorum) this.#hopeless = null
+    if (!lineage || (raft.hasQuorum && peers.strangers().length === 0)) return
+    const tombstones = this.#tombstones
+    if (tombstones.length + this.#forgotten.size === 0) return
+    for (const [peerId, at] of this.#reportedAt)
+      if (elapsedAtMost(at, now) > presentFor) this.#reportedAt.delete(peerId)
+    if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
+    this.#toldAt = now
+    const forgotten = [...new Set([...tombstones.map(({ peerId }) => peerId), ...this.#forgotten])]
+    const archived = [...new Set([...this.#actions.archived(), ...this.#archived])]
+    const own = this.#ownEnd(lineage)
+    const buried = tombstones.flatMap(({ end }) => end ?? [])
+    const newest = this.#newestOf([own, this.#newestHeard, ...buried])
+    this.#tell(forgotten, archived, newest ? [newest, ...buried] : buried)
+    if (!raft.hasQuorum && own && newest && this.#isHopeless([own, newest], forgotten, archived)) this.#goOn(lineage)
+    else this.#hopeless = null
+  }
+
+  #tell(forgotten: readonly PeerId[], archived: readonly PeerId[], ends: readonly LogEnd[]): void {
+    const { raft, peers } = this.#context
+    const body = encode({ forgotten: forgotten.slice(0, idsMax), archived: archived.slice(0, idsMax), ends })
+    const item = { type: 'forgotten', body } as const
+    for (const { peerId } of peers.strangers()) peers.sendToStranger(peerId, item)
+    if (!raft.hasQuorum) for (const { peerId } of peers.all()) peers.send(peerId, item)
+  }
+
+  /**
+   * True if one of these logs can have no majority again, and neither names a voter that is only away.
+   * Such a voter may have gone on alone (M2), or have entries that the peers here lack.
+   */
+  #isHopeless(ends: readonly LogEnd[], forgotten: readonly PeerId[], archived: readonly PeerId[]): boolean {
+    const isPresent = (peerId: PeerId): boolean => peerId === this.#context.self.peerId || this.#reportedAt.has(peerId)
+    const isGone = (peerId: PeerId): boolean =>
+      !isPresent(peerId) && (forgotten.includes(peerId) || archived.includes(peerId))
+    // A history that has lost its voters only to another one ends by N2.
+    const isBlocked = (group: readonly PeerId[]): boolean =>
+      group.some((peerId) => forgotten.includes(peerId)) && group.filter(isGone).length * 2 >= group.length
+    const groups = ends.flatMap(({ voters, outgoing }) => [voters, outgoing])
+    return groups.some(isBlocked) && groups.flat().every((peerId) => isPresent(peerId) || isGone(peerId))
+  }
+
+  #goOn(lineage: Lineage): void {
+    const { now, self } = this.#context
+    if (this.#hopeless?.lineage !== lineage) this.#hopeless = { lineage, since: now }
+    if (self.resident || this.#isRecovering || elapsedAtLeast(this.#hopeless.since, now) < goOnAfter) return
+    this.#isRecovering = true
+    this.#history.recovery.begin(() => {
+      this.#isRecovering = false
+      this.#hopeless = null
+    }, 'never')
+  }
+
+  /** Null while this peer's log is empty. */
+  #ownEnd({ roomId }: Lineage): LogEnd | null {
+    const { raft } = this.#context
+    const { voters, outgoing } = raft.configuration
+    const index = raft.lastIndex
+    return voters.length > 0 ? { roomId, term: raft.entryTerm(index) ?? 0, index, voters, outgoing } : null
+  }
+
+  /** Of the logs of this founding. A fork has higher terms than the logs that began it, so its voters count. */
+  #newestOf(ends: readonly (LogEnd | null)[]): LogEnd | null {
+    const roomId = this.#history.lineage?.roomId
+    const ours = ends.filter((end): end is LogEnd => end !== null && end.roomId === roomId)
+    return ours.sort((a, b) => b.term - a.term || b.index - a.index)[0] ?? null
+  }
+}
+
+function readReport(body: Uint8Array): Of<typeof reportShape> | null {
+  try {
+    return reportShape(decode(body, itemsMax))
+  } catch {
+    return null
+  }
+}
+
+/** Adds the ids, and drops the oldest ones if there are too many. */
+function remember(known: Set<PeerId>, peerIds: readonly PeerId[]): void {
+  for (const peerId of peerIds) known.add(peerId)
+  for (const peerId of known) if (known.size > heardMax) known.delete(peerId)
+}
