@@ -51,7 +51,7 @@ export class Copies<S, A> {
 
   /**
    * `game` after all merges, which is `game` itself if no copy adds to it. `spent` has the copies that add
-   * nothing before the first one that does. `stored` has the room's keys. Throws a `ReducerError` of `migrate`.
+   * nothing before the first one that does. `stored` has the room's keys. Throws a `GameError` of `migrate`.
    */
   mergeInto(game: Game<S>, stored: Mirror<S, A>): { game: Game<S>; spent: Map<string, 'merged' | 'listed'> } {
     const spent = new Map<string, 'merged' | 'listed'>()

@@ -57,7 +57,7 @@ describe('with a version', () => {
     const ben = await table.open('ben', next)
     await table.play(ben, Array(20).fill('joker'))
     expect(told).toHaveLastReturnedWith(true)
-    const outdated = { name: 'ReducerError', reason: 'outdated', message: expect.stringMatching(/reload.*rollback/) }
+    const outdated = { name: 'GameError', reason: 'outdated', message: expect.stringMatching(/reload.*rollback/) }
     await expect(ada.game.dispatch('goal')).rejects.toMatchObject(outdated)
     await expect(ada.game.delete()).rejects.toMatchObject(outdated)
     await table.network.advance(10_000)

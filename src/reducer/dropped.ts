@@ -1,7 +1,7 @@
 /** The list `dropped` of one page: the game's notices for its user, and the saved actions that could not go in. */
 import type { Clock, Timer } from '../shared/instant.js'
 import { type Action, contentOf, idOf } from './action.js'
-import { ReducerError } from './errors.js'
+import { GameError } from './errors.js'
 import type { Notice } from './game.js'
 import type { DroppedAction } from './replicated.js'
 
@@ -14,7 +14,7 @@ export class Dropped<A> {
   /** True once the app has read the list. */
   isRead = false
   readonly #clock: Clock
-  readonly #report: (error: ReducerError) => void
+  readonly #report: (error: GameError) => void
   /** The saved actions stay saved until they are dismissed, so the next page lists them again. */
   #own: readonly Notice[] = []
   #stored: readonly Notice[] = []
@@ -23,7 +23,7 @@ export class Dropped<A> {
   readonly #reported = new Set<string>()
   #timer: Timer | undefined
 
-  constructor(clock: Clock, report: (error: ReducerError) => void) {
+  constructor(clock: Clock, report: (error: GameError) => void) {
     this.#clock = clock
     this.#report = report
   }
@@ -83,6 +83,6 @@ export class Dropped<A> {
     const [first] = news
     if (!first || this.isRead) return
     const message = `${news.length} of this user's actions were dropped (${first.message}). Show the list dropped to the user, then call dismiss()`
-    this.#report(new ReducerError('dropped', message, { cause: news }))
+    this.#report(new GameError('dropped', message, { cause: news }))
   }
 }

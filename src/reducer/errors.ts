@@ -19,12 +19,7 @@ export class ActionRefusedError extends ComityError {
  * - `no-state`: `reduce` returned `undefined`.
  * - `random`: `reduce` called `Math.random()`.
  * - `bad-state`: the state that `reduce` returned has a part that cannot be stored.
- * - `migrate`: `migrate` has thrown, is async, or has returned a state that cannot be stored.
- * - `outdated`: the stored game has a higher `version` than this page.
  * - `diverged`: another page has other rules under the same `version`, or `reduce` is not pure.
- * - `dropped`: `dropped` lists an action, and the app has not read that list.
- * - `unsaved`: the browser has not saved a pending action, so a reload would drop it.
- * - `inline`: the page calls `replicate` again and again, each time with a new `reduce`.
  * - `foreign-key`: the store has a key under the reducer's prefix that no reducer wrote.
  * - `unreadable`: the checkpoint in the store is damaged, or a later release wrote it.
  */
@@ -34,12 +29,7 @@ export type ReducerFault =
   | 'no-state'
   | 'random'
   | 'bad-state'
-  | 'migrate'
-  | 'outdated'
   | 'diverged'
-  | 'dropped'
-  | 'unsaved'
-  | 'inline'
   | 'foreign-key'
   | 'unreadable'
 
@@ -52,6 +42,35 @@ export class ReducerError extends ComityError {
     super('reducer', message, options)
     this.reason = reason
   }
+}
+
+/**
+ * What hinders a game although its `reduce` is sound.
+ *
+ * - `migrate`: `migrate` has thrown, is async, or has returned a state that cannot be stored.
+ * - `outdated`: the stored game has a higher `version` than this page.
+ * - `dropped`: `dropped` lists an action, and the app has not read that list.
+ * - `unsaved`: the browser has not saved a pending action, so a reload would drop it.
+ * - `inline`: the page calls `replicate` again and again, each time with a new `reduce`.
+ */
+export type GameFault = 'migrate' | 'outdated' | 'dropped' | 'unsaved' | 'inline'
+
+/** A fault of a deploy, or of how the page keeps its game. The message has the remedy. */
+export class GameError extends ComityError {
+  override readonly name = 'GameError'
+  readonly reason: GameFault
+
+  constructor(reason: GameFault, message: string, options: { cause?: unknown } = {}) {
+    super('reducer', message, options)
+    this.reason = reason
+  }
+}
+
+/** The errors with the code `reducer`. */
+export type Fault = ReducerError | GameError
+
+export function isFault(error: unknown): error is Fault {
+  return error instanceof ReducerError || error instanceof GameError
 }
 
 /** The room's errors are told apart by their codes, since the reducer may be in a bundle of its own, with other classes. */

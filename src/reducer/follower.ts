@@ -3,7 +3,7 @@ import type { Room } from '../client/room.js'
 import type { SharedRoom } from '../client/room-handle.js'
 import type { Played } from './action.js'
 import { Copies } from './copies.js'
-import { ReducerError } from './errors.js'
+import { type Fault, isFault, ReducerError } from './errors.js'
 import { prefixOf } from './format.js'
 import { Game } from './game.js'
 import { Mirror } from './mirror.js'
@@ -23,7 +23,7 @@ export interface View<S> {
   /** True if a copy adds nothing to the game, so that `review` can end it. */
   readonly hasSpentCopy: boolean
   /** Set while this page must write nothing. */
-  readonly fault: ReducerError | null
+  readonly fault: Fault | null
 }
 
 export interface FollowerPort<S, A> {
@@ -31,7 +31,7 @@ export interface FollowerPort<S, A> {
   readonly peer: Pick<SharedRoom, 'unmerged' | 'connection'>
   readonly engine: Engine<S, A>
   readonly writer: string
-  report(error: ReducerError): void
+  report(error: Fault): void
   /** Is awaited before the first call of `changed`. */
   loading(): Promise<void>
   /** `latest` has the game's new actions, and maybe earlier ones. `isResync`: the watch has missed changes. */
@@ -67,8 +67,8 @@ export class Follower<S, A> {
     this.copies = new Copies(peer, engine)
     this.mirror = new Mirror({
       ...{ engine, writer },
-      diverged: () => this.#reportOnce('diverged', diverged),
-      foreign: (key) => this.#reportOnce('foreign-key', foreign(key)),
+      diverged: () => this.#reportOnce(new ReducerError('diverged', diverged)),
+      foreign: (key) => this.#reportOnce(new ReducerError('foreign-key', foreign(key))),
     })
   }
 
@@ -152,13 +152,10 @@ export class Follower<S, A> {
     const isSteady = view.game === this.view.game
     const mayPass = fault?.reason === 'unreadable' && this.mirror.head !== null && !isResync
     this.view = view
-    if (fault && !mayPass) this.#reportOnce(fault.reason, fault.message, fault)
+    if (fault && !mayPass) this.#reportOnce(fault)
     else if (fault) {
       const { clock } = this.#port.peer.connection
-      clock.after(
-        partsWithin,
-        () => this.#isWhole && this.view.fault === fault && this.#reportOnce(fault.reason, fault.message, fault),
-      )
+      clock.after(partsWithin, () => this.#isWhole && this.view.fault === fault && this.#reportOnce(fault))
     }
     this.#port.changed(view, fault ? [] : isSteady ? latest : view.game.recent, isResync)
     for (const look of this.#waiting) look(isResync)
@@ -181,7 +178,7 @@ export class Follower<S, A> {
       const isPlan = isOld || merged.game !== settled
       return { game: isPlan ? merged.game : game, isPlan, hasSpentCopy: merged.spent.size > 0, fault: null }
     } catch (fault) {
-      if (!(fault instanceof ReducerError)) throw fault
+      if (!isFault(fault)) throw fault
       return { ...still, fault }
     }
   }
@@ -212,8 +209,8 @@ export class Follower<S, A> {
     return copies.ids.length === 0 ? game : null
   }
 
-  #reportOnce(reason: ReducerError['reason'], message: string, error?: ReducerError): void {
-    if (!this.#reported.has(message)) this.#port.report(error ?? new ReducerError(reason, message))
-    this.#reported.add(message)
+  #reportOnce(error: Fault): void {
+    if (!this.#reported.has(error.message)) this.#port.report(error)
+    this.#reported.add(error.message)
   }
 }

@@ -68,7 +68,7 @@ export function readOldState<S>(head: Value, parts: readonly Value[]): S | undef
 
 /**
  * The game after all its batches, in the version of these rules. Null if its checkpoint cannot be read.
- * `diverged` is called if these may not be the rules of its authors. Throws a `ReducerError` of `migrate`.
+ * `diverged` is called if these may not be the rules of its authors. Throws a `GameError` of `migrate`.
  */
 export function readOldGame<S, A>(
   engine: Engine<S, A>,

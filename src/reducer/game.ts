@@ -86,7 +86,7 @@ export class Game<S> {
     if (notice.action.kind === 'app') this.notices = [...this.notices, notice]
   }
 
-  /** Takes the game to the version of these rules. Throws a `ReducerError`, and is then unchanged. */
+  /** Takes the game to the version of these rules. Throws a `GameError`, and is then unchanged. */
   migrate<A>(engine: Engine<S, A>): void {
     if (this.version >= engine.version) return
     this.point = engine.migrate(this.point, this.version)

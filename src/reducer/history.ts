@@ -76,7 +76,7 @@ export class History<S, A> {
     }
   }
 
-  /** Migrates the game, and applies the batches that have waited for a page of their version. Throws a `ReducerError`. */
+  /** Migrates the game, and applies the batches that have waited for a page of their version. Throws a `GameError`. */
   migrate(): void {
     const { game } = this
     const waiting = this.waiting.splice(0).filter(({ version }) => version === game.version)

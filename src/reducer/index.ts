@@ -4,13 +4,13 @@ import type { ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { encodeValue } from '../shared/value.js'
 import { pack, unpack } from './data.js'
-import { ReducerError } from './errors.js'
+import { GameError } from './errors.js'
 import { prefixOf } from './format.js'
 import { type ReducerRoom, Replica } from './replica.js'
 import type { Replicated } from './replicated.js'
 import { Engine, type Rules } from './rules.js'
 
-export { ActionRefusedError, ReducerError, type ReducerFault } from './errors.js'
+export { ActionRefusedError, GameError, type GameFault, ReducerError, type ReducerFault } from './errors.js'
 export type { ConfirmedAction, DroppedAction, DropReason, Replicated } from './replicated.js'
 export type { ActionContext, Rules } from './rules.js'
 
@@ -22,8 +22,8 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
    */
   readonly online?: (users: string[]) => A
   /**
-   * Gets the faults that belong to no dispatch: a `ReducerError`, or the `LimitExceededError` of a store
-   * that is too full for a merge or a migration. Default: the console shows them.
+   * Gets the faults that belong to no dispatch: a `ReducerError`, a `GameError`, or the `LimitExceededError` of
+   * a store that is too full for a merge or a migration. Default: the console shows them.
    */
   readonly onError?: (error: ComityError) => void
 }
@@ -95,7 +95,7 @@ function findOpen(
   if (twin && !twin.hasWarned) {
     const message = `replicate() is called for ${JSON.stringify(name)} again and again with a new reduce, as in a component, and now keeps an earlier one. Define reduce outside the component, or use useReplicated of comity/react`
     twin.hasWarned = true
-    queueMicrotask(() => onError(new ReducerError('inline', message)))
+    queueMicrotask(() => onError(new GameError('inline', message)))
   }
   return twin
 }

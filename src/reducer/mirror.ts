@@ -7,7 +7,7 @@ import { compareStrings } from '../shared/codec.js'
 import type { Value } from '../shared/value.js'
 import type { Played } from './action.js'
 import { readCheckpoint, readPast } from './checkpoint.js'
-import { ReducerError } from './errors.js'
+import { type Fault, isFault, ReducerError } from './errors.js'
 import {
   type Head,
   headKey,
@@ -38,7 +38,7 @@ export class Mirror<S, A> {
   /** Null if the game has not begun, or has format 1. */
   head: Head | null = null
   /** Set while the keys give no game. The last history stays, and nothing is written. */
-  fault: ReducerError | null = null
+  fault: Fault | null = null
   /** The keys of the checkpoint, without their prefix. */
   readonly parts: Map<string, Revised<Value>> = new Map()
   readonly batches: Map<string, StoredBatch> = new Map()
@@ -110,7 +110,7 @@ export class Mirror<S, A> {
     try {
       this.#base = this.#readBase()
     } catch (error) {
-      if (!(error instanceof ReducerError)) throw error
+      if (!isFault(error)) throw error
       this.fault = this.fault?.reason === error.reason ? this.fault : error
       return []
     }
@@ -124,7 +124,7 @@ export class Mirror<S, A> {
     return this.#build(new Map(this.#points), isForced)
   }
 
-  /** The game after all batches, in the version of this page. Throws a `ReducerError` of `migrate`. */
+  /** The game after all batches, in the version of this page. Throws a `GameError` of `migrate`. */
   settled(): Game<S> {
     const history = this.forced(() => true)
     history.migrate()

@@ -54,7 +54,7 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
    * It is bound to its object, so it can be passed on.
    *
    * Rejects with `ActionRefusedError` if `reduce` throws: at once for `current`, or later for the
-   * state that the action meets in the room. Rejects with `ReducerError` for faulty rules or an
+   * state that the action meets in the room. Rejects with `ReducerError` for faulty rules, with `GameError` on an
    * `outdated` page, with `TypeError` for an action that cannot be stored, and with `LimitExceededError` for an action of
    * more than 56 KiB, a state of more than 200 KiB, more than 10,000 pending actions, or a full store.
    * None of these changes the state. Rejects with `RoomLeftError` after `close()` or `leave()`, or
@@ -68,7 +68,7 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
   dismiss(ids: readonly string[]): Promise<void>
   /**
    * Removes the game from the room, after this page's earlier actions. Open pages go back to `initial`, and
-   * the next action begins a new game with other dice. Waits for a majority. Rejects with `ReducerError`
+   * the next action begins a new game with other dice. Waits for a majority. Rejects with `GameError`
    * on an `outdated` page, with `RoomLeftError`, or with `OutcomeUnknownError`, after which it can be repeated.
    */
   delete(): Promise<void>

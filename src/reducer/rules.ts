@@ -2,7 +2,7 @@
 import { type ComityError, LimitExceededError } from '../client/errors.js'
 import { type Action, contentOf, encodeContent, type Played } from './action.js'
 import { freeze, isMutation } from './data.js'
-import { ActionRefusedError, ReducerError } from './errors.js'
+import { ActionRefusedError, GameError, ReducerError } from './errors.js'
 import { randomOf } from './hash.js'
 import { advance, diceOf, firstPoint, isSuperseded, type Point } from './point.js'
 
@@ -99,7 +99,7 @@ export class Engine<S, A> {
     }
   }
 
-  /** Throws a `ReducerError` with the reason `migrate`. */
+  /** Throws a `GameError` with the reason `migrate`. */
   migrate(before: Point<S>, from: number): Point<S> {
     const { migrate } = this.#rules
     if (!migrate) return before
@@ -110,7 +110,7 @@ export class Engine<S, A> {
       const { message, cause = error } = error as ComityError
       const why = error instanceof ReducerError ? message.replace(/^reduce/, 'migrate') : message
       const text = `migrate has failed from version ${from} to ${this.version}: ${why}. The stored game is unchanged: release a migrate that returns the new state`
-      throw new ReducerError('migrate', text, { cause })
+      throw new GameError('migrate', text, { cause })
     }
   }
 

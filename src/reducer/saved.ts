@@ -5,7 +5,7 @@
 import * as v from 'valibot'
 import type { TextStorage } from '../client/page/platform.js'
 import { type Action, actionKinds, contentOf, idOf } from './action.js'
-import { ReducerError } from './errors.js'
+import { GameError } from './errors.js'
 import { authorSchema, natural, prefixOf } from './format.js'
 import type { Pending } from './outbox.js'
 
@@ -30,12 +30,12 @@ export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt'>
 export class Saved {
   readonly #storage: () => TextStorage | null
   readonly #prefix: string
-  readonly #report: (error: ReducerError) => void
+  readonly #report: (error: GameError) => void
   #seed: string | null = null
   #hasFailed = false
 
   /** `storage` returns null if the page saves nothing, and may throw. `room` is the room's local name. */
-  constructor(storage: () => TextStorage | null, room: string, name: string, report: (error: ReducerError) => void) {
+  constructor(storage: () => TextStorage | null, room: string, name: string, report: (error: GameError) => void) {
     this.#storage = storage
     // `forget` deletes the keys that begin like this, up to the reducer's prefix.
     this.#prefix = `comity:actions:${room.length}:${room}:${prefixOf(name)}`
@@ -65,7 +65,7 @@ export class Saved {
       this.#hasFailed = false
     } catch (cause) {
       const message = `localStorage has not saved a pending action, so a reload before the room has confirmed it would drop it. Free some space, or allow this site to store data (${cause})`
-      if (!this.#hasFailed) this.#report(new ReducerError('unsaved', message, { cause }))
+      if (!this.#hasFailed) this.#report(new GameError('unsaved', message, { cause }))
       this.#hasFailed = true
     }
   }

@@ -2,7 +2,7 @@
 import type { Store } from '../client/store/store.js'
 import type { Operation, Transaction } from '../client/store/transaction.js'
 import { encodeCheckpoint } from './checkpoint.js'
-import { ReducerError } from './errors.js'
+import { GameError } from './errors.js'
 import {
   type Head,
   headKey,
@@ -71,7 +71,7 @@ export function touchOf(prefix: string, { parts, batches }: Keys): Transaction |
 
 /**
  * Deletes all keys of the game. Resolves with the revision of the last deletion, or with 0 if it had none.
- * Rejects with a `ReducerError` if the game has a higher version.
+ * Rejects with a `GameError` if the game has a higher version.
  */
 export async function deleteGame(store: Store, prefix: string, version: number): Promise<number> {
   for (let deletedAt = 0; ; ) {
@@ -90,9 +90,9 @@ export async function deleteGame(store: Store, prefix: string, version: number):
   }
 }
 
-export function outdatedError(stored: number, own: number): ReducerError {
+export function outdatedError(stored: number, own: number): GameError {
   const message = `the game has version ${stored}, and this page has version ${own}: reload it. After a rollback, release the older rules with a version above ${stored} and a migrate`
-  return new ReducerError('outdated', message)
+  return new GameError('outdated', message)
 }
 
 function operationsOf<S>(

@@ -3,7 +3,8 @@
  * after the actions that its page had seen, or its user is told. A refused action stays refused.
  */
 import { ComityError } from '../../client/errors.js'
-import { type DroppedAction, ReducerError, type Replicated } from '../../reducer/index.js'
+import { isFault } from '../../reducer/errors.js'
+import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import type { World } from '../doubles/world.js'
 import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
 
@@ -71,8 +72,7 @@ export class GamesChecker {
   /** For `onError`. */
   reported(name: string, error: ComityError): void {
     const expected = this.#deploys === 'forgotten' ? 'diverged' : 'outdated'
-    if (!(error instanceof ReducerError) || error.reason !== expected)
-      this.#world.convict('uncaught', `onError of ${name}: ${error}`)
+    if (!isFault(error) || error.reason !== expected) this.#world.convict('uncaught', `onError of ${name}: ${error}`)
   }
 
   /** Resolves when the page has its answer. */
@@ -161,7 +161,7 @@ export class GamesChecker {
     const code = error instanceof ComityError && error.code
     if (code === 'action-refused') return 'refused'
     if (code === 'outcome-unknown') return 'unknown'
-    if (code !== 'room-left' && !(error instanceof ReducerError && error.reason === 'outdated'))
+    if (code !== 'room-left' && !(isFault(error) && error.reason === 'outdated'))
       this.#world.convict('uncaught', `${name}: ${String(error)}`)
     return 'failed'
   }
