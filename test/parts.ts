@@ -31,6 +31,8 @@ export const moreFiles: readonly string[] = [
   // These let phones sleep for longer than two leases.
   'src/reducer/online.test.ts',
   'test/scenario/phones.test.ts',
+  // This compares the types of all releases.
+  'test/released/types/types.test.ts',
   // These plant bugs in the simulator.
   'test/simulation/linearizability.test.ts',
   'test/simulation/planted-in-games.test.ts',

@@ -1,5 +1,6 @@
 /** `comity/signaling`: the signaling server, for Node. */
 
+export type { KeepLimits, SignalingLimits } from './limit-types.js'
 export type {
   Authorize,
   AuthorizeRequest,
@@ -10,7 +11,7 @@ export type {
   StunOptions,
   TokenOptions,
 } from './public.js'
-export type { KeepLimits, KeepMetrics, KeepOptions } from './server/keeping.js'
-export { defaultSignalingLimits, type SignalingLimits } from './server/limits.js'
+export type { KeepMetrics, KeepOptions } from './server/keeping.js'
+export { defaultSignalingLimits } from './server/limits.js'
 export { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
 export { createToken, requireToken } from './server/token.js'

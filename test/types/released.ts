@@ -1,0 +1,45 @@
+/** Programs of different releases that use one type, which all have to compile. Never run. */
+import type { ReducerError } from '../../src/reducer/index.js'
+import {
+  createSignalingServer,
+  defaultSignalingLimits,
+  type KeepLimits,
+  type SignalingLimits,
+} from '../../src/signaling/index.js'
+import type { ComityProvider, ProviderEvents } from '../../src/yjs/index.js'
+
+export class ListenersOf030 implements ProviderEvents {
+  sync(): void {}
+  status(): void {}
+  error(): void {}
+}
+
+export function buildsAs030(): ProviderEvents {
+  const limits: KeepLimits = { rooms: 2, openRooms: 5, bytes: 1e9, lingerMs: 1000 }
+  void createSignalingServer({ keep: { directory: 'rooms', limits } })
+  return { sync() {}, status() {}, error() {} }
+}
+
+export function readsAs040(provider: ComityProvider, events: ProviderEvents, limits: KeepLimits): number[] {
+  const listener: ProviderEvents['synced'] = ({ synced }) => events.sync(synced)
+  const event: Parameters<ProviderEvents['synced']>[0] = { synced: true }
+  provider.on('synced', listener)
+  provider.off('synced', events.synced)
+  provider.once('synced', ({ synced }) => events.sync(synced))
+  events.synced(event)
+  const all: ProviderEvents = { ...events, synced: ({ synced }) => events.sync(synced) }
+  // @ts-expect-error the listener gets an object
+  all.synced(true)
+  const server: SignalingLimits = { ...defaultSignalingLimits, rooms: 1 }
+  void createSignalingServer({ limits: server })
+  // @ts-expect-error the option has the exact type
+  void createSignalingServer({ keep: { directory: 'rooms', limits: { documents: 'many' } } })
+  // @ts-expect-error no such limit
+  limits.document
+  return [limits.documents, limits.documentBytes / 2, server.turnCredentialMs]
+}
+
+export function namesEachFaultOf040({ reason }: ReducerError): number {
+  const ofReduce = { async: 1, mutation: 1, 'no-state': 1, random: 1, 'bad-state': 1 }
+  return { ...ofReduce, diverged: 2, 'foreign-key': 3, unreadable: 3 }[reason]
+}
