@@ -69,6 +69,8 @@ export const moreFiles: readonly string[] = [
   'src/machine/waiting/cost.test.ts',
   'src/raft/groups/chaos.test.ts',
   'src/raft/groups/fuzz.test.ts',
+  'test/scenario/write-outcomes.test.ts',
+  'test/browser/write-outcomes.spec.ts',
   'test/browser/barrier.spec.ts',
   'test/browser/chaos.spec.ts',
   'test/browser/faults.spec.ts',

@@ -25,6 +25,7 @@ import type {
   Successor,
   WaitGraphRecord,
   WatchPosition,
+  WriteTrace,
 } from '../host/page/records.js'
 import type { Command, RoomSettings, SessionId } from '../machine/command.js'
 import type { Outcome, Recall } from '../machine/outcome.js'
@@ -46,8 +47,11 @@ export type Call =
   | { readonly type: 'lock.query' }
   | { readonly type: 'lock.holders'; readonly name: string }
   | { readonly type: 'lock.waitGraph' }
-  /** A command of the kind `write` (`machine/define.ts`). Answered when its entry is applied. */
-  | { readonly type: 'write'; readonly command: Command }
+  /**
+   * A command of the kind `write` (`machine/define.ts`). Answered when its entry is applied. `id` names
+   * it in `traces`. `trace`: what an earlier host of this page has told of it (S2).
+   */
+  | { readonly type: 'write'; readonly command: Command; readonly id?: number; readonly trace?: WriteTrace }
   /**
    * The state of a primitive under a name. With `local` it is answered at once, from this peer's
    * own state.
@@ -200,6 +204,8 @@ export type Notice =
   | { readonly type: 'unwatch'; readonly id: WatchId }
   /** The page has handled the last message of a watch of changes. The next one may be sent. */
   | { readonly type: 'taken'; readonly id: WatchId }
+  /** The page has dropped the traces of its writes. */
+  | { readonly type: 'tracesDropped' }
   /** The page has the testament of that number, and has destroyed all earlier ones. */
   | { readonly type: 'testament'; readonly number: number }
   /** A frame that another page has sent directly over the page's own channel: its goodbye (M1). */
@@ -228,6 +234,11 @@ export type HostEvent =
    * then is applied (S5, S8).
    */
   | { readonly type: 'heard'; readonly session: SessionId; readonly sentAt: Instant; readonly clusterTime: number }
+  /**
+   * How far writes without an answer have come, by their ids (S2). Null: the page has to drop all traces
+   * and confirm that, since the host is about to send such a write.
+   */
+  | { readonly type: 'traces'; readonly traces: readonly (readonly [id: number, trace: WriteTrace])[] | null }
   | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }

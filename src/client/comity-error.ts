@@ -16,10 +16,16 @@ export class ComityError extends Error {
    * call could repeat it.
    */
   readonly retryable: boolean
+  /**
+   * True if the call may have had its effect all the same. That holds for each `OutcomeUnknownError`,
+   * and for any error that ends a write under way, such as a `RoomLeftError` or a `StorageError`.
+   */
+  readonly outcomeUnknown?: boolean
 
   constructor(code: ErrorCode, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : undefined)
     this.code = code
     this.retryable = options.retryable ?? false
+    this.outcomeUnknown = code === 'outcome-unknown'
   }
 }

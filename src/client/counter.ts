@@ -12,8 +12,8 @@ export interface Counter {
    * Adds an integer, by default 1, exactly once, and resolves with the sum.
    *
    * Rejects with `RangeError`, and changes nothing, if the sum would not be a safe integer. Rejects
-   * with `OutcomeUnknownError` if this peer's session ended before the answer, or if the quorum was
-   * lost with `whenNoQuorum: 'reject'`.
+   * with `OutcomeUnknownError` if the page cannot find out whether the call has counted, as when the
+   * quorum is lost with `whenNoQuorum: 'reject'`.
    */
   add(n?: number): Promise<number>
   /** Resolves with the present value. */

@@ -138,7 +138,7 @@ export interface Election {
   lead<A = Value>(callback: (leadership: Leadership) => unknown, options?: LeadOptions<A> & Storing<A>): Promise<void>
   /**
    * Changes the score of this page, whether it leads or waits. Rejects with the code `conflict` if it
-   * does not stand, and with `OutcomeUnknownError` if this peer's session ended before the answer.
+   * does not stand, and with `OutcomeUnknownError` as `store.set` does.
    */
   rescore(score: number): Promise<void>
   /**
@@ -147,7 +147,7 @@ export interface Election {
    * room has agreed, which is before the candidate leads. Rejects with the code `conflict` if that
    * peer does not stand.
    *
-   * Rejects with `OutcomeUnknownError` if this peer's session ended before the answer.
+   * Rejects with `OutcomeUnknownError` as `store.set` does.
    */
   anoint(peerId: string): Promise<void>
   /** Shows leader and candidates, for a user interface. */

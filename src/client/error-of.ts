@@ -27,7 +27,24 @@ import {
 /** What a signaling server can answer to a page that it does not accept. */
 const refusals: readonly SignalingReason[] = ['origin', 'server-full', 'room-full', 'address-full', 'version']
 
-export function errorOf({ code, message, details = {} }: Failure): ComityError {
+export function errorOf(failure: Failure): ComityError {
+  const error = classified(failure)
+  return failure.details?.['outcomeUnknown'] ? withUnknownOutcome(error) : error
+}
+
+/**
+ * The error for a call that may have had its effect. It is a copy with the same class and code, since
+ * one error can end many calls.
+ */
+export function withUnknownOutcome(error: ComityError): ComityError {
+  if (error.outcomeUnknown) return error
+  const message = `${error.message}. The call was under way, and may or may not take effect`
+  const copy = new Error(message, 'cause' in error ? { cause: error.cause } : undefined)
+  Object.setPrototypeOf(copy, Object.getPrototypeOf(error))
+  return Object.assign(copy, error, { outcomeUnknown: true, retryable: false })
+}
+
+function classified({ code, message, details = {} }: Failure): ComityError {
   switch (code) {
     case 'no-quorum':
       return new NoQuorumError(strings(details['missing']), message)

@@ -214,8 +214,8 @@ export class LimitExceededError extends ComityError {
 }
 
 /**
- * It is unknown whether the call had an effect, or will have one. The session ended before the
- * answer, or the quorum was lost with `whenNoQuorum: 'reject'`.
+ * It is unknown whether the call had an effect, or will have one. The quorum was lost with
+ * `whenNoQuorum: 'reject'`, the room began another history, or no peer remembers the page's session.
  */
 export class OutcomeUnknownError extends ComityError {
   override readonly name = 'OutcomeUnknownError'

@@ -65,7 +65,7 @@ export interface InboxParts {
   >
   readonly presence: Pick<Presence, 'ended' | 'linksChanged' | 'met' | 'receive'>
   readonly channels: Pick<Channels, 'departed' | 'met' | 'receive'>
-  readonly page: Pick<PageSide, 'beat' | 'echoed' | 'membersChanged'>
+  readonly page: Pick<PageSide, 'beat' | 'echoed' | 'hearOfSession' | 'membersChanged'>
   readonly loading: Pick<Loading, 'told'>
   readonly timing: Pick<HostTiming, 'idle' | 'replied' | 'trips'>
   readonly context: Pick<HostContext, 'lookout'>
@@ -132,6 +132,10 @@ export class Inbox implements PeersListener {
       case 'echo':
         // S5: only a leader may confirm a lease.
         if (peer.peerId === this.#parts.raft.leader) this.#parts.page.echoed(item)
+        break
+      case 'askAnswers':
+      case 'answers':
+        this.#parts.page.hearOfSession(peer.peerId, item)
         break
       case 'admit':
         timing.idle.noteActivity()

@@ -670,6 +670,22 @@ const sessions: readonly RoomMutant[] = [
     cites: ['S2'],
   },
   {
+    name: 'a write that its ended session has applied is sent again',
+    file: 'host/page/writes.ts',
+    find: 'sent.number <= ended.lastNumber',
+    replace: 'sent.number < ended.lastNumber',
+    cites: ['S2'],
+    tests: { files: ['test/scenario/write-outcomes.test.ts'] },
+  },
+  {
+    name: 'a write is sent again while the page has its old trace',
+    file: 'host/page/writes.ts',
+    find: "if (!write.isTraced) return 'send'",
+    replace: "if (write.trace) return 'send'",
+    cites: ['S2'],
+    tests: { files: ['test/scenario/write-outcomes.test.ts'] },
+  },
+  {
     file: 'client/locks/options.ts',
     tests: { files: ['src/client/arguments.test.ts'] },
     name: 'a lease may be shorter than three heartbeats',

@@ -160,7 +160,7 @@ it.each([0, 20, 45, 55, 80])('is applied once if the leader crashes %i ms after 
   expect(found?.value.sort()).toEqual([0, 1])
 })
 
-it('says that the outcome is unknown if the session ends before the answer, and does not write again', async () => {
+it('resolves if the session ends before the answer, and does not write again', async () => {
   const { story, far, stored } = await nearAndFar('unknown')
   const update = story.watch(storeOf(far).update<number>('k', increment))
   await story.pass(0.7 * roundTrip)
@@ -169,8 +169,7 @@ it('says that the outcome is unknown if the session ends before the answer, and 
   far.comeBack()
   await story.until(() => update.at !== null && far.page.room.status === 'ready', 30_000)
   await story.pass(1_000)
-  expect(update.error).toBeInstanceOf(OutcomeUnknownError)
-  expect(await stored()).toBe(1)
+  expect([update.value?.value, await stored()]).toEqual([1, 1])
 })
 
 describe('options', () => {

@@ -6,7 +6,7 @@ import type { AboutCommand, HostEvent } from '../../bridge/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Command } from '../../machine/command.js'
 import type { Outcome, Recall } from '../../machine/outcome.js'
-import { errorOf } from '../error-of.js'
+import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { ComityError, OutcomeUnknownError, RoomLeftError } from '../errors.js'
 import type { Scope } from '../scope.js'
 import { boundWait, type WaitBounds } from '../wait.js'
@@ -142,6 +142,11 @@ export class Request<K extends Command['type']> {
     this.#listener.failed(error)
   }
 
+  /** The connection has ended with this error. */
+  ended(error: ComityError): void {
+    this.fail(this.#marked(error))
+  }
+
   /** Handles an event of the host. */
   handleEvent(event: RequestEvent): void {
     if (event.type === 'lost' && this.#phase === 'waiting') this.#askAnew()
@@ -184,6 +189,12 @@ export class Request<K extends Command['type']> {
    */
   detached(error: ComityError): void {
     if (this.#phase === 'waiting' && this.#isSent && this.#isVerdict) this.fail(error)
+  }
+
+  /** The room may have counted a request that holds nothing, such as an arrival or a proposal. */
+  #marked(error: ComityError): ComityError {
+    const isUnderWay = this.#phase === 'waiting' && this.#isSent && !('lease' in this.#options.command)
+    return isUnderWay ? withUnknownOutcome(error) : error
   }
 
   get #isVerdict(): boolean {
@@ -266,7 +277,7 @@ export class Request<K extends Command['type']> {
 
   #leave(): void {
     if (this.#phase === 'held') this.#listener.left?.()
-    else this.#giveUp(new RoomLeftError())
+    else this.#giveUp(this.#marked(new RoomLeftError()))
   }
 
   #end(): void {

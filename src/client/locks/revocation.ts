@@ -1,6 +1,7 @@
 /** `locks.revoke()`: asks for a lock back, and waits until its holders do not have it any more. */
 import type { LockRecord } from '../../bridge/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
+import { withUnknownOutcome } from '../error-of.js'
 import { RoomLeftError } from '../errors.js'
 import type { Scope } from '../scope.js'
 import { needQuorum, unknownOutcome, type WhenNoQuorum } from '../wait.js'
@@ -12,13 +13,13 @@ export async function revoke(scope: Scope, name: string, grace: number, whenNoQu
   const { connection, defaults } = scope
   const { asked } = await scope.write({ type: 'lock.revoke', name, grace }, whenNoQuorum)
   if (asked.length === 0) return
-  scope.check()
+  if (connection.ended) throw withUnknownOutcome(connection.ended)
   await new Promise<void>((resolve, reject) => {
     const fail = (error: unknown) => end(() => reject(error))
     const stops = [
       needQuorum(connection, whenNoQuorum ?? defaults.whenNoQuorum, (error) => fail(unknownOutcome(error))),
-      connection.listen({ ended: fail }),
-      scope.whenLeft(() => fail(new RoomLeftError())),
+      connection.listen({ ended: (error) => fail(withUnknownOutcome(error)) }),
+      scope.whenLeft(() => fail(withUnknownOutcome(new RoomLeftError()))),
       // After a restart, the new host may be behind the answer and show the lock before it was
       // granted. `current` makes the watch wait until the host has caught up.
       connection.watch({ type: 'lock', name, current: true }, (watched) => {

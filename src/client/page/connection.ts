@@ -20,11 +20,12 @@ import type {
 } from '../../bridge/messages.js'
 import type { HostPort } from '../../bridge/protocol.js'
 import type { Merges } from '../../host/carry/records.js'
+import type { WriteTrace } from '../../host/page/records.js'
 import type { Command, RoomSettings } from '../../machine/command.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Clock } from '../../shared/instant.js'
 import { PageChannels } from '../channels/page-channels.js'
-import { errorOf } from '../error-of.js'
+import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { type ComityError, RoomLeftError } from '../errors.js'
 import type { Certainty } from '../holds/hold.js'
 import { LockMeter, type MeasuredPermit, type Timelines } from '../holds/metrics.js'
@@ -54,13 +55,15 @@ export interface ConnectionListener {
 
 type AnyRequest = Pick<
   Request<never>,
-  'isHolding' | 'amend' | 'handleEvent' | 'lose' | 'fail' | 'restarted' | 'detached'
+  'isHolding' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
 >
 
 interface Waiting {
   readonly reject: (error: ComityError) => void
   /** The host has gone without an answer. */
   readonly detached: (failure: Failure) => void
+  /** How far a write has come, as the host has last told it (S2). */
+  trace: WriteTrace | undefined
 }
 
 export class RoomConnection {
@@ -68,7 +71,8 @@ export class RoomConnection {
   readonly #listeners = new Set<ConnectionListener>()
   readonly #requests = new Map<number, AnyRequest>()
   readonly #locks = new Map<number, ReadonlyMap<string, Certainty<string>>>()
-  readonly #waiting = new Set<Waiting>()
+  /** The calls without an answer, by their ids. */
+  readonly #waiting = new Map<number, Waiting>()
   /** Grants whose session is not certain yet. */
   #certainty: { readonly lease: number; readonly run: () => void }[] = []
   #port: HostPort | null = null
@@ -76,6 +80,7 @@ export class RoomConnection {
   #attached: (() => void)[] = []
   #status: HostStatus | null = null
   #lastHandle = 0
+  #lastCall = 0
   #condition: PageCondition | null = null
   #ended: ComityError | null = null
 
@@ -176,8 +181,8 @@ export class RoomConnection {
   }
 
   /**
-   * The host has gone, and another one will come. Locks are lost, and writes without an answer are
-   * uncertain.
+   * The host has gone, and another one will come. Locks are lost. A write without an answer goes to
+   * the next host if the page has its trace, and else is uncertain.
    */
   detach(reason: 'left' | 'reset' = 'left'): void {
     this.#port = null
@@ -193,7 +198,8 @@ export class RoomConnection {
       message: `${why} before the answer came: the call may or may not take effect`,
     }
     for (const request of [...this.#requests.values()]) request.detached(errorOf(failure))
-    const waiting = [...this.#waiting]
+    if (reason === 'reset') this.#dropTraces()
+    const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
     for (const { detached } of waiting) detached(failure)
   }
@@ -213,9 +219,9 @@ export class RoomConnection {
     this.declarations.detach()
     for (const request of [...this.#requests.values()]) {
       request.lose('left')
-      request.fail(error)
+      request.ended(error)
     }
-    for (const { reject } of [...this.#waiting]) reject(error)
+    for (const { reject } of [...this.#waiting.values()]) reject(error)
     this.#waiting.clear()
     this.channels.detach()
     this.#certainty = []
@@ -228,22 +234,32 @@ export class RoomConnection {
   async call<T extends CallType>(call: Extract<Call, { type: T }>): Promise<Answers[T]> {
     while (!this.#port && !this.#ended) await new Promise<void>((resolve) => this.#attached.push(resolve))
     const port = this.#port
-    if (!port) throw this.#ended ?? new RoomLeftError()
+    const write = (call as Call).type === 'write' ? (call as Extract<Call, { type: 'write' }>) : null
+    if (!port) {
+      const error = this.#ended ?? new RoomLeftError()
+      throw write?.trace?.sent ? withUnknownOutcome(error) : error
+    }
     return new Promise((resolve, reject) => {
+      this.#lastCall += 1
+      const id = this.#lastCall
       const waiting: Waiting = {
-        reject,
+        trace: write?.trace,
+        reject: (error) => reject(write && waiting.trace?.sent !== null ? withUnknownOutcome(error) : error),
         detached: (failure) => {
-          if (changesNothing(call)) resolve(this.call<T>(call))
+          if (waiting.trace) resolve(this.call<T>({ ...call, trace: waiting.trace }))
+          else if (changesNothing(call)) resolve(this.call<T>(call))
           else reject(errorOf(failure))
         },
       }
-      this.#waiting.add(waiting)
+      this.#waiting.set(id, waiting)
       const settle = (reply: Reply<Answers[T]>) => {
-        if (!this.#waiting.delete(waiting)) return
+        if (!this.#waiting.delete(id)) return
         if (reply.ok) resolve(reply.value)
         else reject(errorOf(reply.failure))
       }
-      port.call<T>(call).then(settle, (error: unknown) => settle({ ok: false, failure: broken(error) }))
+      port
+        .call<T>(write ? { ...call, id } : call)
+        .then(settle, (error: unknown) => settle({ ok: false, failure: broken(error) }))
     })
   }
 
@@ -352,6 +368,15 @@ export class RoomConnection {
       case 'watched':
         this.watches.hear(event)
         break
+      case 'traces':
+        for (const [id, trace] of event.traces ?? []) {
+          const waiting = this.#waiting.get(id)
+          if (waiting) waiting.trace = trace
+        }
+        if (event.traces) break
+        this.#dropTraces()
+        this.notify({ type: 'tracesDropped' })
+        break
       case 'failed':
         this.fail(event.failure)
         break
@@ -399,6 +424,10 @@ export class RoomConnection {
         for (const listener of this.#listeners) listener.refused?.(event.peerId, event.failure)
         break
     }
+  }
+
+  #dropTraces(): void {
+    for (const waiting of this.#waiting.values()) waiting.trace = undefined
   }
 
   #reset(reset: Reset, successor: Successor | null): void {

@@ -95,8 +95,9 @@ export interface Store {
   get<T = Value>(key: string, options?: ReadOptions): Promise<Revised<T> | undefined>
   /**
    * Writes a value. Resolves with the new revision once a quorum has it. Rejects with
-   * `LimitExceededError`, `StaleFenceError`, or `OutcomeUnknownError`, after which the value may
-   * have been written or not.
+   * `LimitExceededError`, `OutcomeUnknownError`, or `StaleFenceError` if the page has lost the fence,
+   * or what it held at the call, before the write arrived. Nothing was written unless the error has
+   * `outcomeUnknown`.
    */
   set(key: string, value: Value, options?: SetOptions): Promise<number>
   /** The same for values of your own types, interfaces included. */
@@ -112,7 +113,7 @@ export interface Store {
    *
    * Rejects with `UpdateRefusedError` if `change` throws for the present value, and with `TypeError`
    * if it returns undefined, a promise or a value that cannot be stored. Also rejects as `set` does.
-   * Nothing was written unless the error is an `OutcomeUnknownError`.
+   * Nothing was written unless the error has `outcomeUnknown`.
    */
   update<T = Value>(
     key: string,

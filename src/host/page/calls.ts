@@ -7,7 +7,7 @@ import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, W
 import type { SessionId } from '../../machine/command.js'
 import { observeLock, queryLocks } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
-import type { Applied, LockView, Outcome } from '../../machine/outcome.js'
+import type { Applied, LockView } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
 import { defaultSettings } from '../../machine/settings.js'
@@ -29,6 +29,7 @@ import type { EventLog } from '../inspection/event-log.js'
 import type { InventoryQuery } from '../inspection/records.js'
 import type { LateCode } from '../late-code.js'
 import type { Item } from '../wire/frame.js'
+import { EndedSessions } from './ended-sessions.js'
 import { Testament } from './goodbye.js'
 import { OwnLease } from './lease.js'
 import { Reads } from './reads.js'
@@ -37,6 +38,7 @@ import { OwnSession, waitingMax } from './session.js'
 import { RoomStatus } from './status.js'
 import { StoreWatches } from './store-watches.js'
 import { lockRecord, Watches } from './watches.js'
+import { PageWrites } from './writes.js'
 
 export interface PageSideOptions {
   /** The page's initial state (`join`), encoded. */
@@ -66,6 +68,8 @@ export class PageSide {
   readonly #options: PageSideOptions
   readonly #session: OwnSession
   readonly #requests: PageRequests
+  readonly #endedSessions: EndedSessions
+  readonly #writes: PageWrites
   readonly #lease: OwnLease
   readonly #reads: Reads
   readonly #watches: Watches
@@ -98,6 +102,13 @@ export class PageSide {
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
     this.#requests = new PageRequests(context, this.#session)
+    this.#endedSessions = new EndedSessions(context)
+    this.#writes = new PageWrites(context, {
+      session: this.#session,
+      endedSessions: this.#endedSessions,
+      isExcluding: () => this.#requests.isExcluding,
+      wrote: options.wrote,
+    })
     this.#lease = new OwnLease(
       context,
       () => this.#session.id,
@@ -134,14 +145,7 @@ export class PageSide {
     }
     switch (call.type) {
       case 'write':
-        this.#session.submit(call.command, {
-          // `task.done()` is such a deletion. If it were refused, finished work would run again.
-          exempt: call.command.type === 'store.delete' && call.command.fence !== null,
-          settle: (result) => {
-            this.#options.wrote()
-            if (result) answerTo<'write'>(reply)(replyOf(result))
-          },
-        })
+        this.#writes.submit(call, answerTo<'write'>(reply))
         break
       case 'view':
         this.#read(answerTo<'view'>(reply), (machine) => viewOf(machine, call.primitive, call.name), call.consistency)
@@ -230,6 +234,9 @@ export class PageSide {
       case 'taken':
         this.#storeWatches.taken(notice.id)
         break
+      case 'tracesDropped':
+        this.#writes.tracesDropped()
+        break
       case 'testament':
         this.#testament.confirmed(notice.number)
         break
@@ -239,6 +246,7 @@ export class PageSide {
   }
 
   applied(entry: Entry, applied: Applied): void {
+    this.#endedSessions.happened(applied.events)
     this.#requests.happened(applied.events)
     this.#session.applied(applied)
     this.#carrier?.applied()
@@ -250,6 +258,7 @@ export class PageSide {
 
   /** A snapshot has replaced the machine (S10). */
   reconcile(): void {
+    this.#endedSessions.reconcile()
     this.#session.reconcile(findSessionOfPeer(this.#context.machine, this.#context.self.peerId))
     this.#requests.reconcile()
     this.#watches.reconcile()
@@ -264,6 +273,12 @@ export class PageSide {
   echoed(echo: Extract<Item, { type: 'echo' }>): void {
     const { session, monotonic, wall, clusterTime, commitIndex } = echo
     this.#lease.echoed({ session, sentAt: { monotonic, wall }, clusterTime, commitIndex })
+  }
+
+  /** A peer asks for the answers of an ended session, or tells them (S2). */
+  hearOfSession(from: PeerId, item: Extract<Item, { type: 'askAnswers' | 'answers' }>): void {
+    this.#endedSessions.receive(from, item)
+    this.#session.resume()
   }
 
   leaderChanged(): void {
@@ -314,6 +329,7 @@ export class PageSide {
 
   tick(): void {
     this.#session.tick()
+    this.#writes.tick()
     this.#lease.tick()
     this.#reads.tick()
     this.#status.tick()
@@ -463,11 +479,6 @@ const needsNothing = () => true
  */
 function answerTo<T extends keyof Answers>(reply: (reply: Reply<never>) => void): (reply: Reply<Answers[T]>) => void {
   return reply as (reply: Reply<Answers[T]>) => void
-}
-
-function replyOf(result: Outcome | Failure): Reply<Outcome> {
-  if (!('type' in result)) return { ok: false, failure: result }
-  return result.type === 'failed' ? { ok: false, failure: result.failure } : { ok: true, value: result }
 }
 
 function entriesOf(machine: MachineState, prefix: string): Answers['store.entries'] {

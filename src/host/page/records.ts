@@ -241,3 +241,13 @@ export interface HostMetrics {
    */
   readonly longestStall: number
 }
+
+/** How far a write without an answer has come (S2). The page keeps it for its next host. */
+export interface WriteTrace {
+  /** The history in which the write was made or sent. */
+  readonly history: string
+  /** The write is not sent again after the page has lost its holds: it has a fence, or relies on a hold. */
+  readonly needsHold: boolean
+  /** Null if no session has the write. */
+  readonly sent: { readonly session: SessionId; readonly number: number } | null
+}

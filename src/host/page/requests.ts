@@ -88,6 +88,15 @@ export class PageRequests {
     return this.#byNumber.get(number)?.handle ?? null
   }
 
+  /** True if the page holds a lock, permits, a leadership or a task. The turns of `store.update` do not count. */
+  get isExcluding(): boolean {
+    for (const { state, command, names } of this.#requests.values()) {
+      const isExclusive = /^(lock|semaphore|election|queue)\./.test(command.type)
+      if (state === 'held' && isExclusive && ![...names][0]?.startsWith('comity:update:')) return true
+    }
+    return false
+  }
+
   shortestLease(): number | null {
     const leases = [...this.#requests.values()].flatMap(({ command }) => ('lease' in command ? [command.lease] : []))
     return leases.length > 0 ? Math.min(...leases) : null

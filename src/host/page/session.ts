@@ -55,6 +55,9 @@ const missingAfter = 1_500
 const tokensUnseen = 2 ** 16
 const nothing = new Uint8Array()
 
+/** Whether a command is sent now, holds up itself and all later ones until `resume`, or is removed. */
+export type Gate = 'send' | 'wait' | 'drop'
+
 interface Pending {
   /** Rises with each submitted command. Commands are answered in this order. */
   readonly order: number
@@ -68,6 +71,7 @@ interface Pending {
   encoded: Uint8Array
   readonly numbered: (number: number) => void
   readonly wanted: () => boolean
+  readonly gate: (() => Gate) | undefined
   settle: (result: Outcome | Failure | null) => void
 }
 
@@ -84,6 +88,11 @@ export interface SubmitOptions {
    * cancelled it.
    */
   readonly wanted?: () => boolean
+  /**
+   * Called before the command is numbered. A command with a gate always moves to the next session if
+   * its own ends without an answer, so the gate has to find out whether it was applied.
+   */
+  readonly gate?: () => Gate
   /**
    * Called once, with the machine's outcome or the reason why there is none. Null: the hold that
    * the command was about has ended, or the page has cancelled it.
@@ -202,6 +211,7 @@ export class OwnSession {
       encoded: nothing,
       numbered: options.numbered ?? (() => {}),
       wanted: options.wanted ?? (() => true),
+      gate: options.gate,
       settle: options.settle,
     })
     this.#send(false)
@@ -230,6 +240,11 @@ export class OwnSession {
     if (at < 0) return
     this.#waiting.splice(at, 1)
     settle(null)
+  }
+
+  /** Asks the gate of the first waiting command again. */
+  resume(): void {
+    if (this.#waiting.length > 0) this.#send(false)
   }
 
   /** There is a new leader: sends again what it may not have received. */
@@ -337,7 +352,7 @@ export class OwnSession {
       // The holds of the old session have ended, so a hold may be requested again. A verdict is
       // repeated only if this host has seen the log up to the end of the session. Otherwise it may
       // have counted already.
-      const isRepeatable = kind === 'hold' || (kind === 'verdict' && isSeen)
+      const isRepeatable = kind === 'hold' || (kind === 'verdict' && isSeen) || pending.gate
       if (kind === 'about' || !pending.wanted()) pending.settle(null)
       else if (isRepeatable) again.push(Object.assign(pending, { number: null }))
       else pending.settle(unknownOutcome(session, `session ${session} ended`))
@@ -385,9 +400,11 @@ export class OwnSession {
     let bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
     const inFlightMax = Math.min(windowSize, this.#options.pendingMax())
     while (this.#sent.length < inFlightMax && bytes < windowBytes) {
-      const next = this.#waiting.shift()
-      if (!next) break
-      if (this.#isRefused(next)) continue
+      const next = this.#waiting[0]
+      const gate = next?.gate?.()
+      if (!next || gate === 'wait') break
+      this.#waiting.shift()
+      if (gate === 'drop' || this.#isRefused(next)) continue
       this.#lastNumber += 1
       next.number = this.#lastNumber
       next.encoded = this.#encode(this.#id, this.#lastNumber, next.command)

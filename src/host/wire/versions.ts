@@ -31,6 +31,8 @@ export type Protocol = readonly [Dialect, ...Dialect[]]
 export const protocolVersion = 7
 /** The first version in which a leader lets a peer close its own session (M8). */
 export const closeVersion = 6
+/** The first version in which a peer tells the last answers of an ended session (S2). */
+export const answersVersion = 7
 
 /** The types of items that wire 6 does not know. A peer of wire 6 would drop the whole frame, so it is not sent them. */
 const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers', 'forgotten'])

@@ -1,0 +1,156 @@
+/**
+ * The page's writes (S2). A write outlives its session: the host finds out whether that session has
+ * applied it, and then answers it or sends it again. It also outlives this host, since the page keeps
+ * a *trace* of each write that takes long, and gives that to its next host.
+ */
+import type { Call, Reply } from '../../bridge/messages.js'
+import type { Command } from '../../machine/command.js'
+import type { Outcome } from '../../machine/outcome.js'
+import type { Failure } from '../../shared/failure.js'
+import type { HostContext } from '../context.js'
+import type { EndedSessions } from './ended-sessions.js'
+import type { WriteTrace } from './records.js'
+import { type Gate, type OwnSession, unknownOutcome } from './session.js'
+
+export interface WritesParts {
+  readonly session: Pick<OwnSession, 'id' | 'resume' | 'submit'>
+  readonly endedSessions: Pick<EndedSessions, 'find'>
+  /** True if the page has a hold that keeps other pages out, such as a lock. */
+  isExcluding(): boolean
+  /** A write was answered. */
+  wrote(): void
+}
+
+interface Write {
+  readonly id: number
+  readonly reply: (reply: Reply<Outcome>) => void
+  trace: WriteTrace
+  /** The write comes from an earlier host, or has had a number. So it is checked before it is sent. */
+  isInDoubt: boolean
+  /** The page may have a trace of it. With that trace a later host could send it once more. */
+  isTraced: boolean
+}
+
+const lostHold: Failure = {
+  code: 'stale-fence',
+  message: 'the page has lost what it held when it made this write, so nothing was written',
+}
+
+export class PageWrites {
+  readonly #context: HostContext
+  readonly #parts: WritesParts
+  /** The writes without an answer, in the order of their calls. */
+  readonly #open: Set<Write> = new Set()
+  /** The page was asked to drop its traces, and has not confirmed that yet. */
+  #isWithdrawing = false
+
+  constructor(context: HostContext, parts: WritesParts) {
+    this.#context = context
+    this.#parts = parts
+  }
+
+  submit({ id = 0, command, trace }: Extract<Call, { type: 'write' }>, reply: Write['reply']): void {
+    const { session } = this.#parts
+    const needsHold = isFenced(command) || (overwrites(command) && this.#parts.isExcluding())
+    const write: Write = {
+      ...{ id, reply, isInDoubt: trace !== undefined, isTraced: trace !== undefined },
+      trace: trace ?? { history: this.#history, needsHold, sent: null },
+    }
+    this.#open.add(write)
+    session.submit(command, {
+      // `task.done()` is such a deletion. If it were refused, finished work would run again.
+      exempt: command.type === 'store.delete' && command.fence !== null,
+      gate: () => this.#gate(write),
+      numbered: (number) => {
+        write.isInDoubt = true
+        write.trace = { ...write.trace, history: this.#history, sent: { session: session.id ?? 0, number } }
+      },
+      settle: (result) => result && this.#settle(write, result),
+    })
+  }
+
+  /** Tells the page the traces of writes that have no answer yet. Most writes are answered before a tick. */
+  tick(): void {
+    const { session } = this.#parts
+    if (this.#open.size === 0) return
+    session.resume()
+    if (this.#isWithdrawing) return
+    const traces: [number, WriteTrace][] = []
+    for (const write of this.#open) {
+      // A write that only waits for its turn gets a number soon.
+      if (!write.trace.sent && session.id !== null) break
+      if (!write.isTraced) traces.push([write.id, write.trace])
+      write.isTraced = true
+    }
+    if (traces.length > 0) this.#context.emit({ type: 'traces', traces })
+  }
+
+  /** The page has dropped all its traces. */
+  tracesDropped(): void {
+    this.#isWithdrawing = false
+    for (const write of this.#open) write.isTraced = false
+    this.#parts.session.resume()
+  }
+
+  /** Names the history that this host has applied. Only within one does a session's id name one session. */
+  get #history(): string {
+    const { roomId, branches } = this.#context.machine
+    return `${roomId} ${branches.at(-1)?.forkId}`
+  }
+
+  #gate(write: Write): Gate {
+    if (!this.#open.has(write)) return 'drop'
+    const result = write.isInDoubt ? this.#resultOf(write) : null
+    if (result === 'pending') return 'wait'
+    if (result) {
+      this.#settle(write, result)
+      return 'drop'
+    }
+    write.isInDoubt = false
+    if (!write.isTraced) return 'send'
+    if (!this.#isWithdrawing) this.#context.emit({ type: 'traces', traces: null })
+    this.#isWithdrawing = true
+    return 'wait'
+  }
+
+  /** What ends a write from an earlier session or host. Null if it was not applied, and is to be sent. */
+  #resultOf(write: Write): Outcome | Failure | 'pending' | null {
+    const { history, needsHold, sent } = write.trace
+    const isEarlier = (sent?.session ?? 0) < (this.#parts.session.id ?? 0)
+    if (history !== this.#history || !isEarlier) return unknownOutcome(null, 'the room began a new history')
+    if (sent) {
+      const ended = this.#parts.endedSessions.find(sent.session)
+      if (ended === 'pending') return ended
+      if (!ended || sent.number <= ended.lastNumber) {
+        const answer = ended?.answers.at(sent.number - ended.lastNumber - 1)
+        return answer ?? unknownOutcome(sent.session, `session ${sent.session} ended`)
+      }
+      write.trace = { history, needsHold, sent: null }
+    }
+    return needsHold ? lostHold : null
+  }
+
+  #settle(write: Write, result: Outcome | Failure): void {
+    if (!this.#open.delete(write)) return
+    this.#parts.wrote()
+    if ('type' in result) {
+      write.reply(result.type === 'failed' ? { ok: false, failure: result.failure } : { ok: true, value: result })
+      return
+    }
+    // The machine's refusal of a later version comes as a failure too.
+    const isUnknown = write.trace.sent !== null && result.details?.['needs'] === undefined
+    const details = { ...result.details, outcomeUnknown: true }
+    write.reply({ ok: false, failure: isUnknown ? { ...result, details } : result })
+  }
+}
+
+function isFenced(command: Command): boolean {
+  const parts = command.type === 'store.transact' ? [command, ...command.success, ...command.failure] : [command]
+  return parts.some((part) => 'fence' in part && part.fence !== null)
+}
+
+/** True for a write that replaces or deletes a value, whatever that value is by then. */
+function overwrites(command: Command): boolean {
+  if (command.type === 'store.transact') return command.compare.length === 0
+  return command.type === 'store.set' || command.type === 'store.delete'
+}
