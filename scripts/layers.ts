@@ -229,7 +229,7 @@ export const layers: readonly Layer[] = [
       'shared/**',
     ],
     mayTypes: ['client/**'],
-    packages: ['node:', 'qr', 'selfsigned', 'send'],
+    packages: ['node:', 'ws', 'qr', 'selfsigned', 'send'],
   },
 ]
 

@@ -62,6 +62,7 @@ export const moreFiles: readonly string[] = [
   // These are slow. `npm test` has the unit tests of their subjects, and the main promises in scenarios and browsers.
   'src/client/page/fuzz.test.ts',
   'src/command/backup.test.ts',
+  'src/command/keep-outage.test.ts',
   'src/command/keep.test.ts',
   'src/machine/lock/extensions-model.test.ts',
   'src/machine/semaphore/model.test.ts',
@@ -97,6 +98,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/yjs.spec.ts',
   'test/node/containers.test.ts',
   'test/node/threads.test.ts',
+  'test/released/keepers.test.ts',
   'test/scenario/channels.test.ts',
   'test/scenario/deciding.test.ts',
   'test/scenario/flush.test.ts',
@@ -105,6 +107,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/hostile.test.ts',
   'test/scenario/idle-holding.test.ts',
   'test/scenario/idle.test.ts',
+  'test/scenario/keeper-outage.test.ts',
   'test/scenario/kept-unmerged.test.ts',
   'test/scenario/many-calls.test.ts',
   'test/scenario/offline-typing.test.ts',

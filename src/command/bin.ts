@@ -21,6 +21,10 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'stay in rooms and store them, for pages that are not online together',
     load: async () => (await import('./keep.js')).keep,
   },
+  free: {
+    summary: 'let a room be founded again whose keeper is gone for good',
+    load: async () => (await import('./free.js')).free,
+  },
   token: {
     summary: 'print a token for a signaling server that requires one',
     load: async () => (await import('./token.js')).token,

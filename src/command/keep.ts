@@ -6,6 +6,7 @@ import { KeptRoom } from '../node/keep-room.js'
 import { roomNameMax } from '../shared/secret.js'
 import { parseSignalingUrls } from '../signaling/client/urls.js'
 import { createToken } from '../signaling/server/token.js'
+import { freeDeletedNames } from './free-name.js'
 import { readTokenKey } from './key-file.js'
 import { readArguments, UsageError } from './mistake.js'
 import { readSecrets } from './secrets-file.js'
@@ -25,7 +26,8 @@ const flags = {
 const help = `comity keep DIRECTORY --signaling URL --room NAME... [options]
 
 Stays in these rooms as a member, and stores them in DIRECTORY. So a page finds what
-was written while it was closed. Needs the packages lmdb and node-datachannel,
+was written while it was closed. While it is down, no page founds these rooms again:
+see comity free --help. Needs the packages lmdb and node-datachannel,
 and yjs for Yjs documents.
 
   --signaling URL      the server that the pages use; repeatable
@@ -61,10 +63,11 @@ export async function keep(args: readonly string[]): Promise<void> {
   const limits = { ...readLimits(given.limit), bytes: Number.POSITIVE_INFINITY }
   // The keeper outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  const directory = await KeeperDirectory.open(path, {
-    limits,
-    log: (line) => process.stderr.write(`comity keep: ${line}\n`),
-  })
+  const log = (line: string): void => void process.stderr.write(`comity keep: ${line}\n`)
+  const directory = await KeeperDirectory.open(path, { limits, log })
+  const stopping = new AbortController()
+  const tokenOf = (room: string) => (key === undefined ? undefined : createToken({ key, room, ttl: tokenTtl }))
+  const freed = freeDeletedNames(directory, { urls: signaling, tokenOf, log, signal: stopping.signal })
   const rooms = wanted.map(({ name, address, secret }) => {
     const token = key === undefined ? {} : { token: () => createToken({ key, room: address, ttl: tokenTtl }) }
     return new KeptRoom({
@@ -79,7 +82,8 @@ export async function keep(args: readonly string[]): Promise<void> {
     // A second signal ends the process at once, by its default action.
     process.removeAllListeners('SIGINT')
     process.removeAllListeners('SIGTERM')
-    await Promise.allSettled(rooms.map((room) => room.close()))
+    stopping.abort()
+    await Promise.allSettled([freed, ...rooms.map((room) => room.close())])
     await directory.close()
   }
   process.once('SIGINT', stop)
@@ -89,7 +93,8 @@ export async function keep(args: readonly string[]): Promise<void> {
   process.stdout.write(`keeping ${rooms.length} ${rooms.length === 1 ? 'room' : 'rooms'} in ${directory.path}\n`)
 }
 
-function readUrls(given: readonly string[] | undefined): string[] {
+/** Throws `UsageError`. */
+export function readUrls(given: readonly string[] | undefined): string[] {
   if (!given) throw new UsageError('--signaling: expected the URL of the signaling server that the pages use')
   try {
     return parseSignalingUrls(given)

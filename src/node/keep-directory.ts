@@ -8,7 +8,7 @@ import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
 import { KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
-import { keptKeyOf, placeInDirectory } from './place.js'
+import { type DeletedRoom, deletedKeyOf, deletedPrefix, keptKeyOf, placeInDirectory } from './place.js'
 import { loadWebRtc, webRtcFault } from './webrtc.js'
 
 interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
@@ -78,6 +78,17 @@ export class KeeperDirectory {
     const key = keptKeyOf(address)
     this.#stored.add(keyPartOf(address))
     await this.#directory.transact(key, (records) => records.put(key, true)).catch(() => {})
+  }
+
+  /** The kept rooms that `forget` has deleted, and of which the servers have not heard. Throws a `StorageFault`. */
+  deletedRooms(): DeletedRoom[] {
+    return this.#directory.read((records) => records.list<DeletedRoom>(deletedPrefix)).map(({ value }) => value)
+  }
+
+  /** Takes the room off that list. Rejects with a `StorageFault`. */
+  unlistDeleted(room: DeletedRoom): Promise<void> {
+    const key = deletedKeyOf(room)
+    return this.#directory.transact(key, (records) => records.delete(key))
   }
 
   /** Deletes the identity of a peer that never got its room. Rejects with a `StorageFault`. */

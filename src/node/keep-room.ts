@@ -24,6 +24,8 @@ export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
   readonly log: (text: string) => void
   /** Called when the peer first has the room, from its disk or from a member. */
   readonly onStored?: () => void
+  /** Called when the peer has stopped. `failure` has the cause. */
+  readonly onFailed?: () => void
 }
 
 export class KeptRoom {
@@ -45,6 +47,11 @@ export class KeptRoom {
   /** True once the peer has had the room. */
   get isStored(): boolean {
     return this.#isStored
+  }
+
+  /** True once the peer has read its disk. */
+  get hasRead(): boolean {
+    return this.#hasRead
   }
 
   /** True once the peer has read its disk, and has found that the room is not there. */
@@ -168,6 +175,7 @@ export class KeptRoom {
     if (this.#isClosed) return
     this.#failure = failure
     this.#options.log(`has stopped, and starts again in ${restartAfter / 1_000} s: ${failure.message}`)
+    this.#options.onFailed?.()
     clearTimeout(this.#restart)
     this.#restart = setTimeout(() => void this.start().catch(() => {}), restartAfter)
   }

@@ -174,7 +174,10 @@ describe('[M7] a server that keeps rooms', () => {
         spy.mockRestore()
         mend()
       })
-      expect(await claim(await joined)).toBe(false)
+      const ben = await joined
+      const onError = vi.fn()
+      ben.addEventListener('error', onError)
+      expect([await claim(ben), onError.mock.calls]).toEqual([false, []])
     })
 
     it('while its last closing hangs', async () => {
@@ -210,6 +213,50 @@ describe('[M7] a server that keeps rooms', () => {
       await forget('minutes', { directory, secret, acceptDataLoss: true })
       const third = await serve()
       expect([third.server.metrics().keptRooms, await third.read('minutes', { secret })]).toEqual([0, undefined])
+    })
+  })
+
+  describe('tells a page that it does not keep the room', () => {
+    /** The messages of the `error` events from now on. */
+    function errorsOf(room: Room): string[] {
+      const errors: string[] = []
+      room.addEventListener('error', ({ detail }) => errors.push(`${detail.name}: ${detail.message}`))
+      return errors
+    }
+    const told = (errors: string[], why: string) =>
+      vi.waitFor(
+        () => expect(errors).toEqual([expect.stringMatching(`^StorageError: a keeper does not keep.*${why}`)]),
+        10_000,
+      )
+
+    it.each(['rooms', 'bytes', 'openRooms'])('at its limit %s, and so each later page', async (limit) => {
+      const { visit } = await serve({ limits: { [limit]: 1 } })
+      const ofKept = limit === 'bytes' ? [] : errorsOf(await visit('first'))
+      await told(errorsOf(await visit('second')), `${limit}=1`)
+      await told(errorsOf(await visit('second', { directory: temporaryPath(), until: 'local' })), `${limit}=1`)
+      expect(ofKept).toEqual([])
+    })
+
+    it('without its secret', async () => {
+      const { visit } = await serve()
+      await told(errorsOf(await visit('minutes', { secret: await createSecret('minutes') })), 'has no secret')
+    })
+
+    it.each(['before', 'after'])('if its disk is full %s the founding', async (when) => {
+      const { visit } = await serve()
+      const fill = () => vi.spyOn(Directory.prototype, 'transact').mockRejectedValue(full(directory))
+      if (when === 'before') fill()
+      const room = await visit('minutes')
+      const errors = errorsOf(room)
+      if (when === 'after') fill()
+      room.store.set('title', 'unkept').catch(() => {})
+      await told(errors, 'its disk is full')
+    })
+
+    it('if no link to the keeper comes up', async () => {
+      const { visit } = await serve({}, { relay: false })
+      const errors = errorsOf(await visit('minutes'))
+      await vi.waitFor(() => expect(errors).toContainEqual(expect.stringContaining('has not joined yet')), 10_000)
     })
   })
 

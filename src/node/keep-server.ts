@@ -1,5 +1,5 @@
 /** The keeper of a signaling server: it opens a room for its first page, and closes it after the last. */
-import { StorageError } from '../client/errors.js'
+import { IncompatiblePeerError, StorageError } from '../client/errors.js'
 import { keysOf } from '../client/secret.js'
 import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
 import { KeeperDirectory } from './keep-directory.js'
@@ -26,6 +26,7 @@ const repeatAfter = 60_000
 const linesMax = 100
 /** What the address of a private room looks like (K5). */
 const addressPattern = /^[0-9a-f]{32}$/
+const noSecret = 'it looks like a private room, and the keeper has no secret for it'
 
 interface Identified {
   readonly name: string
@@ -59,7 +60,17 @@ export async function startKeeper(
   const limits = limitsOf(options.limits)
   const { log = (line) => console.warn(`comity keeper: ${line}`) } = options
   const directory = await KeeperDirectory.open(options.directory, { limits, log })
+  await dropDeleted(directory)
   return new ServerKeeper(directory, { ...options, log }, limits, accept)
+}
+
+/** This server asks the directory itself, so the names of deleted rooms are free already. */
+async function dropDeleted(directory: KeeperDirectory): Promise<void> {
+  try {
+    for (const room of directory.deletedRooms()) await directory.unlistDeleted(room)
+  } catch {
+    // The list does no harm here, and the rooms report a failing disk themselves.
+  }
 }
 
 function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
@@ -79,9 +90,14 @@ function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
 function troubleOf(room: KeptRoom | undefined): string {
   if (!room) return 'has no secret for it'
   const { failure } = room
-  if (!failure) return 'has not opened it yet'
-  const isFull = failure instanceof StorageError && failure.reason === 'quota'
-  return `cannot open it: ${isFull ? 'its disk is full' : "the server's log has the cause"}`
+  return failure ? `cannot open it: ${causeOf(failure)}` : 'has not opened it yet'
+}
+
+function causeOf(failure: Error): string {
+  if (failure instanceof IncompatiblePeerError) return 'it runs another release than the members. Update the older one'
+  return failure instanceof StorageError && failure.reason === 'quota'
+    ? 'its disk is full'
+    : "the server's log has the cause"
 }
 
 class ServerKeeper implements RoomKeeper {
@@ -94,6 +110,10 @@ class ServerKeeper implements RoomKeeper {
   readonly #closing = new Map<string, Promise<void>>()
   /** Null while the page's room is not open. */
   readonly #roomOf = new Map<object, OpenRoom | null>()
+  /** Why the room of a page was not opened. */
+  readonly #declinedFor = new WeakMap<object, string>()
+  /** The listeners of `whenUnkept`, by page. */
+  readonly #tellers = new WeakMap<object, (why: string) => void>()
   readonly #logged = new Set<string>()
   #loggedSince = 0
   #declined = 0
@@ -118,10 +138,9 @@ class ServerKeeper implements RoomKeeper {
     if (!this.#roomOf.has(page)) return null
     let open = this.#open.get(address)
     if (!open) {
-      const obstacle = identified
-        ? this.#limitFor(address)
-        : 'it looks like a private room, and the keeper has no secret for it'
-      if (obstacle !== null || !identified) return this.#decline(address, obstacle, identified !== null)
+      if (!identified) return this.#decline(page, address, noSecret, false)
+      const limit = this.#limitFor(address)
+      if (limit !== null) return this.#decline(page, address, limit, true)
       open = this.#openRoom(address, identified)
     }
     clearTimeout(open.timer)
@@ -135,6 +154,18 @@ class ServerKeeper implements RoomKeeper {
     const room = this.#open.get(address)?.room
     if (!this.#directory.has(address) || room?.isEmpty) return null
     return `the server's keeper has this room, and ${troubleOf(room)}`
+  }
+
+  whenUnkept(page: object, tell: (why: string) => void): void {
+    this.#tellers.set(page, tell)
+    this.#tellIfUnkept(page)
+  }
+
+  #tellIfUnkept(page: object): void {
+    const room = this.#roomOf.get(page)?.room
+    const isOpen = !room || (room.hasRead && !room.failure)
+    const why = isOpen ? this.#declinedFor.get(page) : `the keeper ${troubleOf(room)}`
+    if (why) this.#tellers.get(page)?.(why)
   }
 
   leave(page: object): void {
@@ -192,7 +223,8 @@ class ServerKeeper implements RoomKeeper {
   }
 
   /** The page of a stored room dials again until its keeper has a place. */
-  #decline(address: string, obstacle: string | null, isOfLimit: boolean): string | null {
+  #decline(page: object, address: string, obstacle: string, isOfLimit: boolean): string | null {
+    this.#declinedFor.set(page, obstacle)
     this.#declined += 1
     const refuses = isOfLimit && this.#directory.has(address)
     this.#log(address, `${refuses ? 'lets no page in' : 'is not kept'}: ${obstacle}`)
@@ -201,6 +233,7 @@ class ServerKeeper implements RoomKeeper {
 
   #openRoom(address: string, { name, secret, localName }: Identified): OpenRoom {
     const server = { hasPeer: false, hasId: false }
+    const pages = new Set<object>()
     let look = (): void => {}
     const room = new KeptRoom({
       directory: this.#directory,
@@ -220,6 +253,9 @@ class ServerKeeper implements RoomKeeper {
       },
       log: (text) => this.#log(address, text),
       onStored: () => void this.#directory.add(address),
+      onFailed: () => {
+        for (const page of pages) this.#tellIfUnkept(page)
+      },
     })
     const within = this.#directory.has(address) ? openWithin.stored : openWithin.new
     const seated = new Promise<void>((resolve) => {
@@ -237,7 +273,7 @@ class ServerKeeper implements RoomKeeper {
         look()
       }, end)
     })
-    const open = { address, localName, room, pages: new Set<object>(), seated }
+    const open = { address, localName, room, pages, seated }
     this.#open.set(address, open)
     return open
   }

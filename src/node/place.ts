@@ -2,6 +2,7 @@
 import type { NoteStore } from '../client/page/goodbye-note.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
 import type { Merges } from '../host/carry/records.js'
+import { keeperIdOf } from '../shared/keeper.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { inUse } from '../storage/lmdb/faults.js'
 import { LmdbIdentities } from '../storage/lmdb/identities.js'
@@ -31,6 +32,21 @@ export interface StoredPlace extends Place {
 /** The key that lists a room as kept. `address` is the name by which servers know the room. */
 export function keptKeyOf(address: string): Key {
   return ['kept', keyPartOf(address)]
+}
+
+/** A kept room that was deleted. Servers remember its keeper until they are told (M7). */
+export interface DeletedRoom {
+  /** The name by which servers know the room. */
+  readonly address: string
+  /** The browser id that its keeper had. */
+  readonly browserId: string
+}
+
+/** The prefix of the keys of `DeletedRoom`s. */
+export const deletedPrefix: Key = ['deleted']
+
+export function deletedKeyOf({ browserId }: DeletedRoom): Key {
+  return [...deletedPrefix, keyPartOf(browserId)]
 }
 
 /** The rooms that this process has open, each as the JSON of its directory and its local name. */
@@ -76,9 +92,15 @@ function placeOf(directory: Directory, room: string, leftovers: Place['leftovers
     leftovers,
     notes,
     forget: async (address) => {
-      await identities.forgetRoom()
       const key = address !== null && keptKeyOf(address)
-      if (key) await directory.transact(key, (records) => records.delete(key))
+      const wasKept = key && directory.read((records) => records.count(key) > 0)
+      const deleted = wasKept && { address, browserId: keeperIdOf(await identities.browserId()) }
+      await identities.forgetRoom()
+      if (!key || !deleted) return
+      await directory.transact(key, (records) => {
+        records.delete(key)
+        records.put(deletedKeyOf(deleted), deleted)
+      })
     },
     close: async () => {
       taken.delete(id)

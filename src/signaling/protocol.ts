@@ -83,47 +83,62 @@ const iceSchema = s.object({
 })
 export type Ice = s.Of<typeof iceSchema>
 
-const clientMessageSchema = s.variant('type', {
-  enter: {
-    version: s.literal(signalingVersion),
-    room: roomSchema,
-    peerId: idSchema,
-    browserId: idSchema,
-    /** The life of the peer's identity (F2). A lower one replaces a higher one only if it goes on dialing. */
-    incarnation: s.optional(s.integer()),
+/** Made in a function that is marked as pure, so that bundlers leave it out of pages. */
+const clientMessageSchema = /* @__PURE__ */ (() =>
+  s.variant('type', {
+    enter: {
+      version: s.literal(signalingVersion),
+      room: roomSchema,
+      peerId: idSchema,
+      browserId: idSchema,
+      /** The life of the peer's identity (F2). A lower one replaces a higher one only if it goes on dialing. */
+      incarnation: s.optional(s.integer()),
+      /**
+       * The server life that this client knew before. A server with another id learns from it that it
+       * has restarted (N1).
+       */
+      lastServerId: s.optional(idSchema),
+      token: s.optional(s.text(tokenLengthMax)),
+      /**
+       * Whether this client understands `forgotten`. An older client would treat that message as
+       * malformed.
+       */
+      knowsForgotten: s.optional(s.boolean),
+      /** Whether this client understands the message `ice`. */
+      knowsIce: s.optional(s.boolean),
+      /** Whether this client sends and takes packets. */
+      relays: s.optional(s.boolean),
+      /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
+      shares: s.optional(s.boolean),
+      /** Whether this client understands the message `unkept`. */
+      knowsUnkept: s.optional(s.boolean),
+      /**
+       * The client takes no seat, and asks the server to forget that the room has a keeper (M7): any keeper, or only the
+       * one with this browser id. The server closes the connection with a `Freeing` as its reason.
+       */
+      frees: s.optional(s.object({ browserId: s.optional(idSchema) })),
+    },
     /**
-     * The server life that this client knew before. A server with another id learns from it that it
-     * has restarted (N1).
+     * Compare-and-set of the room's id (N1). `existing`: the room was founded before, and this peer
+     * has it.
      */
-    lastServerId: s.optional(idSchema),
-    token: s.optional(s.text(tokenLengthMax)),
+    register: { roomId: idSchema, existing: s.boolean },
+    signal: { to: idSchema, data: dataSchema },
     /**
-     * Whether this client understands `forgotten`. An older client would treat that message as
-     * malformed.
+     * A page cannot see the pings of WebSocket itself. Without this one, a half-dead connection looks
+     * alive for minutes.
      */
-    knowsForgotten: s.optional(s.boolean),
-    /** Whether this client understands the message `ice`. */
-    knowsIce: s.optional(s.boolean),
-    /** Whether this client sends and takes packets. */
-    relays: s.optional(s.boolean),
-    /** Whether this client can share the socket among rooms (`stream-frame.ts`). */
-    shares: s.optional(s.boolean),
-  },
-  /**
-   * Compare-and-set of the room's id (N1). `existing`: the room was founded before, and this peer
-   * has it.
-   */
-  register: { roomId: idSchema, existing: s.boolean },
-  signal: { to: idSchema, data: dataSchema },
-  /**
-   * A page cannot see the pings of WebSocket itself. Without this one, a half-dead connection looks
-   * alive for minutes.
-   */
-  ping: {},
-  leave: {},
-})
+    ping: {},
+    leave: {},
+  }))()
 export type ClientMessage = s.Of<typeof clientMessageSchema>
 export type Enter = Extract<ClientMessage, { type: 'enter' }>
+
+/**
+ * What has come of `frees`. `unknown`: the server knows no such keeper of the room. `online`: a keeper that has the
+ * room is connected. `stored`: the server's own keeper has the room.
+ */
+export type Freeing = 'freed' | 'unknown' | 'online' | 'stored'
 
 const serverMessageSchema = s.variant('type', {
   entered: {
@@ -138,7 +153,11 @@ const serverMessageSchema = s.variant('type', {
      */
     tellsForgotten: s.optional(s.boolean),
     ice: s.optional(iceSchema),
+    /** Set if a keeper has stored the room. This server then lets no page found it (M7). */
+    kept: s.optional(s.boolean),
   },
+  /** This server keeps rooms, and at present not this one. `message` is a sentence that says why. */
+  unkept: { message: s.text(messageLengthMax) },
   /** Replaces the `ice` of `entered` before its credentials expire. */
   ice: { ice: iceSchema },
   /**
@@ -157,7 +176,7 @@ const serverMessageSchema = s.variant('type', {
    */
   wait: {
     ms: s.number(0, waitMsMax),
-    /** Set if the server's keeper has the room and cannot open it: a sentence that says why. */
+    /** Set if a keeper has the room and does not serve it now: a sentence that says why. */
     message: s.optional(s.text(messageLengthMax)),
   },
   /** Sent again for a known peer that has come back on a new connection. */

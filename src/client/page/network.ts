@@ -22,13 +22,14 @@ import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
 import { Topology } from './topology.js'
+import { UnkeptWatch } from './unkept.js'
 import { Unreached } from './unreached.js'
 import type { Surroundings } from './waiting.js'
 
 export interface PageNetworkEvents {
   /**
    * The first attempts reached no signaling server, all servers refused this page, or connections
-   * cannot be made with the given options.
+   * cannot be made with the given options. The code `storage`: a keeper does not keep the room.
    */
   failed(failure: Failure): void
   /**
@@ -68,6 +69,7 @@ export class PageNetwork {
   readonly #topology = new Topology()
   readonly #unreached: Unreached
   readonly #silence: SilenceWatch
+  readonly #unkept = new UnkeptWatch((failure) => this.#events.failed(failure))
   readonly #unlistenOnline: () => void
   /** The peers that the worker hears over any link, also through a relay. */
   #linked: readonly string[] = []
@@ -106,6 +108,9 @@ export class PageNetwork {
     this.#unlisten = connection.listen({
       signal: (from, text) => this.#receiveSignal(from, text),
       status: (status) => this.#silence.setStatus(status),
+      refused: (peerId, { message }) => {
+        if (isKeeperId(this.#visible.get(peerId))) this.#unkept.hear(message)
+      },
     })
     port.onended = (connectionId) => this.#mesh.closeConnection(connectionId)
     this.#signaling?.connect()
@@ -184,6 +189,7 @@ export class PageNetwork {
     this.#linked = linked
     this.#silence.setMembers(members)
     this.#updateConnections()
+    this.#unkept.setMembers(members)
   }
 
   /**
@@ -311,6 +317,9 @@ export class PageNetwork {
         break
       case 'forgotten':
         this.#events.forgotten()
+        break
+      case 'unkept':
+        this.#unkept.hear(event.why)
         break
       case 'failed':
         this.#events.failed(this.#platform.explain(event.failure, this.#joining.urls))

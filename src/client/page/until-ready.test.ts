@@ -17,6 +17,7 @@ async function joinedAt(lateBy: number, keptAt: number): Promise<number> {
   }
   const peer = {
     connection: { clock },
+    members: [],
     onfailure: () => () => {},
     get awaitsKeeper() {
       return now < keptAt

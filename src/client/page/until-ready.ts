@@ -5,6 +5,7 @@ import { errorOf } from '../error-of.js'
 import { type ComityError, OptionsMismatchError, SignalingError } from '../errors.js'
 import type { Room } from '../room.js'
 import type { PagePeer } from './peer.js'
+import { hasKeeper, unkeptFailure } from './unkept.js'
 
 /** Time between two looks at a peer that tries to start without the network, ms: too short to notice. */
 const lookEvery = 100
@@ -57,6 +58,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       // Connections are tried all the same. The page cannot have an `error` listener yet.
       if (failure.code === 'ice-servers' || failure.code === 'limit-exceeded')
         console.warn(`comity: ${failure.message}`)
+      else if (failure.code === 'storage') survived.push(error)
       else if (failure.code !== 'signaling' && failure.code !== 'unsupported') reject(error)
       else {
         survived.push(error)
@@ -68,6 +70,8 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
   try {
     await Promise.race([room.ready, failed])
     if (peer.awaitsKeeper) await untilKept(peer, room)
+    if (peer.awaitsKeeper && !hasKeeper(peer.members) && !survived.some(({ code }) => code === 'storage'))
+      survived.push(errorOf(unkeptFailure('it has not joined yet')))
   } finally {
     stop()
     timer?.cancel()

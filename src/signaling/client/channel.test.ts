@@ -227,6 +227,7 @@ describe('a connection', () => {
         ...{ type: 'enter', version: 1, room: 'room', peerId: 'alice', browserId: 'browser of alice' },
         knowsForgotten: true,
         knowsIce: true,
+        knowsUnkept: true,
       },
     ])
     const registration = client.register('mine', false)

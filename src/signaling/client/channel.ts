@@ -41,8 +41,8 @@ export interface ChannelIdentity {
 }
 
 /** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
-export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids'> &
-  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids'>> & {
+export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'> &
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'>> & {
     readonly remedy?: string | undefined
     /** Ends this peer's claim to the room, which another founder has won. */
     withdraw?(): void
@@ -72,6 +72,8 @@ export interface ChannelListener {
   signal(from: string, data: string): void
   /** The server has slowed or refused packets for its quota of `max` bytes a second. */
   overQuota(message: string, max: number): void
+  /** The server keeps rooms, and not this one. */
+  unkept(why: string): void
 }
 
 /** The refusals that a client acts upon. After any other one it tries again. */
@@ -124,6 +126,8 @@ export class Channel {
   #ownId: string | null = null
   /** Why the server last made a founding wait, if it said so. */
   #objection: string | undefined
+  /** Whether the server said at the last entry that a keeper has stored the room (M7). */
+  isKept = false
 
   constructor(url: string, options: ChannelSettings) {
     this.url = url
@@ -341,6 +345,7 @@ export class Channel {
       ...(token === undefined ? {} : { token }),
       knowsForgotten: true,
       knowsIce: true,
+      knowsUnkept: true,
       ...(this.#relay && { relays: true }),
     })
   }
@@ -379,6 +384,7 @@ export class Channel {
     this.#ice = message.ice
     this.#serverId = message.serverId
     this.#heldId = message.roomId
+    this.isKept = message.kept === true
     this.#tellsForgotten = message.tellsForgotten === true
     for (const { peerId, browserId } of message.peers) {
       if (peerId !== this.#identity.peerId) this.#peers.set(peerId, browserId)
@@ -427,6 +433,9 @@ export class Channel {
         break
       case 'slowed':
         this.#listener.overQuota(message.message, message.max)
+        break
+      case 'unkept':
+        this.#listener.unkept(message.message)
         break
       case 'ice':
         this.#ice = message.ice

@@ -60,6 +60,8 @@ export type SignalingEvent =
    * come back in time.
    */
   | { type: 'forgotten' }
+  /** A server keeps rooms, and not this one. `why` is a sentence with the cause. */
+  | { type: 'unkept'; why: string }
   /**
    * `signaling`: no server was reached at first, and the client goes on trying. `room-auth`: every
    * server refused this peer, and the client has given up. `limit-exceeded`: a signal was too large,
@@ -148,6 +150,7 @@ export class SignalingClient {
       },
       signal: (from, data) => this.#emit({ type: 'signal', from, data }),
       overQuota: (message, max) => this.#exceeded(message, { limit: 'relayBytes', value: max }),
+      unkept: (why) => this.#emit({ type: 'unkept', why }),
     }
     const settings = { identity: options, platform: this.#platform, listener }
     const servers = options.urls.map((url) => new Channel(url, settings))
@@ -364,15 +367,22 @@ export class SignalingClient {
     }, absentAfterMs)
   }
 
+  /** The reached servers that know a keeper of the room, or else all referees. No other server outvotes those (M7). */
+  #judges(): readonly SignalingChannel[] {
+    const kept = this.#referees.filter(({ up, isKept }) => up && isKept)
+    return kept.length > 0 ? kept : this.#referees
+  }
+
   /**
-   * The referees without the absent servers, or the transports if all servers are absent. A server that
+   * The judges without the absent servers, or the transports if all servers are absent. A server that
    * has refused this peer or its founding is not absent.
    */
   #deciders(): readonly SignalingChannel[] {
     const present = (channels: readonly SignalingChannel[]) =>
       channels.filter(({ up, stopped, forbids }) => up || stopped || forbids)
-    const choices = this.#hasWaited ? [present(this.#referees), present(this.#channels)] : []
-    return choices.find(({ length }) => length > 0) ?? this.#referees
+    const judges = this.#judges()
+    const choices = this.#hasWaited ? [present(judges), present(this.#channels)] : []
+    return choices.find(({ length }) => length > 0) ?? judges
   }
 
   #review(): void {
@@ -466,8 +476,9 @@ export class SignalingClient {
     const deciders = this.#deciders()
     // A server that has named the room and is absent now has not taken its word back.
     const isTakenBack = deciders.every(lacks) && deciders.some((channel) => this.#witnesses.has(channel))
-    const hasLost = (decide(heldIds(this.#referees)) ?? expected) !== expected
-    if (!isTakenBack && !hasLost && this.#referees.filter(lacks).length <= this.#referees.length / 2) return
+    const judges = this.#judges()
+    const hasLost = (decide(heldIds(judges)) ?? expected) !== expected
+    if (!isTakenBack && !hasLost && judges.filter(lacks).length <= judges.length / 2) return
     this.expect(null)
     this.#emit({ type: 'forgotten' })
   }

@@ -1,6 +1,7 @@
 /** The rooms of a server that is several processes, in Redis. After it has lost Redis, it dials until Redis is back. */
 
 import type { Packet } from '../packet.js'
+import type { Freeing } from '../protocol.js'
 import type { RedisOptions } from '../public.js'
 import type { BackendListener, BackendMember, RoomBackend } from '../rooms/backend.js'
 import { RedisAddress, type RedisError } from './redis-address.js'
@@ -71,6 +72,12 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
 
   register(member: M, request: { roomId: string; existing: boolean }): void {
     this.#rooms?.register(member, request)
+  }
+
+  async free(room: string, browserId: string | undefined): Promise<Freeing> {
+    if (!this.#session || !this.#rooms) throw this.#options.address.fault('is not connected')
+    const names = { room: JSON.stringify(room), browserId: browserId && JSON.stringify(browserId) }
+    return (await this.#session.ask({ call: 'free', ...names })) as Freeing
   }
 
   leave(member: M, isGoodbye: boolean): void {

@@ -6,6 +6,7 @@
 import type { Packet } from '../packet.js'
 import type { SignalingPeer } from '../protocol.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomMessage } from '../rooms/backend.js'
+import { foundAgainAfter, keptMessage } from '../rooms/kept-names.js'
 import { type RoomLimits, refusalMessage, replacedMessage } from '../rooms/rooms.js'
 import type { Encoded, RoomEvent, Seat } from './redis-script.js'
 import type { RedisSession } from './redis-session.js'
@@ -60,12 +61,14 @@ export class RedisRooms<M extends BackendMember> {
     const local = { id: `${process} ${this.#seats}`, member, room: null }
     this.#byId.set(local.id, local)
     this.#byMember.set(member, local)
+    const { browserId, keeperAddress: address } = member
     const seat: Seat = {
       id: local.id,
       process,
       peerId: JSON.stringify(member.peerId),
       peer: JSON.stringify(peerOf(member)),
       incarnation: member.incarnation?.toString(),
+      keeper: address === undefined ? undefined : { browserId: JSON.stringify(browserId), address },
     }
     const fromOtherLife = lastServerId !== undefined && lastServerId !== serverId
     this.#session.call({ call: 'enter', room: JSON.stringify(member.room), seat, fromOtherLife })
@@ -155,6 +158,9 @@ export class RedisRooms<M extends BackendMember> {
       case 'wait':
         if (asker) this.#listener.tell(asker.member, { type: 'wait', ms: event.ms })
         break
+      case 'kept':
+        if (asker) this.#listener.tell(asker.member, { type: 'wait', ms: foundAgainAfter, message: keptMessage })
+        break
       case 'registered': {
         const message = { type: 'registered', roomId: JSON.parse(event.roomId) } as const
         if (event.isNew && event.id.startsWith(this.#session.id)) this.#listener.founded()
@@ -173,7 +179,7 @@ export class RedisRooms<M extends BackendMember> {
     this.#lookInTime(event)
   }
 
-  #onEntered({ room: name, seat, seats = [], roomId }: Extract<RoomEvent, { type: 'entered' }>): void {
+  #onEntered({ room: name, seat, seats = [], roomId, isKept }: Extract<RoomEvent, { type: 'entered' }>): void {
     const occupant = occupantOf(seat)
     const local = this.#byId.get(seat.id)
     const room = this.#rooms.get(name) ?? (local && this.#addRoom(name, seats))
@@ -188,7 +194,12 @@ export class RedisRooms<M extends BackendMember> {
     if (local) {
       const peers = [...room.occupants.values()].filter((other) => other !== occupant).map(({ peer }) => peer)
       const { serverId } = this.#session
-      this.#listener.entered(local.member, { serverId, peers, roomId: JSON.parse(roomId ?? 'null') })
+      this.#listener.entered(local.member, {
+        serverId,
+        peers,
+        roomId: JSON.parse(roomId ?? 'null'),
+        ...(isKept && { kept: true }),
+      })
     }
     this.#tellAll(room, { type: 'peer-entered', ...occupant.peer }, local)
   }

@@ -21,6 +21,8 @@ export interface Seat {
   readonly peer: Encoded
   /** As text, since Redis's encoder keeps only 14 digits of a number. */
   readonly incarnation: string | undefined
+  /** Set for a keeper that the server is to remember. Its address has no space. */
+  readonly keeper: { readonly browserId: Encoded; readonly address: string } | undefined
 }
 
 export type ScriptCall =
@@ -32,6 +34,8 @@ export type ScriptCall =
   | { call: 'enter'; room: Encoded; seat: Seat; fromOtherLife: boolean }
   | { call: 'register'; room: Encoded; id: string; roomId: Encoded; existing: boolean }
   | { call: 'leave'; room: Encoded; id: string; isGoodbye: boolean }
+  /** Returns a `Freeing`. */
+  | { call: 'free'; room: Encoded; browserId: Encoded | undefined }
   /** Forgets the room's id if its time is over. */
   | { call: 'look'; room: Encoded }
 
@@ -40,17 +44,28 @@ export type Renewal = readonly [hasMore: number, isFull: number]
 
 /** `forgetInMs`: when the room's id is to be forgotten. Absent while the room has a holder, or no id. */
 export type RoomEvent = { room: Encoded; forgetInMs?: number } & (
-  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded }
+  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded; isKept?: boolean }
   | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' }
   | { type: 'registered'; id: string; roomId: Encoded; isNew: boolean }
   | { type: 'wait'; id: string; ms: number }
+  | { type: 'kept'; id: string }
   | { type: 'left'; seat: Seat }
   | { type: 'forgotten' }
   | { type: 'looked' }
 )
 
 /** The script's keys, after the prefix, in the order of `KEYS`. */
-export const keyNames = ['life', 'rooms', 'vacant', 'processes', 'ended', 'seats'] as const
+export const keyNames = [
+  'life',
+  'rooms',
+  'vacant',
+  'processes',
+  'ended',
+  'seats',
+  'kept',
+  'keptOrder',
+  'keptCounts',
+] as const
 /** What the script publishes to a process that has renewed its members. */
 export const renewedNote = 'renewed'
 /** The start of the error for a process whose members have expired, or were flushed. */
@@ -65,12 +80,15 @@ const batchMax = 200
  * `allow-oom` the script would not learn of the limit.
  */
 export const script = `
-local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart
+local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart, keptNumber
 local rooms = KEYS[2]     -- hash: name -> JSON of { seats, roomId, forgetAt, settledAt }
 local vacant = KEYS[3]    -- sorted set: rooms with an id and without members, by forgetAt
 local processes = KEYS[4] -- sorted set: living processes, by the time at which they expire
 local ended = KEYS[5]     -- sorted set: processes whose seats are still to be removed, by the time of their end
 local seats = KEYS[6]     -- sorted set, by text: "SEAT_ID ROOM"
+local kept = KEYS[7]      -- hash: name -> JSON of { browserId, address, place }
+local keptOrder = KEYS[8] -- sorted set, by text: the places "ADDRESS NUMBER ROOM", with numbers that rise
+local keptCounts = KEYS[9] -- sorted set: addresses, by the number of their kept names
 local request, settings, caller = cjson.decode(ARGV[1]), cjson.decode(ARGV[2]), ARGV[3]
 local clock = redis.call('TIME')
 local now = tonumber(ARGV[4]) or clock[1] * 1000 + math.floor(clock[2] / 1000)
@@ -112,6 +130,41 @@ local function load(name)
     broadcast(room, { type = 'forgotten' })
   end
   return room
+end
+
+local function isKept(name)
+  return redis.call('HEXISTS', kept, name) == 1
+end
+
+local function idleMsOf(name)
+  return isKept(name) and math.min(settings.roomIdleMs, settings.roomLeftMs) or settings.roomIdleMs
+end
+
+local function deleteKept(name)
+  local text = redis.call('HGET', kept, name)
+  if not text then return end
+  local entry = cjson.decode(text)
+  redis.call('HDEL', kept, name)
+  redis.call('ZREM', keptOrder, entry.place)
+  if tonumber(redis.call('ZINCRBY', keptCounts, -1, entry.address)) <= 0 then
+    redis.call('ZREM', keptCounts, entry.address)
+  end
+end
+
+local function addKept(name, keeper)
+  deleteKept(name)
+  local address = keeper.address
+  local place = string.format('%s %016d ', address, redis.call('HINCRBY', life, 'keptNumber', 1)) .. name
+  redis.call('HSET', kept, name, cjson.encode({ browserId = keeper.browserId, address = address, place = place }))
+  redis.call('ZADD', keptOrder, 0, place)
+  local own = tonumber(redis.call('ZINCRBY', keptCounts, 1, address))
+  if own <= settings.roomsPerAddress then
+    if redis.call('HLEN', kept) <= settings.rooms then return end
+    local other, count = unpack(redis.call('ZRANGE', keptCounts, 0, 0, 'REV', 'WITHSCORES'))
+    if tonumber(count) > own then address = other end
+  end
+  local oldest = redis.call('ZRANGE', keptOrder, '[' .. address .. ' ', '(' .. address .. '!', 'BYLEX', 'LIMIT', 0, 1)[1]
+  if oldest then deleteKept(string.match(oldest, '^%S+ %S+ (.*)$')) end
 end
 
 local function find(room, field, value)
@@ -193,7 +246,7 @@ function calls.renew()
     local entries = redis.call('ZRANGE', seats, '[' .. process .. ' ', '(' .. process .. '!', 'BYLEX', 'LIMIT', 0, ${batchMax})
     for _, entry in ipairs(entries) do
       local id, name = string.match(entry, '^(%S+ %S+) (.*)$')
-      leave(name, id, endedAt + settings.roomIdleMs)
+      leave(name, id, endedAt + idleMsOf(name))
       redis.call('ZREM', seats, entry)
     end
     if #entries < ${batchMax} then redis.call('ZREM', ended, process) end
@@ -222,13 +275,14 @@ function calls.enter()
     redis.call('HSET', life, 'isRestart', 1)
     room.settledAt = now + math.min(${bringMs}, settings.settleMs)
   end
-  if replaced then release(room, replaced, now + settings.roomIdleMs) end
+  if replaced then release(room, replaced, now + idleMsOf(room.name)) end
   -- Before the replaced seat is overwritten, so that its process is told.
   broadcast(room, { type = 'entered', seat = seat }, caller)
   room.seats[index or #room.seats + 1] = seat
   redis.call('ZADD', seats, 0, seat.id .. ' ' .. room.name)
   save(room)
-  publish(caller, room, { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId })
+  local event = { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId, isKept = isKept(room.name) }
+  publish(caller, room, event)
 end
 
 function calls.register()
@@ -236,7 +290,9 @@ function calls.register()
   local seat = find(room, 'id', request.id)
   if not seat then return end
   local isNew = not room.roomId
+  if request.existing and seat.keeper then addKept(room.name, seat.keeper) end
   if isNew and not request.existing then
+    if isKept(room.name) then return publish(caller, room, { type = 'kept', id = seat.id }) end
     local startedAt, isRestart = unpack(redis.call('HMGET', life, 'startedAt', 'isRestart'))
     local settledAt = startedAt + settings.settleMs * (isRestart == '1' and ${restartFactor} or 1)
     local ms = math.min(${waitMsMax}, math.ceil(math.max(settledAt, room.settledAt or 0) - now))
@@ -252,7 +308,18 @@ function calls.register()
 end
 
 function calls.leave()
-  leave(request.room, request.id, now + (request.isGoodbye and settings.roomLeftMs or settings.roomIdleMs))
+  leave(request.room, request.id, now + (request.isGoodbye and settings.roomLeftMs or idleMsOf(request.room)))
+end
+
+function calls.free()
+  local text = redis.call('HGET', kept, request.room)
+  local keeper = text and cjson.decode(text).browserId
+  if not keeper or keeper ~= (request.browserId or keeper) then return 'unknown' end
+  for _, seat in ipairs(load(request.room).seats) do
+    if seat.holds and seat.keeper then return 'online' end
+  end
+  deleteKept(request.room)
+  return 'freed'
 end
 
 function calls.look()

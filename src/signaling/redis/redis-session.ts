@@ -80,9 +80,10 @@ export class RedisSession {
     this.#keys = keyNames.map((name) => `${prefix}:${name}`)
     this.#channel = `${prefix}:process:`
     this.#livesChannel = `${prefix}:lives`
-    const { rooms, peersPerRoom, roomIdleMs, roomLeftMs } = limits
+    const { rooms, roomsPerAddress, peersPerRoom, roomIdleMs, roomLeftMs } = limits
+    const rules = { rooms, roomsPerAddress, peersPerRoom, roomIdleMs, roomLeftMs, settleMs }
     const channels = { channel: this.#channel, livesChannel: this.#livesChannel }
-    this.#settings = JSON.stringify({ rooms, peersPerRoom, roomIdleMs, roomLeftMs, settleMs, ...timing, ...channels })
+    this.#settings = JSON.stringify({ ...rules, ...timing, ...channels })
   }
 
   get isCongested(): boolean {
@@ -105,6 +106,13 @@ export class RedisSession {
   /** Calls and messages reach Redis in the order in which they are made. */
   call(call: ScriptCall): void {
     this.#run(call).catch(this.#fail)
+  }
+
+  /** Like `call`, for a call that returns its answer. Rejects if the session fails. */
+  ask(call: ScriptCall): Promise<unknown> {
+    const answer = this.#run(call)
+    answer.catch(this.#fail)
+    return answer
   }
 
   /** Sends a message to the channel of another process. */

@@ -16,7 +16,7 @@ type Heard =
   | ({ type: 'packet' } & Packet)
 
 class TestMember implements BackendMember {
-  readonly browserId = 'browser'
+  readonly browserId: string
   readonly inbox = new Inbox<Heard>()
 
   constructor(
@@ -25,7 +25,10 @@ class TestMember implements BackendMember {
     readonly room: string,
     readonly incarnation: number | undefined,
     readonly relays: boolean,
-  ) {}
+    readonly keeperAddress: string | undefined,
+  ) {
+    this.browserId = keeperAddress ? `keeper-${peerId}` : 'browser'
+  }
 
   take<T extends Heard['type']>(...types: T[]): Promise<Extract<Heard, { type: T }>> {
     const fits = (heard: Heard): heard is Extract<Heard, { type: T }> => types.includes(heard.type as T)
@@ -43,7 +46,7 @@ class TestMember implements BackendMember {
 }
 
 type Backend = RoomBackend<TestMember>
-type How = { room?: string; incarnation?: number; relays?: boolean; lastServerId?: string }
+type How = { room?: string; incarnation?: number; relays?: boolean; lastServerId?: string; keeperAddress?: string }
 
 const hasRedis = findRedis() !== null
 let redis: LocalRedis | undefined
@@ -63,7 +66,14 @@ const listener: BackendListener<TestMember> = {
 }
 
 function dial(backend: Backend, peerId: string, how: How = {}): TestMember {
-  const member = new TestMember(backend, peerId, how.room ?? 'room', how.incarnation, how.relays ?? false)
+  const member = new TestMember(
+    backend,
+    peerId,
+    how.room ?? 'room',
+    how.incarnation,
+    how.relays ?? false,
+    how.keeperAddress,
+  )
   backend.enter(member, how.lastServerId)
   return member
 }
@@ -88,7 +98,14 @@ describe.for(['in memory', 'on Redis'])('rooms %s', (where) => {
   async function open(given: Partial<RoomLimits> = {}, settleMs = 0): Promise<[here: Backend, there: Backend]> {
     now = 0
     foundings = 0
-    const limits = { rooms: 1_000, peersPerRoom: 8, roomIdleMs: 60_000, roomLeftMs: 2_000, ...given }
+    const limits = {
+      rooms: 1_000,
+      roomsPerAddress: 256,
+      peersPerRoom: 8,
+      roomIdleMs: 60_000,
+      roomLeftMs: 2_000,
+      ...given,
+    }
     const options = { limits, settleMs, now: () => now }
     if (where === 'in memory') {
       const memory = new MemoryBackend<TestMember>(options)
@@ -287,6 +304,73 @@ describe.for(['in memory', 'on Redis'])('rooms %s', (where) => {
     await alice.take('peer-left')
     expect((await enter(there, 'bob')).answer.peers).toMatchObject([{ peerId: 'alice' }])
     await expect(enter(here, 'carol')).rejects.toThrow('room-full: expected at most 2 peers in a room')
+  })
+
+  /** A keeper registers the room, and its connection breaks. */
+  async function keepAndBreak(backend: Backend, room: string, keeperAddress = '192.0.2.1'): Promise<void> {
+    const keeper = await enter(backend, 'one', { room, keeperAddress })
+    await keeper.register('id', true)
+    keeper.leave()
+    // Its answer comes after the leave has been handled.
+    await backend.free(room, 'another keeper')
+    now += 2_000
+  }
+
+  const mustWait = { type: 'wait', ms: 2_000, message: expect.stringContaining('a keeper has stored this room') }
+
+  test('[M7] lets no page found a room whose keeper is gone, until the keeper is back', async () => {
+    const [here, there] = await open()
+    await keepAndBreak(here, 'room')
+    const ben = await enter(there, 'ben')
+    expect(ben.answer).toMatchObject({ roomId: null, kept: true })
+    expect(await ben.register('new')).toEqual(mustWait)
+    now += 1e9
+    expect(await ben.register('new')).toEqual(mustWait)
+    await (await enter(here, 'one', { keeperAddress: '192.0.2.1' })).register('id', true)
+    expect((await ben.take('registered')).roomId).toBe('id')
+  })
+
+  test('[M7] lets members meet without their keeper, and remembers no keeper that never had the room', async () => {
+    const [here, there] = await open()
+    await keepAndBreak(here, 'room')
+    expect(await (await enter(there, 'ann')).register('id', true)).toEqual({ type: 'registered', roomId: 'id' })
+    ;(await enter(here, 'empty', { room: 'unused', keeperAddress: '192.0.2.1' })).leave()
+    expect(await (await enter(here, 'ben', { room: 'unused' })).register('new')).toMatchObject({ roomId: 'new' })
+  })
+
+  test('[M7] frees a name for the operator or its own keeper, unless a keeper has it open', async () => {
+    const [here, there] = await open()
+    const keeper = await enter(here, 'one', { keeperAddress: '192.0.2.1' })
+    await keeper.register('id', true)
+    expect(await there.free('room', undefined)).toBe('online')
+    keeper.leave(true)
+    expect([await here.free('room', 'keeper-two'), await there.free('room', 'keeper-one')]).toEqual([
+      'unknown',
+      'freed',
+    ])
+    expect(await there.free('room', undefined)).toBe('unknown')
+    await keepAndBreak(here, 'a b\ud800')
+    expect(await there.free('a b\ud800', undefined)).toBe('freed')
+    for (const room of ['room', 'a b\ud800'])
+      expect(await (await enter(there, 'ben', { room })).register('new')).toMatchObject({ roomId: 'new' })
+  })
+
+  test('[M7] bounds the kept names of an address and of all, at the cost of the address with the most', async () => {
+    const [here] = await open({ rooms: 4, roomsPerAddress: 3 })
+    const kept = async (...rooms: string[]): Promise<string[]> => {
+      const found: string[] = []
+      for (const room of rooms) {
+        const page = await enter(here, 'page', { room })
+        if (page.answer.kept) found.push(room)
+        page.leave()
+      }
+      return found
+    }
+    await keepAndBreak(here, 'real')
+    for (const room of ['d', 'c', 'b', 'd', 'a']) await keepAndBreak(here, room, '2001:db8:0:0::/64')
+    expect(await kept('real', 'a', 'b', 'c', 'd')).toEqual(['real', 'a', 'b', 'd'])
+    await keepAndBreak(here, 'later', '192.0.2.10')
+    expect(await kept('real', 'later', 'a', 'b', 'd')).toEqual(['real', 'later', 'a', 'd'])
   })
 
   test('makes space by dropping the empty room that is forgotten first, never one in use', async () => {

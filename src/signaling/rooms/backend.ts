@@ -1,10 +1,10 @@
 /**
- * The contract between the service and the place where its rooms are: this process's memory, or Redis. Calls
- * return no answers. A backend reports to its listener, within the call or later, and all members of a room hear
+ * The contract between the service and the place where its rooms are: this process's memory, or Redis. A member's
+ * calls return no answers. A backend reports to its listener, within the call or later, and all members of a room hear
  * of its events in the same order. With promises, an answer could overtake the events around it.
  */
 import type { Packet } from '../packet.js'
-import type { Refusal, ServerMessage, SignalingPeer } from '../protocol.js'
+import type { Freeing, Refusal, ServerMessage, SignalingPeer } from '../protocol.js'
 import type { RoomMember } from './rooms.js'
 
 /** One connection of a peer. A peer that connects again is another member. */
@@ -20,6 +20,8 @@ export interface Entered {
   readonly serverId: string
   readonly peers: SignalingPeer[]
   readonly roomId: string | null
+  /** Set if a keeper has stored the room (M7). */
+  readonly kept?: true
 }
 
 export type RoomMessage = Extract<
@@ -52,6 +54,8 @@ export interface RoomBackend<M extends BackendMember> {
   enter(member: M, lastServerId: string | undefined): void
   /** Compare-and-set of the room's id (N1). Answered by `registered` or `wait`. */
   register(member: M, request: { roomId: string; existing: boolean }): void
+  /** Forgets that the room has a keeper: any, or only the one with this browser id. Rejects if the backend is lost. */
+  free(room: string, browserId: string | undefined): Promise<Freeing>
   /** Also allowed before the answer to `enter`. Does nothing for a member that was refused or replaced. */
   leave(member: M, isGoodbye: boolean): void
   /** False if the room has no such peer. */

@@ -1,17 +1,18 @@
 /** The rooms of a server that is one process. It answers within each call. `rooms.ts` has the rules. */
 import { randomUUID } from 'node:crypto'
 import type { Packet } from '../packet.js'
+import type { Freeing } from '../protocol.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
 import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
-import type { RoomIds } from './state-file.js'
+import type { SavedRooms } from './state-file.js'
 
 export interface MemoryBackendOptions {
   readonly limits: RoomLimits
   readonly settleMs: number
-  /** The ids of the rooms that the server knew before it restarted. */
-  readonly ids?: RoomIds
-  /** Called when `roomIds` may have changed. */
-  readonly onRoomIds?: () => void
+  /** What the server knew before it restarted. */
+  readonly saved?: SavedRooms | null
+  /** Called when the result of `save` may have changed. */
+  readonly onChange?: () => void
   /** The clock, ms. Default: `performance.now`. */
   readonly now?: () => number
 }
@@ -21,17 +22,17 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   readonly isCongested = false
   readonly #serverId = randomUUID()
   readonly #now: () => number
-  readonly #onRoomIds: () => void
+  readonly #onChange: () => void
   readonly #rooms: Rooms<M>
   readonly #roomOf = new Map<M, Room<M>>()
   /** For rooms whose peers wait for others that had the room: fires when the room's id is to be forgotten. */
   readonly #forgetTimers = new Map<Room<M>, NodeJS.Timeout>()
   #listener!: BackendListener<M>
 
-  constructor({ limits, settleMs, ids = [], onRoomIds = () => {}, now }: MemoryBackendOptions) {
+  constructor({ limits, settleMs, saved, onChange = () => {}, now }: MemoryBackendOptions) {
     this.#now = now ?? (() => performance.now())
-    this.#onRoomIds = onRoomIds
-    this.#rooms = new Rooms({ limits, settleMs, ids, now: this.#now() })
+    this.#onChange = onChange
+    this.#rooms = new Rooms({ limits, settleMs, ...saved, now: this.#now() })
   }
 
   listen(listener: BackendListener<M>): void {
@@ -52,7 +53,8 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
       this.#listener.refused(replaced, 'replaced', replacedMessage)
     }
     const peers = [...room.members.values()].filter((other) => other !== member).map(peerOf)
-    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId })
+    const kept = this.#rooms.isKept(room.name) && { kept: true as const }
+    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId, ...kept })
     this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
     this.#forgetInTime(room)
   }
@@ -64,11 +66,18 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     const isNew = this.#rooms.isForgotten(room, now)
     const result = this.#rooms.register(room, member, request, now)
     this.#listener.tell(member, result)
+    if (member.keeperAddress !== undefined) this.#onChange()
     if (!isNew || result.type === 'wait') return
     this.#listener.founded()
-    this.#onRoomIds()
+    this.#onChange()
     // Founders that were told to wait can go on now.
     this.#tellOthers(room, member, result)
+  }
+
+  async free(room: string, browserId: string | undefined): Promise<Freeing> {
+    const outcome = this.#rooms.free(room, browserId)
+    if (outcome === 'freed') this.#onChange()
+    return outcome
   }
 
   leave(member: M, isGoodbye: boolean): void {
@@ -98,9 +107,9 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     return this.#roomOf.get(member)
   }
 
-  /** The ids of all rooms that have one. */
-  roomIds(): RoomIds {
-    return this.#rooms.ids(this.#now())
+  /** What the server's next run has to know. */
+  save(): SavedRooms {
+    return { ids: this.#rooms.ids(this.#now()), kept: this.#rooms.kept }
   }
 
   count(): { rooms: number; peers: number } {
@@ -110,7 +119,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
 
   sweep(): void {
     this.#rooms.sweep(this.#now())
-    this.#onRoomIds()
+    this.#onChange()
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { type Room, type RoomMember, Rooms } from './rooms.js'
 
-const limits = { rooms: 2, peersPerRoom: 2, roomIdleMs: 60_000, roomLeftMs: 2_000 }
+const limits = { rooms: 2, roomsPerAddress: 2, peersPerRoom: 2, roomIdleMs: 60_000, roomLeftMs: 2_000 }
 let rooms: Rooms<RoomMember>
 beforeEach(() => {
   rooms = new Rooms({ limits, settleMs: 2_000, now: 0 })

@@ -4,13 +4,16 @@
  * an argument.
  */
 
-import { waitMsMax } from '../protocol.js'
+import { type Freeing, waitMsMax } from '../protocol.js'
 import type { SignalingLimits } from '../server/limits.js'
+import { foundAgainAfter, type KeptName, KeptNames, keptMessage } from './kept-names.js'
 
 export interface RoomMember {
   readonly peerId: string
   readonly browserId: string
   readonly incarnation: number | undefined
+  /** The network address of a keeper that the server is to remember (M7). Absent for all other members. */
+  readonly keeperAddress?: string | undefined
 }
 
 export interface Room<M extends RoomMember> {
@@ -33,9 +36,12 @@ export type EnterResult<M extends RoomMember> =
   | { type: 'entered'; room: Room<M>; replaced: M | null }
   | { type: 'refused'; reason: 'replaced' | 'room-full' | 'server-full'; message: string }
 
-export type RegisterResult = { type: 'registered'; roomId: string } | { type: 'wait'; ms: number }
+export type RegisterResult = { type: 'registered'; roomId: string } | { type: 'wait'; ms: number; message?: string }
 
-export type RoomLimits = Pick<SignalingLimits, 'rooms' | 'peersPerRoom' | 'roomIdleMs' | 'roomLeftMs'>
+export type RoomLimits = Pick<
+  SignalingLimits,
+  'rooms' | 'roomsPerAddress' | 'peersPerRoom' | 'roomIdleMs' | 'roomLeftMs'
+>
 
 /**
  * How long a member that comes back late has to register its room's id, ms. It takes one round
@@ -63,25 +69,28 @@ export class Rooms<M extends RoomMember> {
   readonly #rooms = new Map<string, Room<M>>()
   /** When a member first kept out an earlier life of its peer. */
   readonly #contestedAt = new WeakMap<M, number>()
+  readonly #kept: KeptNames
   #peers = 0
 
   /**
    * `ids` are those of the server's previous run, with the names of their rooms. They are kept as
-   * if all members had just lost their connections.
+   * if all members had just lost their connections. `kept` are the kept names of that run.
    */
   constructor(options: {
     limits: RoomLimits
     settleMs: number
     now: number
     ids?: readonly (readonly [name: string, roomId: string])[]
+    kept?: readonly KeptName[]
   }) {
-    const { limits, settleMs, now, ids = [] } = options
+    const { limits, settleMs, now, ids = [], kept } = options
     this.#limits = limits
+    this.#kept = new KeptNames(limits, kept)
     this.#settleMs = settleMs
     this.#startedAt = now
     this.#settledAt = now + settleMs
     for (const [name, roomId] of ids.slice(0, limits.rooms)) {
-      this.#rooms.set(name, { ...emptyRoom<M>(name), roomId, forgetAt: now + limits.roomIdleMs })
+      this.#rooms.set(name, { ...emptyRoom<M>(name), roomId, forgetAt: now + this.#idleMsOf(name) })
     }
   }
 
@@ -119,7 +128,7 @@ export class Rooms<M extends RoomMember> {
       room.settledAt = options.now + Math.min(bringMs, this.#settleMs)
     }
     if (!replaced) this.#peers += 1
-    if (replaced) this.#unhold(room, replaced, options.now + this.#limits.roomIdleMs)
+    if (replaced) this.#unhold(room, replaced, options.now + this.#idleMsOf(name))
     room.members.set(member.peerId, member)
     return { type: 'entered', room, replaced }
   }
@@ -133,17 +142,22 @@ export class Rooms<M extends RoomMember> {
     if (room.members.get(member.peerId) !== member) return false
     room.members.delete(member.peerId)
     this.#peers -= 1
-    this.#unhold(room, member, now + (isGoodbye ? this.#limits.roomLeftMs : this.#limits.roomIdleMs))
+    this.#unhold(room, member, now + (isGoodbye ? this.#limits.roomLeftMs : this.#idleMsOf(room.name)))
     if (room.members.size === 0 && room.roomId === null) this.#rooms.delete(room.name)
     return true
   }
 
   /**
    * Compare-and-set of the room's id: the first one wins (N1). A new id has to wait until the
-   * server has settled, an existing one does not.
+   * server has settled, an existing one does not. A room that a keeper has stored gets no new id (M7).
    */
   register(room: Room<M>, member: M, request: { roomId: string; existing: boolean }, now: number): RegisterResult {
     this.#lapse(room, now)
+    if (room.roomId === null && !request.existing && this.isKept(room.name)) {
+      return { type: 'wait', ms: foundAgainAfter, message: keptMessage }
+    }
+    const { browserId, keeperAddress } = member
+    if (request.existing && keeperAddress !== undefined) this.#kept.add([room.name, browserId, keeperAddress])
     const settledAt = Math.max(this.#settledAt, room.settledAt)
     if (room.roomId === null && !request.existing && now < settledAt) {
       return { type: 'wait', ms: Math.min(waitMsMax, Math.ceil(settledAt - now)) }
@@ -154,6 +168,25 @@ export class Rooms<M extends RoomMember> {
       room.forgetAt = null
     }
     return { type: 'registered', roomId: room.roomId }
+  }
+
+  /** Whether a keeper has registered the room, and its name was not freed since. */
+  isKept(name: string): boolean {
+    return this.#kept.keeperOf(name) !== undefined
+  }
+
+  get kept(): KeptName[] {
+    return this.#kept.all
+  }
+
+  /** Forgets that the room has a keeper: any, or only the one with this browser id. */
+  free(name: string, browserId: string | undefined): Freeing {
+    const keeper = this.#kept.keeperOf(name)
+    if (keeper === undefined || keeper !== (browserId ?? keeper)) return 'unknown'
+    const holders = [...(this.#rooms.get(name)?.holders ?? [])]
+    if (holders.some(({ keeperAddress }) => keeperAddress !== undefined)) return 'online'
+    this.#kept.delete(name)
+    return 'freed'
   }
 
   /** Whether the room has no id at this time. */
@@ -205,6 +238,15 @@ export class Rooms<M extends RoomMember> {
     const since = this.#contestedAt.get(present) ?? now
     this.#contestedAt.set(present, since)
     return now - since < earlierLifeWaitsMs
+  }
+
+  /**
+   * How long the id outlives a broken connection, ms. A kept room is not founded again in any case, and its newcomers
+   * hear why they wait only when the id is gone.
+   */
+  #idleMsOf(name: string): number {
+    const { roomIdleMs, roomLeftMs } = this.#limits
+    return this.isKept(name) ? Math.min(roomIdleMs, roomLeftMs) : roomIdleMs
   }
 
   #unhold(room: Room<M>, member: M, forgetAt: number): void {

@@ -1,14 +1,18 @@
 /**
  * The room ids on the disk, so that a restarted server knows its rooms. The file contains only
- * names of rooms and their ids, never members, signals or tokens.
+ * names of rooms, their ids and their keepers, never pages, signals or tokens.
  */
 import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
 import { idLengthMax, roomLengthMax } from '../protocol.js'
+import type { KeptName } from './kept-names.js'
 
-export type RoomIds = readonly (readonly [name: string, roomId: string])[]
+export interface SavedRooms {
+  readonly ids: readonly (readonly [name: string, roomId: string])[]
+  readonly kept: readonly KeptName[]
+}
 
 /** The least time between two writes, ms. Many rooms founded at once then cause few writes. */
 const writeEveryMs = 200
@@ -17,11 +21,13 @@ const name = (lengthMax: number) => v.pipe(v.string(), v.minLength(1), v.maxLeng
 const fileSchema = v.object({
   comitySignaling: v.literal(1),
   rooms: v.array(v.tuple([name(roomLengthMax), name(idLengthMax)])),
+  /** Absent if there is none. Releases up to 0.4.0 neither write nor read it. */
+  kept: v.optional(v.array(v.tuple([name(roomLengthMax), name(idLengthMax), v.string()])), []),
 })
 
 export class StateFile {
   readonly #path: string
-  readonly #read: () => RoomIds
+  readonly #read: () => SavedRooms
   #written: string | null = null
   /** The latest write. Writes follow each other. */
   #last: Promise<void> = Promise.resolve()
@@ -32,8 +38,8 @@ export class StateFile {
    */
   #mayWarn = false
 
-  /** `read` returns the ids to write. */
-  constructor(path: string, read: () => RoomIds) {
+  /** `read` returns the rooms to write. */
+  constructor(path: string, read: () => SavedRooms) {
     this.#path = resolve(path)
     this.#read = read
   }
@@ -81,32 +87,32 @@ export class StateFile {
 }
 
 /**
- * The ids in that file, or null if it does not exist or is empty. Rejects with a TypeError if it is
+ * The rooms in that file, or null if it does not exist or is empty. Rejects with a TypeError if it is
  * a file of another kind, which must not be overwritten, and with Node's own error if it cannot be
  * read.
  */
-export async function readStateFile(path: string): Promise<RoomIds | null> {
+export async function readStateFile(path: string): Promise<SavedRooms | null> {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return ''
     throw error
   })
-  const ids = text === '' ? null : parse(text)
-  if (ids === undefined)
+  const saved = text === '' ? null : parse(text)
+  if (saved === undefined)
     throw new TypeError(`stateFile: expected a file that a signaling server has written, got ${path}`)
-  return ids
+  return saved
 }
 
-function parse(text: string): RoomIds | undefined {
+function parse(text: string): SavedRooms | undefined {
   try {
     const parsed = v.safeParse(fileSchema, JSON.parse(text))
-    return parsed.success ? parsed.output.rooms : undefined
+    return parsed.success ? { ids: parsed.output.rooms, kept: parsed.output.kept } : undefined
   } catch {
     return undefined
   }
 }
 
-function format(rooms: RoomIds): string {
-  return `${JSON.stringify({ comitySignaling: 1, rooms })}\n`
+function format({ ids, kept }: SavedRooms): string {
+  return `${JSON.stringify({ comitySignaling: 1, rooms: ids, ...(kept.length > 0 && { kept }) })}\n`
 }
 
 /** Replaces the whole file or nothing, even if the machine stops meanwhile. */

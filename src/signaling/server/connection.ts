@@ -30,6 +30,8 @@ export interface Member extends BackendMember {
   readonly knowsForgotten: boolean
   /** Whether its client understands `ice`. */
   readonly knowsIce: boolean
+  /** Whether its client understands `unkept`. */
+  readonly knowsUnkept: boolean
 }
 
 /** The data that a browser sent with its handshake. */

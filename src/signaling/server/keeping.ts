@@ -47,6 +47,8 @@ export interface RoomKeeper {
   enter(page: object, room: string): Promise<string | null>
   /** Why no page may found this room, as a sentence for the page. Null unless the keeper has the room. */
   objectionToFounding(room: string): string | null
+  /** Calls `tell` with a sentence whenever the room of this page is not kept: now, or after a later failure. */
+  whenUnkept(page: object, tell: (why: string) => void): void
   /** The page's connection has ended. */
   leave(page: object): void
   metrics(): KeepMetrics

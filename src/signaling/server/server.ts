@@ -14,7 +14,7 @@ import { settleMsDefault, waitMsMax } from '../protocol.js'
 import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions } from '../public.js'
 import { RedisBackend } from '../redis/redis-backend.js'
 import { MemoryBackend } from '../rooms/memory-backend.js'
-import { type RoomIds, readStateFile, StateFile } from '../rooms/state-file.js'
+import { readStateFile, type SavedRooms, StateFile } from '../rooms/state-file.js'
 import { StunServer } from '../stun/stun.js'
 import type { Member } from './connection.js'
 import { IceOffer } from './ice.js'
@@ -55,7 +55,7 @@ export interface SignalingServerOptions {
    */
   authorize?: Authorize
   /**
-   * The file in which the server keeps the ids of its rooms, so that it knows them after a restart.
+   * The file in which the server keeps the ids and the keepers of its rooms, so that it knows them after a restart.
    * Created if missing; its folder must be writable. Without it, members bring the ids back, and
    * new rooms wait for `settleMs`.
    */
@@ -157,8 +157,8 @@ export async function startServer(options: SignalingServerOptions, site: Site | 
     if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)
     process.emitWarning(`comity signaling: ${cause}, so pages reach it only through the relay and within its quotas`)
   }
-  const ids = stateFile === undefined ? null : await readStateFile(stateFile)
-  const server = new WebSocketSignalingServer(options, ids, site)
+  const saved = stateFile === undefined ? null : await readStateFile(stateFile)
+  const server = new WebSocketSignalingServer(options, saved, site)
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
@@ -186,8 +186,8 @@ class WebSocketSignalingServer implements SignalingServer {
   /** The last known URL, so that it can still be read after the server has closed. */
   #url: string | undefined
 
-  /** `ids` come from the state file; null without one. */
-  constructor(options: SignalingServerOptions, ids: RoomIds | null, site: Site | null) {
+  /** `saved` comes from the state file; null without one. */
+  constructor(options: SignalingServerOptions, saved: SavedRooms | null, site: Site | null) {
     const { server, port = signalingPortDefault } = options
     // With port 0 the port is new, so no member of an earlier run knows it.
     const { settleMs = port === 0 && !server && !options.redis ? 0 : settleMsDefault } = options
@@ -225,9 +225,9 @@ class WebSocketSignalingServer implements SignalingServer {
     this.#redis = redis === undefined ? null : new RedisBackend(redis, { limits: this.#limits, settleMs })
     const memory = new MemoryBackend<Member>({
       limits: this.#limits,
-      settleMs: ids ? 0 : settleMs,
-      ids: ids ?? [],
-      onRoomIds: () => this.#state?.changed(),
+      settleMs: saved ? 0 : settleMs,
+      saved,
+      onChange: () => this.#state?.changed(),
     })
     this.#service = new SignalingService({
       limits: this.#limits,
@@ -241,7 +241,7 @@ class WebSocketSignalingServer implements SignalingServer {
       },
     })
     const { stateFile } = options
-    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => memory.roomIds())
+    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => memory.save())
   }
 
   get url(): string {

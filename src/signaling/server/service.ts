@@ -3,6 +3,7 @@
  * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
 import type { WebSocket } from 'ws'
+import { isKeeperId } from '../../shared/keeper.js'
 import type { Packet } from '../packet.js'
 import {
   closeCodes,
@@ -15,6 +16,7 @@ import {
 } from '../protocol.js'
 import type { Authorize, RefusalReason, SignalingMetrics } from '../public.js'
 import type { BackendListener, Entered, RoomBackend } from '../rooms/backend.js'
+import { foundAgainAfter } from '../rooms/kept-names.js'
 import { KeeperStun } from '../stun/stun-keeper.js'
 import { AddressUsage } from './address-usage.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
@@ -30,8 +32,6 @@ const congestionPauseMs = 10
 /** Connections that are pinged together, and the pause after them, ms. A batch takes about 1 ms. */
 const pingBatchMin = 32
 const pingPauseMs = 10
-/** A page that may not found a stored room asks again after this long, ms, so that it hears the present reason. */
-const foundAgainAfter = 2_000
 
 /** Why a connection is closed at once, before it has sent anything. */
 export interface TurningAway {
@@ -342,7 +342,8 @@ export class SignalingService implements ConnectionListener {
   /** A kept room is open before its first page is answered, so that the page does not found it again (M7). */
   async #keepThenSeat(connection: Connection, message: Enter): Promise<void> {
     try {
-      const obstacle = this.keeper && connection.open ? await this.keeper.enter(connection, message.room) : null
+      const opens = connection.open && !message.frees
+      const obstacle = this.keeper && opens ? await this.keeper.enter(connection, message.room) : null
       if (obstacle !== null) connection.refuse('server-full', obstacle)
     } catch {
       connection.refuse('server-error', 'the keeper could not open the room')
@@ -357,15 +358,24 @@ export class SignalingService implements ConnectionListener {
       closeAsUnavailable(connection)
       return
     }
-    const { room, peerId, browserId, incarnation, lastServerId } = message
+    const { room, peerId, browserId, incarnation, lastServerId, frees } = message
+    if (frees) {
+      void this.#free(connection, room, frees.browserId)
+      return
+    }
+    // The server's own keeper answers from its directory.
+    const { isKeeper, address } = connection.handshake
+    const isRemembered = isKeeperId(browserId) && !isKeeper && !isOfPage(connection)
     const member: Member = {
       room,
       peerId,
       browserId,
       incarnation,
+      keeperAddress: isRemembered ? address : undefined,
       connection,
       knowsForgotten: message.knowsForgotten === true,
       knowsIce: message.knowsIce === true,
+      knowsUnkept: message.knowsUnkept === true,
       relays: this.#quotas !== null && message.relays === true,
     }
     connection.seat(member)
@@ -375,10 +385,23 @@ export class SignalingService implements ConnectionListener {
     this.#backend.enter(member, lastServerId)
   }
 
-  #onEntered({ connection, knowsIce }: Member, answer: Entered): void {
+  /** A client that may enter a room can also claim to have it, so freeing its name gives that client no more power. */
+  async #free(connection: Connection, room: string, browserId: string | undefined): Promise<void> {
+    if (isOfPage(connection)) return connection.refuse('unauthorized', 'a page cannot free the name of a room')
+    try {
+      const outcome = await this.#backend.free(room, browserId)
+      connection.close(closeCodes.normal, this.keeper?.objectionToFounding(room) ? 'stored' : outcome)
+    } catch {
+      closeAsUnavailable(connection)
+    }
+  }
+
+  #onEntered({ connection, room, knowsIce, knowsUnkept }: Member, answer: Entered): void {
     const ice = knowsIce ? this.#keeperStun.offer(connection, this.#ice()) : null
     if (ice?.servers.some(({ credential }) => credential)) this.#renewIce(connection)
-    connection.send({ type: 'entered', ...answer, tellsForgotten: true, ...(ice && { ice }) })
+    const kept = this.keeper?.objectionToFounding(room) && { kept: true }
+    connection.send({ type: 'entered', ...answer, ...kept, tellsForgotten: true, ...(ice && { ice }) })
+    if (knowsUnkept) this.keeper?.whenUnkept(connection, (message) => connection.send({ type: 'unkept', message }))
   }
 
   #renewIce(connection: Connection): void {
@@ -409,6 +432,11 @@ export class SignalingService implements ConnectionListener {
     for (const connection of connections.splice(0, size)) if (this.#sockets.has(connection)) connection.ping()
     if (connections.length > 0) setTimeout(() => this.#pingInBatches(connections, size), pingPauseMs).unref()
   }
+}
+
+/** A browser sends an origin with each handshake, and no page can prevent that. A keeper sends none. */
+function isOfPage({ handshake }: Connection): boolean {
+  return handshake.headers['origin'] !== undefined
 }
 
 function closeAsUnavailable(connection: Socket): void {

@@ -1,0 +1,75 @@
+/** Keepers, servers and peers of released builds beside those of this tree, as real processes and Node peers. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import process from 'node:process'
+import { pathToFileURL } from 'node:url'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import * as today from '../../src/node/index.js'
+import { createSignalingServer } from '../../src/signaling/index.js'
+import { keptMessage } from '../../src/signaling/rooms/kept-names.js'
+import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
+import { buildRelease, isInHistory, type Release } from './builds.js'
+
+const keeping = ['0.3.0', '0.4.0'] as const
+const patiently = { timeout: 60_000 }
+const book = (room: today.Room): Promise<boolean> => room.store.compareAndSet('seat', { revision: 0 }, room.peerId)
+
+/** Starts the release's program. Resolves with its first line, and with a function that stops it. */
+async function run(release: Release, ...args: string[]): Promise<{ line: string; stop(): Promise<unknown> }> {
+  const program = join(await buildRelease(release), 'command/bin.js')
+  const child = spawn(process.execPath, [program, ...args], { env: {}, stdio: ['ignore', 'pipe', 'ignore'] })
+  const exited = once(child, 'close')
+  const end = (signal: NodeJS.Signals): Promise<unknown> => {
+    child.kill(signal)
+    return exited
+  }
+  onTestFinished(async () => void (await end('SIGKILL')))
+  return { line: String(await once(child.stdout, 'data')).trim(), stop: () => end('SIGTERM') }
+}
+
+describe.runIf(keeping.every(isInHistory))('[M7] beside a released build', { timeout: 120_000 }, () => {
+  beforeAll(async () => {
+    for (const release of keeping) await buildRelease(release)
+  }, 600_000)
+
+  it.each(keeping)('a peer of %s waits while the keeper of that release is down', async (release) => {
+    const entry = pathToFileURL(join(await buildRelease(release), 'node/index.js')).href
+    const old: typeof today = await import(/* @vite-ignore */ entry)
+    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', limits: { roomLeftMs: 1 } })
+    onTestFinished(() => server.close())
+    const options = { signaling: server.url, webrtc: false }
+    const directory = temporaryPath()
+    const keep = () => run(release, 'keep', directory, '--signaling', server.url, '--room', 'hall')
+    const keeper = await keep()
+    const ann = await old.join('hall', options)
+    await vi.waitFor(() => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader), patiently)
+    expect(await book(ann)).toBe(true)
+    await ann.leave()
+    await keeper.stop()
+
+    const onWaiting = vi.fn()
+    const booked = old.join('hall', { ...options, onWaiting }).then((ben) => book(ben).finally(() => ben.leave()))
+    const told = expect.objectContaining({ reason: 'no-member', ...(release === '0.4.0' && { message: keptMessage }) })
+    const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
+    expect(await Promise.race([booked.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
+    await keep()
+    expect(await booked).toBe(false)
+  })
+
+  it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
+    const where = ['--host', '127.0.0.1', '--port', '0']
+    const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
+    const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
+      const room = await today.join(name, { signaling, webrtc: false, ...more })
+      const errors: string[] = []
+      room.addEventListener('error', ({ detail }) => errors.push(detail.message))
+      await room.store.set('title', 'Minutes')
+      await room.leave()
+      return errors
+    }
+    const [unkept, kept] = await Promise.all([errorsOf('with a user', { user: 'ann' }), errorsOf('plain', {})])
+    expect(unkept).toEqual([expect.stringMatching(/^a keeper does not keep this room: .*machine version 4/)])
+    expect(kept).toEqual([])
+  })
+})
