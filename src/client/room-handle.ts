@@ -320,10 +320,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     }
   }
 
-  #tellReset({ cause, store, locks, deleted, complete, ...more }: Reset & { readonly locks: readonly string[] }): void {
+  #tellReset({ cause, store, ...more }: Reset & { readonly locks: readonly string[] }): void {
     const lost = store.map(({ key, value, revision }) => ({ key, value: decodeValue(value), revision }))
     const counters = more.counters.map(({ key, value }) => ({ name: key, value }))
-    const detail: RoomReset = { cause, lost: { locks, store: lost, deleted, counters, complete } }
+    const detail: RoomReset = { cause, lost: { ...more, store: lost, counters } }
     queueMicrotask(() => this.dispatchEvent(new CustomEvent('reset', { detail })))
   }
 

@@ -153,6 +153,18 @@ export interface RoomReset {
     readonly counters: readonly { readonly name: string; readonly value: number }[]
     /** False if `deleted` may lack some keys. */
     readonly complete: boolean
+    /**
+     * What belongs to one history, and is neither carried nor listed. The continuing history has its
+     * own state under these names, which may be the same. Absent unless this event ends a history.
+     */
+    readonly dropped?: {
+      /** The barriers and pipelines that were in use or remembered here, with their phases and values. */
+      readonly barriers: readonly string[]
+      /** The keys of the tasks that were running, had failed a try, or were dead-lettered here. */
+      readonly tasks: readonly string[]
+      /** The locks whose `lockDelay` was running here. */
+      readonly lockDelays: readonly string[]
+    }
   }
 }
 

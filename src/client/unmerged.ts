@@ -13,6 +13,11 @@ export interface Unmerged {
   readonly kind: 'key' | 'deletion' | 'counter'
   /** The key, or the name of the counter. */
   readonly key: string
+  /**
+   * Set if the write is a `resize`: the name of the semaphore. `value` is then its number of permits,
+   * `kind` is `counter`, and `key` is `semaphore/NAME`.
+   */
+  readonly semaphore?: string
   /** What the key or counter had in the history that ended. Absent for a deletion. */
   readonly value?: Value
   /**
@@ -86,7 +91,9 @@ export class PageUnmerged {
       const known = before.get(id)
       if (reason === 'dismissed') return []
       if (isCopyId(id)) reason = this.#givenUp.has(id) ? 'changed' : 'pending'
-      return [known?.reason === reason ? known : { id, kind, key, ...(value && { value: decodeValue(value) }), reason }]
+      if (known?.reason === reason) return [known]
+      const resized = id.startsWith('semaphore:') && { semaphore: key.slice('semaphore/'.length) }
+      return [{ id, kind, key, ...resized, ...(value && { value: decodeValue(value) }), reason }]
     })
     list.sort((a, b) => Number(a.reason === 'pending') - Number(b.reason === 'pending'))
     const news = list.filter((item) => before.get(item.id) !== item)

@@ -3,7 +3,9 @@
  * history has ended (N1 to N3). `history/history.ts` decides that.
  */
 
+import { barrier } from '../machine/barrier/barrier.js'
 import type { MachineState } from '../machine/machine.js'
+import { queue } from '../machine/queue/queue.js'
 import { storedSince } from '../machine/store/view.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
@@ -11,7 +13,7 @@ import { shortId } from '../shared/log-text.js'
 import type { Lineage } from '../storage/storage.js'
 import { endedStoreOf } from './carry/ended-store.js'
 import type { ClusterClock } from './clock.js'
-import { countersSince } from './history/counter-losses.js'
+import { callsIn, countersSince } from './history/counter-losses.js'
 import type { Ending, OwnHistory, OwnHistoryActions } from './history/history.js'
 import type { InheritedLosses } from './history/losses.js'
 import { type Losses, sharedWith } from './history/losses.js'
@@ -118,6 +120,19 @@ export class HistoryActions implements OwnHistoryActions {
     }
     const lost = lostSince(partsAt)
     const shared = sharedWith(successor, history.left, partsAt, lostSince(1))
+    const tasks = [...queue.in(logged).tasks.keys()]
+    const calls = {
+      logged: callsIn(log).filter(({ command: { type } }) => type === 'semaphore.resize' || type === 'queue.retry'),
+      firstIndex,
+      partsAt,
+      semaphores: [...logged.semaphores.byName.values()],
+      tasks,
+    }
+    const dropped = {
+      barriers: [...barrier.in(logged).keys()],
+      tasks,
+      lockDelays: [...logged.locks.resources.values()].flatMap(({ name, delays }) => (delays ? name : [])),
+    }
     // If the log does not contain the end of the history, other peers may go on in it. A goodbye
     // would free this page's locks there before the page knows that they are lost.
     if (stateMachine.machine.successor) shutdown.sayGoodbye()
@@ -125,8 +140,13 @@ export class HistoryActions implements OwnHistoryActions {
     this.#parts.log.history('this history ends, and merges into', successor)
     options.emit({
       type: 'reset',
-      reset: { cause: 'merged', ...lost },
-      successor: { roomId, tokenFloor, shared, ended: history.lineage && endedStoreOf(logged, history.lineage, ties) },
+      reset: { cause: 'merged', ...lost, dropped },
+      successor: {
+        roomId,
+        tokenFloor,
+        shared,
+        ended: history.lineage && endedStoreOf(logged, history.lineage, ties, calls),
+      },
     })
     // The page repeats what it can, and reports the outcome of other commands as unknown.
     shutdown.end(null)

@@ -137,8 +137,9 @@ test('[N3] crashed peers come back, and have agreed on nothing since: they come 
   }
   for (const [at, tab] of back.entries()) {
     const { resets, peerIds } = (await heard[at]?.()) ?? { resets: [], peerIds: [] }
+    const dropped = { barriers: [], tasks: [], lockDelays: [] }
     expect(resets).toEqual([
-      { cause: 'merged', lost: { locks: [], store: [], deleted: [], counters: [], complete: true } },
+      { cause: 'merged', lost: { locks: [], store: [], deleted: [], counters: [], complete: true, dropped } },
     ])
     // N2: what it had voted for is not forgotten by coming back.
     expect(peerIds.at(-1)).toBe(await peerIdOf(tab))

@@ -26,6 +26,9 @@ class History {
   base: ForkBase | null = null
   ties: Tie[] = []
 
+  /** It keeps no entries. */
+  readonly raft = { entryTerm: () => null }
+
   static found(version = 4) {
     const history = new History()
     history.apply({ type: 'found', roomId: `room${++ids}`, tokenBase: 1, settings: defaultSettings })

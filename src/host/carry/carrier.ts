@@ -6,6 +6,7 @@ import { counter } from '../../machine/counter/counter.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isLocked } from '../../machine/store/carry.js'
 import { beginOrigins, originsSince } from '../../machine/store/origins.js'
+import type { Raft } from '../../raft/raft.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { OwnSession } from '../page/session.js'
@@ -13,6 +14,9 @@ import { sameLineage } from '../wire/frame.js'
 import { type Batch, Judge } from './judge.js'
 import { settleStore } from './listing.js'
 import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
+
+/** What a carrier sees of its host. */
+type CarrierContext = Pick<HostContext, 'machine'> & { readonly raft: Pick<Raft, 'entryTerm'> }
 
 /** One pass over an ended store. */
 interface Pass {
@@ -28,7 +32,7 @@ interface Obstacles {
 }
 
 export class Carrier {
-  readonly #context: Pick<HostContext, 'machine'>
+  readonly #context: CarrierContext
   readonly #session: Pick<OwnSession, 'id' | 'submit'>
   readonly #records: MergeRecords
   readonly #lineage: () => Lineage | null
@@ -38,7 +42,7 @@ export class Carrier {
   #isBusy = false
 
   constructor(
-    context: Pick<HostContext, 'machine'>,
+    context: CarrierContext,
     session: Pick<OwnSession, 'id' | 'submit'>,
     records: MergeRecords,
     lineage: () => Lineage | null,
@@ -76,7 +80,9 @@ export class Carrier {
   }
 
   #send(pass: Pass, machine: MachineState): void {
-    const batch = pass.judge.batch(machine, pass.batches.at(-1)?.next ?? 0)
+    const batch = pass.judge.batch(machine, pass.batches.at(-1)?.next ?? 0, (index) =>
+      this.#context.raft.entryTerm(index),
+    )
     const accept = (): void => {
       pass.batches.push(batch)
       if (batch.next === null) this.#finish(pass, machine.version)

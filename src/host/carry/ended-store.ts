@@ -4,17 +4,23 @@ import type { Applied } from '../../machine/outcome.js'
 import { beginOrigins, lastChange, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
 import { forgottenOf } from './marks.js'
-import type { EndedStore, ForkBase, Tie } from './records.js'
+import type { Calls, EndedStore, ForkBase, Tie } from './records.js'
 
 /**
- * What a peer takes along from a history that has ended (N4), or null if nothing was ever written.
+ * What a peer takes along from a history that has ended (N4), or null if it has nothing to merge.
  * `machine` has to be a copy, since a machine of an older version is changed.
  */
-export function endedStoreOf(machine: MachineState, lineage: Lineage, ties: readonly Tie[]): EndedStore | null {
+export function endedStoreOf(
+  machine: MachineState,
+  lineage: Lineage,
+  ties: readonly Tie[],
+  calls?: Calls,
+): EndedStore | null {
   const inUse = [...counter.in(machine).keys()]
   if (machine.version < originsSince) beginOrigins(machine, inUse)
   const { origins, items } = machine.store
-  const last = lastChange(origins)
+  const lastCall = calls && (calls.logged.at(-1)?.index ?? calls.firstIndex - 1)
+  const last = lastChange(origins) ?? (lastCall ? ([lineage.forkId || lineage.roomId, 0] as const) : null)
   if (!last) return null
   const changes = [...origins.deleted, ...origins.keys]
     .sort(([, a], [, b]) => a.revision - b.revision)
@@ -26,7 +32,8 @@ export function endedStoreOf(machine: MachineState, lineage: Lineage, ties: read
   const counters = [...new Set([...origins.counters.keys(), ...inUse])].map((name) => {
     return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
   })
-  return { id: last.join('.'), lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters, ties }
+  const id = [...last, lastCall].join('.')
+  return { id, lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters, ties, calls }
 }
 
 /** The tie of the entry that `machine` has just applied, or null if the entry tied no keys. */

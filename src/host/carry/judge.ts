@@ -15,6 +15,7 @@ import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from './recor
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
 import { isTooLarge, joinTied } from './ties.js'
+import { type RoomLog, unmatchedCalls } from './unmatched-calls.js'
 
 /** The writes of one old entry, or of several that are tied. They are carried together or not at all. */
 type Revision = readonly CarriedChange[]
@@ -81,8 +82,8 @@ export class Judge {
     ]
   }
 
-  /** Decides on the revisions from that place on, until a round is full. */
-  batch(machine: MachineState, from: number): Batch {
+  /** Decides on the revisions from that place on, until a round is full. `entryTerm` reads the room's log. */
+  batch(machine: MachineState, from: number, entryTerm: RoomLog['entryTerm']): Batch {
     const { store } = machine
     this.#lookAt(machine)
     const isUntouched = this.#knowsAllOf(machine)
@@ -129,9 +130,12 @@ export class Judge {
       had: (key, origin) => this.#had(key, origin),
       isKnown: (change) => isKnown(machine, change),
     })
+    const calls = unmatchedCalls(this.#ended, machine, { shared: this.#shared, entryTerm }).filter(
+      ({ id }) => !this.#decided.has(id),
+    )
     return {
       commands,
-      left: [...left, ...this.#restored(machine), ...copies, ...this.#counters(machine)],
+      left: [...left, ...this.#restored(machine), ...copies, ...this.#counters(machine), ...calls],
       locks,
       next: null,
     }

@@ -1,4 +1,5 @@
 /** What a browser keeps of histories that have ended (N4, N5). These shapes are stored as they are. */
+import type { Command } from '../../machine/command.js'
 import type { CarriedChange } from '../../machine/store/command.js'
 import type { Dot, DotClock, Dots } from '../../shared/dots.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -20,6 +21,29 @@ export interface EndedStore {
   readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]
   /** The ties that the browser knew, also those of other logs. Absent if release 0.4.0 has saved the store. */
   readonly ties?: readonly Tie[]
+  /** Absent if release 0.4.0 has saved the store. */
+  readonly calls?: Calls | undefined
+}
+
+/** What an ended history knew of `resize` and `retry`, whose results are no keys. */
+export interface Calls {
+  /** Those calls in its log, the oldest first. */
+  readonly logged: readonly LoggedCall[]
+  /** The first index of its log. */
+  readonly firstIndex: number
+  /** The first index that it is not known to share with its successor. */
+  readonly partsAt: number
+  /** The semaphores that were in use or resized. */
+  readonly semaphores: readonly { readonly name: string; readonly size: number; readonly declared: number }[]
+  /** The keys of the tasks that were tried since their last write or `retry`. */
+  readonly tasks: readonly string[]
+}
+
+/** A command of a page, and its entry. */
+export interface LoggedCall {
+  readonly index: number
+  readonly term: number
+  readonly command: Command
 }
 
 /** The lasting keys that one entry changed together. The store shows that only until one of them is written again. */

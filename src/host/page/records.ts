@@ -144,6 +144,8 @@ export interface Reset {
    * from before a snapshot.
    */
   readonly complete: boolean
+  /** The names of what ends with the history. Absent unless this event ends one. */
+  readonly dropped?: { readonly [kind in 'barriers' | 'tasks' | 'lockDelays']: readonly string[] }
 }
 
 /**
