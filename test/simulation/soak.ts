@@ -41,6 +41,7 @@ npm run soak -- --variables          variables in a world of their own (test/var
 npm run soak -- --nights             weeks of people who are seldom online together; also with --seed, --seeds, --minutes
 npm run soak -- --nights --keeper --seeds 1000   every week has a keeper
 npm run soak -- --nights --games --seeds 1000    every week has a game
+npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -57,6 +58,7 @@ const { values } = readOptions({
     variables: { type: 'boolean', default: false },
     nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
+    forgets: { type: 'boolean', default: false },
     games: { type: 'boolean', default: false },
     keeper: { type: 'boolean', default: false },
     cores: { type: 'string', default: '2' },
@@ -76,13 +78,18 @@ const runOptions: RunOptions = {
   ...(values['all-primitives'] && { users: allPrimitives }),
   keeper: values.keeper,
 }
-const nightsOptions = { ...(values.keeper && { keeper: true }), ...(values.games && { games: true }) }
+const nightsOptions = {
+  ...(values.keeper && { keeper: true }),
+  ...(values.games && { games: true }),
+  ...(values.forgets && { forgets: true }),
+}
 /** The options that change a run, for child processes and for the command that replays it. */
 const runFlags = [
   ...(values.variables ? ['--variables'] : []),
   ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.keeper ? ['--keeper'] : []),
+  ...(values.forgets ? ['--forgets'] : []),
   ...(values.games ? ['--games'] : []),
   ...(values.chaos === undefined ? [] : ['--chaos', values.chaos]),
 ]

@@ -2,9 +2,10 @@
  * Checks N4 and N5 by values alone, without the origins that the machine records. After all
  * browsers have met, each acknowledged write is in the store, was replaced by a later write of a
  * history that had it, or is listed as unmerged. A deleted key is absent, was set again by a
- * history that had the deletion, or is listed.
+ * history that had the deletion, or is listed. A write may be missing only if `forget()` has deleted its last copy.
  */
 import type { Unmerged } from '../../client/unmerged.js'
+import type { Command } from '../../machine/command.js'
 import { readCounter } from '../../machine/counter/counter.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -13,6 +14,7 @@ import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Simulation } from '../simulation.js'
 import type { TrueChange } from './changes.js'
+import { ForgottenEntries } from './forgotten.js'
 
 /** The prefix of keys that are written once. They cannot conflict, so they have to be carried. */
 export const ownPrefix = 'own '
@@ -32,9 +34,12 @@ interface Step {
   readonly from: string | null
   readonly to: string | null
   readonly isCarry: boolean
+  /** Its entry was only on the disk of a browser that has forgotten the room. */
+  readonly isForgotten: boolean
 }
 
 export class LastingChecker {
+  readonly forgotten: ForgottenEntries
   readonly #sim: Simulation
   readonly #writes: Write[] = []
   readonly #bits: number[] = []
@@ -46,6 +51,7 @@ export class LastingChecker {
 
   constructor(sim: Simulation) {
     this.#sim = sim
+    this.forgotten = new ForgottenEntries(sim)
   }
 
   get acknowledged(): number {
@@ -97,18 +103,20 @@ export class LastingChecker {
     const [stepsOf, listedOf] = [byKey(this.#steps()), byKey(listed)]
     const stored = (key: string): string | null => textOf(machine.store.items.get(key))
     for (const [key, writes] of byKey(this.#writes)) {
-      const steps = stepsOf.get(key) ?? []
+      const all = stepsOf.get(key) ?? []
+      const steps = all.filter(({ isForgotten }) => !isForgotten)
       const unmerged = (listedOf.get(key) ?? []).map((item) => item.value ?? null)
       const now = stored(key)
       if (now !== null && unmerged.length === 0 && isAfterDeleted(now, steps))
         world.convict('lost-deletion', `${key} is ${now}, and its deletion is not unmerged`)
       for (const { value, isAcknowledged } of writes) {
-        if (!isAcknowledged || value === null) continue
+        if (!isAcknowledged || value === null || isForgottenWrite(value, all)) continue
         const isReplaced = steps.some(({ from, isCarry }) => from === value && !isCarry)
         if (now === value) {
           if (isReplaced && unmerged.length === 0)
             world.convict('undone-write', `${key} is ${value}, which was replaced`)
         } else if (isReplaced || hasUnseenWrite(writes, steps, unmerged)) continue
+        else if (wasReplacedInForgotten(value, all, unmerged)) continue
         else if (!unmerged.includes(value))
           world.convict('lost-write', `${key} = ${value} is neither stored, replaced nor unmerged`)
         else if (key.startsWith(ownPrefix) && !this.#isFlooded)
@@ -120,10 +128,22 @@ export class LastingChecker {
       readCounter(machine, sumCounter),
       ...listed.filter(({ kind }) => kind === 'counter').map(({ value }) => Number(value)),
     ]
-    for (const bit of this.#bits)
+    for (const bit of this.#bits.filter((one) => !this.#isForgottenBit(one)))
       if (!sums.some((sum) => Math.floor(sum / bit) % 2 === 1)) world.convict('lost-write', `no counter has ${bit}`)
     for (const { key, reason } of listed)
       if (reason === 'pending') world.convict('liveness', `${key} is still pending, and no lock is held`)
+  }
+
+  /** Whether each entry that has added this bit is forgotten. */
+  #isForgottenBit(bit: number): boolean {
+    const found: boolean[] = []
+    for (const { log } of this.#sim.checkers.all) {
+      for (let index = log.lastIndex; this.forgotten.isAny && index > 0; index--) {
+        const command = commandOf(log.entryAt(index))
+        if (command?.type === 'counter.add' && command.by === bit) found.push(this.forgotten.has(log, index))
+      }
+    }
+    return found.length > 0 && found.every(Boolean)
   }
 
   /** The changes of all histories, except those of reducers. Also checks that no history has applied a write twice. */
@@ -142,6 +162,7 @@ export class LastingChecker {
           from: textOf(previous),
           to,
           isCarry: carries.get(revision) === true,
+          isForgotten: this.forgotten.has(log, revision),
         }
       })
     })
@@ -172,9 +193,25 @@ function hasUnseenWrite(writes: readonly Write[], steps: readonly Step[], unmerg
   })
 }
 
+/** Whether each entry that has written this value is forgotten. */
+function isForgottenWrite(value: string, steps: readonly Step[]): boolean {
+  const results = steps.filter(({ to }) => to === value)
+  return results.length > 0 && results.every(({ isForgotten }) => isForgotten)
+}
+
+/** Whether a forgotten entry has replaced this value, and a merge may have taken its result along before. */
+function wasReplacedInForgotten(value: string, steps: readonly Step[], unmerged: readonly unknown[]): boolean {
+  const hasMerged = unmerged.length > 0 || steps.some(({ isCarry, isForgotten }) => isCarry && !isForgotten)
+  return hasMerged && steps.some(({ from, isCarry, isForgotten }) => from === value && !isCarry && isForgotten)
+}
+
 function isCarry(entry: Entry | null | undefined): boolean {
+  return commandOf(entry)?.type === 'store.carry'
+}
+
+function commandOf(entry: Entry | null | undefined): Command | null {
   const said = entry?.type === 'command' ? decodeInstruction(entry.data) : null
-  return said?.type === 'numbered' && said.command?.type === 'store.carry'
+  return said?.type === 'numbered' ? said.command : null
 }
 
 function byKey<T extends { readonly key: string }>(items: readonly T[]): Map<string, T[]> {

@@ -40,8 +40,13 @@ export class NightWrites {
   /** One write of that kind. An error that the docs do not name is a violation. */
   write(page: SimPage, kind: (typeof kinds)[number] | 'flood'): Promise<void> {
     return this.#write(page, kind).catch((error: unknown) => {
-      const isExpected =
-        error instanceof ComityError && ['outcome-unknown', 'lock-lost', 'stale-fence'].includes(error.code)
+      const codes = [
+        'outcome-unknown',
+        'lock-lost',
+        'stale-fence',
+        ...(page.room.status === 'left' ? ['room-left'] : []),
+      ]
+      const isExpected = error instanceof ComityError && codes.includes(error.code)
       if (!isExpected) this.#world.convict('uncaught', `${page.thread.name}: ${String(error)}`)
     })
   }

@@ -2,7 +2,8 @@
  * A week of people who are seldom online together. Browsers open the room, write, lose their
  * network, close and crash, also in the middle of a founding or a merge. Newcomers arrive, and a
  * keeper comes and goes. At the end all meet, and `checkers/lasting.ts` looks for each acknowledged
- * write and deletion. In some weeks they also play a game through deploys, which `checkers/games.ts` judges.
+ * write and deletion. In some weeks they also play a game through deploys, which `checkers/games.ts` judges. In
+ * others they call `forget()` when they log out.
  */
 import type { Room } from '../../client/room.js'
 import type { Unmerged } from '../../client/unmerged.js'
@@ -50,12 +51,18 @@ const peopleMax = 4
 const floodedShare = { plain: 0.15, withGame: 0.03 }
 /** Most rounds of dismissals: a keeper's records of two floods, 256 at a time, and a reserve. */
 const dismissalsMax = 40
+/** In a week with logouts, the share of steps that are one, and of nights that begin with one of the last browser. */
+const logoutShare = { steps: 0.1, nights: 0.35 }
+/** Time until all frames of a closed tab have arrived and are on the disks, ms. */
+const storedWithin = 2_000
 
 export interface NightsOptions {
   /** The room gets a keeper, at once or later. Default: in every third week. */
   readonly keeper?: boolean
   /** Pages play a game. Default: in every second week. */
   readonly games?: boolean
+  /** Browsers and the keeper call `forget()`. Such a week has no game. Default: in two of three weeks without one. */
+  readonly forgets?: boolean
   /** Takes the place of `replicate`, for a planted bug. */
   readonly replicate?: OpenGame
   /** Is called with each line of the run. */
@@ -64,11 +71,12 @@ export interface NightsOptions {
 
 /** One run, which its seed decides. */
 export async function runNights(seed: string | number, options: NightsOptions = {}): Promise<NightsResult> {
-  const { keeper, games, print } = options
+  const { keeper, games, forgets, print } = options
   const hasKeeper = keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3)
-  const hasGames = games ?? new Prng(`games of ${seed}`).chance(1 / 2)
+  const hasGames = !forgets && (games ?? new Prng(`games of ${seed}`).chance(1 / 2))
+  const hasLogouts = !hasGames && (forgets ?? new Prng(`forgets of ${seed}`).chance(2 / 3))
   const open = hasGames ? (options.replicate ?? replicate) : null
-  const week = new Week(`nights ${seed}`, hasKeeper, open, new Trace(print ?? null))
+  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, new Trace(print ?? null))
   const { world, checkers } = week.sim
   let unmerged = 0
   try {
@@ -92,6 +100,8 @@ class Week {
   readonly checker: LastingChecker
   readonly games: NightGames | null
   readonly #prng: Prng
+  /** Decides the logouts. Null in a week without them. */
+  readonly #logouts: Prng | null
   readonly #writes: NightWrites
   readonly #keeper: NightKeeper | null
   /** The browsers that have opened the room, or may do so at the next step. */
@@ -105,9 +115,10 @@ class Week {
   #isQuiet = false
 
   /** `open` is null in a week without a game. */
-  constructor(seed: string, hasKeeper: boolean, open: OpenGame | null, trace: Trace) {
+  constructor(seed: string, hasKeeper: boolean, hasLogouts: boolean, open: OpenGame | null, trace: Trace) {
     const prng = new Prng(`plan of ${seed}`)
     this.#prng = prng
+    this.#logouts = hasLogouts ? new Prng(`logouts of ${seed}`) : null
     this.#floods = prng.chance(open ? floodedShare.withGame : floodedShare.plain) ? 2 : 0
     const settings = {
       ...defaultSettings,
@@ -126,9 +137,11 @@ class Week {
     this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open)
     this.#continuing = prng.pick(this.#floods > 0 ? [0.5, 1, 1] : [0, 0, 0, 0.5, 1, 1])
     const createMachine = (): SimBrowser => this.#connect(sim.createKeeper({ wallOffset: prng.between(-skew, skew) }))
-    this.#keeper = hasKeeper ? new NightKeeper(sim, prng, createMachine) : null
+    const forget = hasLogouts ? (machine: SimBrowser) => this.#forget(machine) : null
+    this.#keeper = hasKeeper ? new NightKeeper(sim, prng, createMachine, forget) : null
     for (let count = prng.pick([2, 2, 3]); count > 0; count--) this.#addPerson()
     sim.onpage = (page, tab) => {
+      this.#keeper?.loaded(page, tab.browser)
       if (tab.browser.isKeeper) return
       this.games?.loaded(page, tab.browser.id)
       page.room.addEventListener('reset', () => this.#disturbMerge(tab))
@@ -150,7 +163,8 @@ class Week {
         if (prng.chance(0.6)) await this.#night()
         const tab = this.sim.openTab(browser)
         if (prng.chance(0.1)) await this.#crashSoon(tab, 300)
-      } else if (tabs.length < 2 && prng.chance(0.3)) this.sim.openTab(browser)
+      } else if (this.#logouts?.chance(logoutShare.steps)) await this.#logOut(browser, this.#logouts)
+      else if (tabs.length < 2 && prng.chance(0.3)) this.sim.openTab(browser)
       else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
       else this.#end(prng.pick(tabs))
       for (const { page } of this.#open) if (prng.chance(0.5)) void this.#writes.work(page)
@@ -303,7 +317,10 @@ class Week {
   /** All tabs end. The signaling server forgets a room that no keeper has open, and on some mornings it is down. */
   async #night(): Promise<void> {
     const { world, registrar } = this.sim
-    for (const tab of this.#prng.shuffled(this.#open)) {
+    const tabs = this.#prng.shuffled(this.#open)
+    for (const tab of tabs) {
+      if (tab === tabs.at(-1) && this.#logouts?.chance(logoutShare.nights))
+        await this.#logOut(tab.browser, this.#logouts)
       this.#end(tab)
       await world.run(this.#prng.pick([0, 20, 1_000]))
     }
@@ -314,6 +331,26 @@ class Week {
     if (!this.#keeper?.hasRoom) registrar?.forget()
     if (this.#prng.chance(0.1)) registrar?.goDown()
     else registrar?.comeUp(false)
+  }
+
+  /** The pages of a browser write a last time and leave or end, and the browser forgets the room. */
+  async #logOut(browser: SimBrowser, prng: Prng): Promise<void> {
+    const tabs = this.#open.filter((tab) => tab.browser === browser)
+    for (const { page } of tabs) void this.#writes.work(page)
+    await this.sim.world.run(prng.pick([0, 300, 3_000]))
+    for (const { page } of tabs) if (prng.chance(0.5)) page.thread.post(0, 'logs out', () => void page.room.leave())
+    await this.sim.world.run(prng.pick([20, 1_000, 6_000]))
+    for (const tab of tabs) this.#end(tab)
+    await this.#forget(browser)
+  }
+
+  /** The device has no open tab. */
+  async #forget(device: SimBrowser): Promise<void> {
+    const { world } = this.sim
+    await world.run(storedWithin)
+    world.note(`${device.id} forgets the room`)
+    device.forgetRoom()
+    this.checker.forgotten.review()
   }
 
   #end(tab: SimTab): void {
