@@ -86,7 +86,13 @@ export const layers: readonly Layer[] = [
   {
     name: 'storage, in a directory',
     files: ['storage/lmdb/**'],
-    may: ['storage/journal.ts', 'storage/new-identity.ts', 'storage/variables.ts', 'shared/**'],
+    may: [
+      'storage/journal.ts',
+      'storage/new-identity.ts',
+      'storage/tombstones.ts',
+      'storage/variables.ts',
+      'shared/**',
+    ],
     mayTypes: ['raft/**', 'storage/documents.ts', ...contracts],
     packages: ['lmdb', 'node:'],
   },

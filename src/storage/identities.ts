@@ -11,8 +11,8 @@ import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { hashOf, newIdentity, randomText } from './new-identity.js'
 import { deleteDatabase, openDatabase, refuseIfAborted, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
-import type { SharedRecord, Storage } from './storage.js'
-import { type LogEnd, logEndOf, type Tombstone, withTombstones } from './tombstones.js'
+import type { LogEnd, SharedRecord, Storage, Tombstone } from './storage.js'
+import { logEndOf, withTombstones } from './tombstones.js'
 
 export { randomText }
 

@@ -1,4 +1,4 @@
-import type { Entry, EntryId, Incarnation } from '../raft/entry.js'
+import type { Entry, EntryId, Incarnation, PeerId } from '../raft/entry.js'
 import type { Snapshot } from '../raft/message.js'
 import type { HardState } from '../raft/ready.js'
 import type { StorageFault } from '../shared/storage-fault.js'
@@ -92,6 +92,25 @@ export interface Storage {
   /** For all writes from now on. The room's settings decide it; `strict` until they are known. */
   setDurability(durability: 'strict' | 'relaxed'): void
   close(): void
+}
+
+/** The last entry of a log, and the voters that the log names there. */
+export interface LogEnd {
+  readonly roomId: string
+  readonly term: number
+  readonly index: number
+  readonly voters: readonly PeerId[]
+  /** The old voters during a joint change. */
+  readonly outgoing: readonly PeerId[]
+}
+
+/** An identity that `forget()` has deleted, and that never votes again (N8). It is stored as it is. */
+export interface Tombstone {
+  /** A hash of the room's local name. */
+  readonly room: string
+  readonly peerId: PeerId
+  /** Null if the log was empty or could not be read. */
+  readonly end: LogEnd | null
 }
 
 /** One value that all tabs of a browser share. Its calls resolve in their order. */

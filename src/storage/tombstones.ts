@@ -1,25 +1,5 @@
 /** What remains of a room's identities after `forget()`: random ids and positions, and none of the room's data (N8). */
-import type { PeerId } from '../raft/entry.js'
-import type { StoredState } from './storage.js'
-
-/** The last entry of a log, and the voters that the log names there. */
-export interface LogEnd {
-  readonly roomId: string
-  readonly term: number
-  readonly index: number
-  readonly voters: readonly PeerId[]
-  /** The old voters during a joint change. */
-  readonly outgoing: readonly PeerId[]
-}
-
-/** An identity that never votes again. It is stored as it is. */
-export interface Tombstone {
-  /** A hash of the room's local name. */
-  readonly room: string
-  readonly peerId: PeerId
-  /** Null if the log was empty or could not be read. */
-  readonly end: LogEnd | null
-}
+import type { LogEnd, StoredState, Tombstone } from './storage.js'
 
 /** Most tombstones on one disk, for all its rooms. That is a year of three logouts a day, and about 200 KB. */
 const tombstonesMax = 1_024

@@ -3,8 +3,7 @@
  * them.
  */
 import type { Incarnation, PeerId } from '../raft/entry.js'
-import type { Storage } from '../storage/storage.js'
-import type { Tombstone } from '../storage/tombstones.js'
+import type { Storage, Tombstone } from '../storage/storage.js'
 
 /** One life of a peer. */
 export interface PeerLife {

@@ -1,8 +1,8 @@
 /** What a directory has of one room beside the logs and variables: its ids, identities and merges. */
 import type { Incarnation } from '../../raft/entry.js'
 import { randomText } from '../new-identity.js'
-import type { SharedRecord, Storage } from '../storage.js'
-import { type Tombstone, withTombstones } from '../tombstones.js'
+import type { SharedRecord, Storage, Tombstone } from '../storage.js'
+import { withTombstones } from '../tombstones.js'
 import type { Directory } from './directory.js'
 import { incarnationIn, LmdbStorage, logEndIn, type Remains, remainsIn } from './log.js'
 import { type Key, keyPartOf, type Records } from './records.js'
