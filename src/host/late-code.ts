@@ -12,12 +12,14 @@ import { Lookout } from './history/lookout.js'
 import { LostVotes } from './history/lost-votes.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
+import { Inquiry } from './page/inquiry.js'
 import { Presence } from './presence/presence.js'
 
 export const lateCode = {
   Carrier,
   KeptUnmerged,
   Channels,
+  Inquiry,
   Lookout,
   LostVotes,
   Presence,

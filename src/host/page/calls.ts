@@ -31,6 +31,7 @@ import type { LateCode } from '../late-code.js'
 import type { Item } from '../wire/frame.js'
 import { EndedSessions } from './ended-sessions.js'
 import { Testament } from './goodbye.js'
+import type { Inquiry } from './inquiry.js'
 import { OwnLease } from './lease.js'
 import { Reads } from './reads.js'
 import { PageRequests } from './requests.js'
@@ -68,7 +69,8 @@ export class PageSide {
   readonly #options: PageSideOptions
   readonly #session: OwnSession
   readonly #requests: PageRequests
-  readonly #endedSessions: EndedSessions
+  readonly #endedSessions = new EndedSessions()
+  readonly #inquiry: Late<Inquiry>
   readonly #writes: PageWrites
   readonly #lease: OwnLease
   readonly #reads: Reads
@@ -102,10 +104,12 @@ export class PageSide {
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
     this.#requests = new PageRequests(context, this.#session)
-    this.#endedSessions = new EndedSessions(context)
+    this.#endedSessions.follow(context.machine)
+    this.#inquiry = options.late.map(({ Inquiry }) => new Inquiry(context, this.#endedSessions))
     this.#writes = new PageWrites(context, {
       session: this.#session,
       endedSessions: this.#endedSessions,
+      inquiry: this.#inquiry,
       isExcluding: () => this.#requests.isExcluding,
       wrote: options.wrote,
     })
@@ -246,7 +250,7 @@ export class PageSide {
   }
 
   applied(entry: Entry, applied: Applied): void {
-    this.#endedSessions.happened(applied.events)
+    this.#endedSessions.happened(applied.events, this.#context.machine)
     this.#requests.happened(applied.events)
     this.#session.applied(applied)
     this.#carrier?.applied()
@@ -258,7 +262,7 @@ export class PageSide {
 
   /** A snapshot has replaced the machine (S10). */
   reconcile(): void {
-    this.#endedSessions.reconcile()
+    this.#endedSessions.follow(this.#context.machine)
     this.#session.reconcile(findSessionOfPeer(this.#context.machine, this.#context.self.peerId))
     this.#requests.reconcile()
     this.#watches.reconcile()
@@ -277,7 +281,7 @@ export class PageSide {
 
   /** A peer asks for the answers of an ended session, or tells them (S2). */
   hearOfSession(from: PeerId, item: Extract<Item, { type: 'askAnswers' | 'answers' }>): void {
-    this.#endedSessions.receive(from, item)
+    this.#inquiry.need((inquiry) => inquiry.receive(from, item))
     this.#session.resume()
   }
 

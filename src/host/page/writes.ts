@@ -4,17 +4,20 @@
  * a *trace* of each write that takes long, and gives that to its next host.
  */
 import type { Call, Reply } from '../../bridge/messages.js'
-import type { Command } from '../../machine/command.js'
+import type { Command, SessionId } from '../../machine/command.js'
 import type { Outcome } from '../../machine/outcome.js'
 import type { Failure } from '../../shared/failure.js'
+import type { Late } from '../../shared/late.js'
 import type { HostContext } from '../context.js'
-import type { EndedSessions } from './ended-sessions.js'
+import type { EndedSession, EndedSessions } from './ended-sessions.js'
+import type { Inquiry } from './inquiry.js'
 import type { WriteTrace } from './records.js'
 import { type Gate, type OwnSession, unknownOutcome } from './session.js'
 
 export interface WritesParts {
   readonly session: Pick<OwnSession, 'id' | 'resume' | 'submit'>
-  readonly endedSessions: Pick<EndedSessions, 'find'>
+  readonly endedSessions: Pick<EndedSessions, 'known'>
+  readonly inquiry: Late<Inquiry>
   /** True if the page has a hold that keeps other pages out, such as a lock. */
   isExcluding(): boolean
   /** A write was answered. */
@@ -119,7 +122,7 @@ export class PageWrites {
     const isEarlier = (sent?.session ?? 0) < (this.#parts.session.id ?? 0)
     if (history !== this.#history || !isEarlier) return unknownOutcome(null, 'the room began a new history')
     if (sent) {
-      const ended = this.#parts.endedSessions.find(sent.session)
+      const ended = this.#endOf(sent.session)
       if (ended === 'pending') return ended
       if (!ended || sent.number <= ended.lastNumber) {
         const answer = ended?.answers.at(sent.number - ended.lastNumber - 1)
@@ -128,6 +131,12 @@ export class PageWrites {
       write.trace = { history, needsHold, sent: null }
     }
     return needsHold ? lostHold : null
+  }
+
+  #endOf(session: SessionId): EndedSession | null | 'pending' {
+    const { endedSessions, inquiry } = this.#parts
+    // The page loads the code of an inquiry by itself, soon after the worker has started.
+    return endedSessions.known.get(session) ?? (inquiry.value ? inquiry.value.ask(session) : 'pending')
   }
 
   #settle(write: Write, result: Outcome | Failure): void {
