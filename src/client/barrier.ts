@@ -42,7 +42,8 @@ export interface BarrierOptions {
   timeout?: number
   /**
    * `users`: all parties and calls of one `room.user` count as one, and results name users instead
-   * of peers. Default: each party and each call counts, so a double click counts twice.
+   * of peers. A user whose page closes keeps the place in the phase and the arrival for 10 s, and
+   * so over a reload. Default: each party and each call counts, so a double click counts twice.
    */
   count?: 'users'
 }

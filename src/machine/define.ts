@@ -138,6 +138,8 @@ export interface Rules<S, C extends Shapes> {
    * `unclean`: the page has crashed or is silent, and has neither released them nor said goodbye.
    */
   ended?(turn: Turn<S, C>, claims: readonly SessionClaim[], unclean: boolean): void
+  /** Called at the end of each session, before `ended` removes its claims. `isExpired`: its page was silent. */
+  sessionEnds?(turn: Turn<S, C>, session: SessionId, isExpired: boolean): void
   /**
    * Whether a page depends on a living leader here (M6). Default: while any session has a claim.
    */
@@ -257,6 +259,7 @@ export function definePrimitive<const N extends string, S, const C extends Shape
       commands: traitsOf(name, commands),
       apply,
       sessionEnded: (context, session, reason, unclean) => {
+        rules.sessionEnds?.(turnOf(context), session, reason === 'expired')
         // Otherwise the worker of a blocked page would repeat the waits in its next session.
         if (reason === 'expired') expireWaits(context, claimsOf(context.state, session))
         end(context, claimsOf(context.state, session), reason, unclean)

@@ -8,6 +8,7 @@
  * the room is not there yet. Bytes that are neither a known instruction nor marked with a later
  * version are ignored by every peer.
  */
+import { keptSince } from './barrier/limits.js'
 import type { Command, Instruction } from './command.js'
 import { traitsOf } from './registry.js'
 
@@ -35,6 +36,12 @@ export function versionNeeded(command: Command): number {
 export function versionAsked(instruction: Instruction | null): number {
   if (instruction?.type === 'open' && instruction.user !== undefined) return 5
   return (instruction?.type === 'numbered' && instruction.needs) || 1
+}
+
+/** The machine version that an instruction works best with. A room that cannot have it applies the older rules. */
+export function versionWanted(instruction: Instruction | null): number {
+  const command = instruction?.type === 'numbered' ? instruction.command : null
+  return command?.type.startsWith('barrier.') && 'count' in command ? keptSince : 1
 }
 
 /**

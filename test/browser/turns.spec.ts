@@ -90,3 +90,14 @@ test("a player can think for longer than the room's time-out of barriers", async
   await buttonOf(bob).click()
   await expect.poll(() => turnsOf(ada)).toEqual([{ ada: 'rock', bob: 'paper' }])
 })
+
+test('a player who has moved and reloads keeps the move', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const [ada, bob] = [await sit(meadow, 'ada', 'rock'), await sit(meadow, 'bob', 'paper')]
+  await buttonOf(ada).click()
+  await expect.poll(() => viewOf(bob)).toEqual({ ready: ['ada'], last: null })
+  await ada.reload(meadow.room, { ...meadow.options, user: 'ada' })
+  await ada.page.evaluate(async (options) => void (await window.kit.room.barrier('turn', options).join()), options)
+  await buttonOf(bob).click()
+  await expect.poll(() => turnsOf(bob)).toEqual([{ ada: 'rock', bob: 'paper' }])
+})

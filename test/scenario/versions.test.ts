@@ -345,6 +345,27 @@ describe('[F5] the version of the machine', () => {
     expect(versionOf(story)).toBe(releases['0.4.0'].machineVersion)
   })
 
+  it('keeps the place of a user who reloads only once no page of 0.4.0 is left, and refuses no call before', async () => {
+    const codes = new Codes()
+    const story = new Story('kept places', codes.options)
+    const [first, second, old] = (await codes.open(story, {}, {}, codeOf('0.4.0'))) as [SimTab, SimTab, SimTab]
+    const roundOf = ({ page }: SimTab) => page.room.barrier('round', { parties: 1, count: 'users' })
+    await story.settle(roundOf(first).join())
+    await story.settle(roundOf(second).join())
+    const earlier = story.watch(roundOf(first).wait())
+    second.reload()
+    await story.pass(3_000)
+    expect([earlier.value?.arrived.length, versionOf(story)]).toEqual([1, releases['0.4.0'].machineVersion])
+    old.close()
+    await story.until(() => first.page.room.members.current.length === 2, 4 * lease, 'the older one removed')
+    await story.settle(roundOf(second).join())
+    const later = roundOf(first).wait()
+    second.reload()
+    await story.pass(3_000)
+    await story.settle(roundOf(second).wait())
+    expect((await story.settle(later)).arrived).toHaveLength(2)
+  })
+
   it('admits a page of 0.4.0 after a page has named its user', async () => {
     const codes = new Codes()
     const story = new Story('named, then 0.4.0', codes.options)

@@ -100,10 +100,13 @@ function barriers(machine: MachineState, claim: ClaimOf): WholeItem[] {
       kind: 'barrier',
       name,
       note: notes(`phase ${phase}`, size, absent > 0 && `${absent} absent`),
-      holders: awaited(one).map(({ session }) => claim(session, 'not arrived')),
-      waiters: seats.flatMap(({ session, at, arrival }) => {
+      holders: awaited(one).map(({ session, kept }) => ({
+        ...claim(session, 'not arrived'),
+        ...(kept && { peerId: kept.peerId }),
+      })),
+      waiters: seats.flatMap(({ session, at, arrival, kept }) => {
         if (at === 'next') return [claim(session, 'next phase')]
-        return arrival ? [claim(session, 'arrived', arrival.since)] : []
+        return arrival ? [{ ...claim(session, 'arrived', arrival.since), ...(kept && { peerId: kept.peerId }) }] : []
       }),
     }
   })

@@ -8,7 +8,7 @@ import type { Instruction } from '../../machine/command.js'
 import { nextDeadline } from '../../machine/deadlines.js'
 import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
-import { versionAsked } from '../../machine/version.js'
+import { versionAsked, versionWanted } from '../../machine/version.js'
 import { isPairWith, membersOf } from '../../raft/configuration.js'
 import type { Configuration, Entry, PeerId } from '../../raft/entry.js'
 import type { Status } from '../../raft/ready.js'
@@ -169,8 +169,8 @@ export class Leadership {
     for (const { instruction } of read) {
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
-      const version = versionAsked(instruction)
-      if (version > machine.version && this.#upgrade.allows(version, this.#members)) this.#raise(version)
+      for (const version of [versionWanted(instruction), versionAsked(instruction)])
+        if (version > machine.version && this.#upgrade.allows(version, this.#members)) this.#raise(version)
     }
     this.#tokens.before(read)
     const bytes = read.map((one) => one.bytes)

@@ -12,6 +12,7 @@ import {
 } from '../define.js'
 import { limitExceeded, type MachineState, settingsOf, userOf } from '../state.js'
 import { type BarrierCommand, type BarrierCommands, commands } from './commands.js'
+import { endKeeping, isAway, keepSeats } from './kept.js'
 import {
   barrierNameMax,
   barrierTimeMax,
@@ -24,7 +25,7 @@ import {
 import { advance, arrive, type BarrierTurn, tellStraggler } from './phase.js'
 import { savedBarriers } from './saved.js'
 import { nameOf } from './seats.js'
-import type { Barrier, Barriers, Seat } from './state.js'
+import type { Barrier, BarrierOptions, Barriers, Seat } from './state.js'
 import { isRemembered, overLimit, refuseValue } from './values.js'
 import { viewBarrier } from './view.js'
 
@@ -55,12 +56,15 @@ export const barrier: Definition<'barrier', Barriers, BarrierCommands> = defineP
   ended: (turn, claims) => {
     for (const one of inOrder(turn.state)) if (claims.filter((claim) => end(one, claim)).length > 0) settle(turn, one)
   },
+  sessionEnds: keepSeats,
   nextDeadline: (state) => firstDue(state)?.deadline ?? null,
   fire: (turn) => {
     const due = firstDue(turn.state)
     if (!due) return
-    const isTimeOut = due.deadline !== due.barrier.stragglers
-    if (!isTimeOut) delete due.barrier.stragglers
+    const kept = due.barrier.seats.find(({ kept }) => kept === due.deadline)
+    const isTimeOut = !kept && due.deadline !== due.barrier.stragglers
+    if (kept) endKeeping(turn, due.barrier, kept)
+    else if (!isTimeOut) delete due.barrier.stragglers
     settle(turn, due.barrier, isTimeOut)
   },
   holds: (state, { name, token }, session) => {
@@ -79,10 +83,17 @@ function inOrder(state: Barriers): Barrier[] {
   return [...state.values()].sort((a, b) => compareStrings(a.name, b.name))
 }
 
-/** A barrier without parties takes its options from the next one. */
-function inUse(state: Barriers, name: string): Barrier | undefined {
-  const one = state.get(name)
-  return one?.seats.length ? one : undefined
+/**
+ * A barrier without parties takes its options from the next one. So does one that has only kept
+ * seats, and loses them if the options differ: a reload may have brought new code.
+ */
+function inUse(state: Barriers, command: Join): Barrier | undefined {
+  const one = state.get(command.name)
+  return one?.seats.some(({ kept }) => !kept || optionsOf(one) === optionsOf(command)) ? one : undefined
+}
+
+function optionsOf({ parties, share, timeout, count, stages }: BarrierOptions): string {
+  return JSON.stringify([parties, share, timeout, count, stages])
 }
 
 function countLingering(state: Barriers): number {
@@ -96,9 +107,9 @@ function addParty(
 ): Failed | null {
   const { state, machine } = turn
   const { name, parties, share, timeout, stages, count } = command
-  const refused = malformed(command) ?? barrierFull(turn, name)
+  const refused = malformed(command) ?? barrierFull(turn, command, party.session)
   if (refused) return refused
-  const known = inUse(state, name)
+  const known = inUse(state, command)
   if (known && known.stages.join('\n') !== stages.join('\n')) {
     const [there, here] = [known.stages, stages].map((names) => names.join(', ') || 'none')
     return refuse(
@@ -203,7 +214,8 @@ function firstDue(state: Barriers): { readonly barrier: Barrier; readonly deadli
     const timeOuts = timeout
       ? one.seats.map(({ arrival }) => arrival && { at: arrival.since + timeout, index: arrival.index })
       : []
-    for (const deadline of [...timeOuts, one.stragglers]) {
+    const returns = one.seats.filter(isAway).map(({ kept }) => kept)
+    for (const deadline of [...timeOuts, one.stragglers, ...returns]) {
       if (deadline && (!first || compareDeadlines(deadline, first.deadline) < 0)) first = { barrier: one, deadline }
     }
   }
@@ -233,14 +245,18 @@ function malformed(command: Join): Failed | null {
   return null
 }
 
-function barrierFull({ state, machine }: BarrierTurn, name: string): Failed | null {
-  const known = inUse(state, name)
-  if (known && known.seats.length >= partiesMax) {
+function barrierFull({ state, machine }: BarrierTurn, command: Join, session: SessionId): Failed | null {
+  const { name } = command
+  const known = inUse(state, command)
+  if (
+    known &&
+    known.seats.filter(({ kept, user }) => !kept || user !== userOf(machine, session)).length >= partiesMax
+  ) {
     const message = `the barrier ${JSON.stringify(name.slice(0, 100))} has ${partiesMax} parties already`
     return limitExceeded('parties', partiesMax, message)
   }
   const { barriers } = settingsOf(machine).limits
-  if (known || state.size - countLingering(state) < barriers) return null
+  if (state.get(name)?.seats.length || state.size - countLingering(state) < barriers) return null
   return limitExceeded('barriers', barriers, `the room uses ${barriers} barriers already`)
 }
 
@@ -248,7 +264,7 @@ function barrierFull({ state, machine }: BarrierTurn, name: string): Failed | nu
 function checked(one: Barrier, { sessions }: MachineState): Barrier {
   if (one.seats.length === 0 && !one.stragglers && !isRemembered(one))
     throw new TypeError('a snapshot has a barrier without parties')
-  if (one.seats.some(({ session }) => !sessions.has(session)))
+  if (one.seats.some(({ session, kept }) => !kept && !sessions.has(session)))
     throw new TypeError('a snapshot has a party of an unknown session')
   if (one.seats.some(({ at, arrival }) => (at === 'arrived') !== (arrival !== null)))
     throw new TypeError('a snapshot has a party whose state contradicts its arrival')

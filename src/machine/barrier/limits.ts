@@ -23,3 +23,7 @@ export const phaseBytesMax = 256 * 1024
 export const rememberedMax = 64
 /** Most bytes of the values of those barriers. They are in every snapshot, which a newcomer loads. */
 export const rememberedBytesMax = 1024 * 1024
+/** The first machine version that keeps the seats of a user who reloads. */
+export const keptSince = 6
+/** How long they are kept, ms: three times a phone's reload, and as long as a silent page is waited for by default. */
+export const keptFor = 10_000

@@ -6,6 +6,7 @@ import type { CommandTarget, Turn } from '../define.js'
 import type { Outcome } from '../outcome.js'
 import { userOf } from '../state.js'
 import type { BarrierCommands } from './commands.js'
+import { isAway, reclaimSeats } from './kept.js'
 import { barrierTimeMax, shareWhole } from './limits.js'
 import { awaited, distinct, isUserIn, nameOf, partiesIn, seatsIn } from './seats.js'
 import type { Arrival, Barrier, Barriers, Seat, Verdict } from './state.js'
@@ -26,10 +27,13 @@ export function arrivalsNeeded({ parties, share, size }: Barrier): number {
 export function advance(turn: BarrierTurn, barrier: Barrier, isTimeOut = false): void {
   let isOver = isTimeOut
   admit(turn, barrier, false)
+  reclaimSeats(barrier)
   for (;;) {
     const arrived = partiesIn(barrier, 'arrived')
-    const isComplete = awaited(barrier).length === 0
-    const isEnough = arrived.length >= arrivalsNeeded(barrier)
+    // Until the time-out, a user who is away passes no phase: the user may be gone, or call `wait()` again.
+    const present = isOver ? arrived : arrived.filter((seat) => !isAway(seat))
+    const isComplete = awaited(barrier).length === 0 && present.length === arrived.length
+    const isEnough = present.length >= arrivalsNeeded(barrier)
     if (isEnough && (isComplete || barrier.share !== null || isOver)) pass(turn, barrier)
     else if (isOver && arrived.length > 0) breakUp(turn, barrier)
     else return
@@ -163,7 +167,7 @@ type Told = Extract<Outcome, { type: 'barrier.passed' | 'failed' }>
 function endPhase(turn: BarrierTurn, barrier: Barrier, told: Told, counted: number | null): void {
   for (const seat of awaited(barrier)) seat.at = 'absent'
   for (const seat of seatsIn(barrier, 'arrived')) {
-    if (seat.arrival) turn.answer({ session: seat.session, request: seat.arrival.request }, told)
+    if (seat.arrival && !seat.kept) turn.answer({ session: seat.session, request: seat.arrival.request }, told)
     seat.at = 'due'
     seat.arrival = null
     delete seat.value

@@ -19,7 +19,7 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
     size: natural,
     seats: v.array(
       v.strictObject({
-        session: positive,
+        session: natural,
         request: positive,
         lease: natural,
         once: v.boolean(),
@@ -28,6 +28,14 @@ export const savedBarriers: v.GenericSchema<unknown, Barrier[]> = v.array(
         counted: natural,
         user: v.exactOptional(v.string()),
         value: v.exactOptional(bytes),
+        kept: v.exactOptional(
+          v.strictObject({
+            peerId: v.string(),
+            at: natural,
+            index: positive,
+            isBack: v.exactOptional(v.literal(true)),
+          }),
+        ),
       }),
     ),
     last: v.nullable(v.strictObject(verdict)),

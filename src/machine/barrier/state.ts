@@ -71,6 +71,7 @@ export interface Verdict {
 export type SeatState = 'next' | 'due' | 'arrived' | 'absent'
 
 export interface Seat {
+  /** 0 if the seat is `kept`. */
   readonly session: SessionId
   /** The number of the command with which the party joined. */
   readonly request: number
@@ -87,6 +88,16 @@ export interface Seat {
   readonly user?: string
   /** The encoded value of an arrival whose phase has not passed. No view may show it. */
   value?: Uint8Array
+  /** Set if the seat's page has closed: on a place, or with `once` on an arrival (`kept.ts`). */
+  kept?: Kept
+}
+
+/** The deadline for the user's return. */
+export interface Kept extends Deadline {
+  /** The peer that has closed. */
+  readonly peerId: string
+  /** Set on an arrival whose user has returned. Then the deadline does not apply. */
+  isBack?: true
 }
 
 export interface Arrival {

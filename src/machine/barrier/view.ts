@@ -35,9 +35,9 @@ export function viewBarrier(
     phase: found.phase,
     parties: found.seats
       .filter((seat) => shown.includes(seat))
-      .map(({ session, at }) => ({
-        peerId: sessions.get(session)?.peerId ?? '',
-        user: userOf({ sessions }, session),
+      .map(({ session, at, user, kept }) => ({
+        peerId: (kept ?? sessions.get(session))?.peerId ?? '',
+        user: user ?? userOf({ sessions }, session),
         state: at,
       })),
     last: found.last && { seed: found.token, ...found.last },

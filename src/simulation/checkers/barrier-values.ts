@@ -1,3 +1,4 @@
+import { keptSince } from '../../machine/barrier/limits.js'
 import type { BarrierRecord } from '../../machine/barrier/view.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
@@ -30,6 +31,8 @@ export class BarrierValuesChecker {
   #offers: Offer[] = []
   /** The seed and the values of each phase as text, by barrier and phase. */
   readonly #verdicts = new Map<string, string>()
+  /** By barrier and user: the values of an arrival whose session has ended, until the user hears a new verdict. */
+  readonly #kept = new Map<string, readonly string[]>()
 
   constructor(world: World, machine: MachineState) {
     this.#world = world
@@ -45,10 +48,20 @@ export class BarrierValuesChecker {
       const answer = step.answers.get(offer.caller.id)
       if (answer?.type === 'barrier.passed') this.#heard(offer, answer, judged)
       else if (answer?.type !== 'failed' && !step.ends(offer.caller) && !step.ends(offer.party)) waiting.push(offer)
+      else if (!step.isOpen(offer.caller.session) && this.#machine.version >= keptSince) {
+        const key = `${offer.barrier} ${offer.user}`
+        this.#kept.set(key, [...new Set([...(this.#kept.get(key) ?? []), ...offer.values])])
+      }
     }
     this.#offers = waiting
     for (const name of barriers) {
       const last = (viewOf(this.#machine, 'barrier', name) as BarrierRecord | null)?.last
+      // No page hears a verdict that counts only kept arrivals.
+      if (
+        last?.arrived.every((user) => this.#kept.has(`${name} ${user}`)) &&
+        !this.#verdicts.has(`${name} ${last.phase}`)
+      )
+        continue
       if (last && textOf(last) !== this.#verdicts.get(`${name} ${last.phase}`))
         this.#convict(`the view of ${name} has values that are not those of phase ${last.phase}`)
     }
@@ -62,7 +75,8 @@ export class BarrierValuesChecker {
     if (!place) return
     const user = userOf(this.#machine, caller.session)
     const earlier = this.#offers.filter((one) => one.barrier === place.barrier && one.user === user)
-    const values = [...earlier.flatMap((one) => one.values), ...(command.value ? [command.value.join()] : [])]
+    const kept = this.#kept.get(`${place.barrier} ${user}`) ?? []
+    const values = [...kept, ...earlier.flatMap((one) => one.values), ...(command.value ? [command.value.join()] : [])]
     this.#offers.push({ ...place, caller, user, values })
   }
 
@@ -76,6 +90,7 @@ export class BarrierValuesChecker {
     this.#verdicts.set(phase, textOf(verdict))
     if (!judged.has(phase) || verdict.late || values.length === 0 || judged.has(`${phase} ${user}`)) return
     judged.add(`${phase} ${user}`)
+    this.#kept.delete(`${barrier} ${user}`)
     this.#world.coverage.hit(values.length > 1 ? 'barrier second value' : 'barrier value')
     const counted = verdict.values?.find(({ name }) => name === user)?.value.join() ?? ''
     if (!values.includes(counted)) this.#convict(`phase ${phase} has not counted the first value of ${user}`)

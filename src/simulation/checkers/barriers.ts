@@ -1,3 +1,4 @@
+import { keptSince } from '../../machine/barrier/limits.js'
 import type { Instruction, SessionId } from '../../machine/command.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
 import { type MachineState, userOf } from '../../machine/state.js'
@@ -43,6 +44,8 @@ export class BarrierChecker {
   readonly #verdicts = new Map<string, Map<number, Verdict>>()
   /** By barrier. Outlives its parties, since a late `wait()` gets it. */
   readonly #lastVerdicts = new Map<string, Verdict>()
+  /** `BARRIER USER` for each user whose page has closed since the user was last counted. The arrival may be kept. */
+  readonly #kept = new Set<string>()
 
   constructor(world: World, machine: MachineState) {
     this.#world = world
@@ -83,6 +86,8 @@ export class BarrierChecker {
     for (const event of events) {
       const key = 'request' in event ? `${event.session}/${event.request}` : ''
       if (event.type === 'answered') told.push({ key, outcome: event.outcome })
+      const party = event.type === 'lost' && event.reason === 'left' ? this.#parties.get(key) : undefined
+      if (party?.countsUsers && this.#machine.version >= keptSince) this.#kept.add(`${party.name} ${party.peerId}`)
     }
     this.#hear(told)
     for (const event of events) if (event.type === 'lost') this.#left(`${event.session}/${event.request}`)
@@ -120,7 +125,8 @@ export class BarrierChecker {
       // A party that asks again gets the answer that it missed, whose next phase may be over too.
       if (!known || outcome.late) this.#opened(party.name, outcome.next)
       const verdict = known ?? this.#passed(party, outcome)
-      if (!known) counted.set(verdict, new Set())
+      if (!known)
+        counted.set(verdict, new Set(verdict.arrived.filter((user) => this.#kept.delete(`${party.name} ${user}`))))
       if (outcome.arrived.join() !== verdict.arrived.join() || outcome.missing.join() !== verdict.missing.join())
         this.#world.convict('barrier', `phase ${outcome.phase} of ${party.name} has two verdicts`)
       if (outcome.late) continue
