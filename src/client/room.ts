@@ -42,7 +42,7 @@ export interface Member<P = Value> {
   readonly self: boolean
   /** The same for all tabs of one browser. */
   readonly browserId: string
-  /** The `room.user` of its page. Undefined until it is connected to the room, and during a reload. */
+  /** The `room.user` of its page. For another page it is undefined until that is connected to the room, and during a reload. */
   readonly user: string | undefined
   /** True for a keeper: a process that has the room while no browser does. Absent for other members. */
   readonly keeper?: true
@@ -57,7 +57,7 @@ export interface Member<P = Value> {
   readonly link: 'broadcast' | 'webrtc' | 'webrtc-relayed' | 'peer-relay' | 'server-relay' | 'memory' | null
   /** The smoothed round trip, ms. Null until it was measured. */
   readonly rtt: number | null
-  /** The `state` that it gave to `join`. Undefined until it is connected to the room. */
+  /** The `state` that it gave to `join`. For another page it is undefined until that is connected to the room. */
   readonly state: P | undefined
 }
 

@@ -125,6 +125,7 @@ export class PageSide {
     this.#status = new RoomStatus(
       context,
       () => !this.#deferred && this.#session.id !== null && this.#lease.heardSession === this.#session.id,
+      options,
     )
     this.#testament = new Testament(
       context,

@@ -10,6 +10,7 @@ import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 import { foundAnewAfter } from '../history/limits.js'
+import type { HostOptions } from '../options.js'
 
 /**
  * The status becomes `no-quorum` after this long without a quorum, ms. The patience is longer over
@@ -24,6 +25,8 @@ const refreshEvery = 1_000
 export class RoomStatus {
   readonly #context: HostContext
   readonly #isCertain: () => boolean
+  /** What the page's session says of it, once that is open. */
+  readonly #own: Pick<MemberRecord, 'browserId' | 'user' | 'state'>
   #status: HostStatus | null = null
   #quorumSeenAt: Instant
   #wasReady = false
@@ -32,7 +35,9 @@ export class RoomStatus {
   #sentSettings: unknown = null
 
   /** `isCertain` returns true once the session is open and its first echo has come. */
-  constructor(context: HostContext, isCertain: () => boolean) {
+  constructor(context: HostContext, isCertain: () => boolean, { user, state }: Pick<HostOptions, 'user' | 'state'>) {
+    const { browserId } = context.self
+    this.#own = { browserId, user: user ?? browserId, state }
     this.#context = context
     this.#isCertain = isCertain
     this.#quorumSeenAt = context.now
@@ -152,7 +157,8 @@ export class RoomStatus {
     // N6: learners connect to each other once a voter is not connected, and have to do that before they go on.
     const missing = this.#context.continueAfter ? this.#status?.missing : undefined
     const members = [...leaving, ...listed].map((peerId): MemberRecord => {
-      const session = sessions.get(peerId)
+      // The room has no session of this page yet, or still that of the tab which had this peer id before.
+      const session = peerId === self.peerId ? this.#own : sessions.get(peerId)
       const link = peerId === self.peerId ? null : peers.link(peerId)
       const isReachable = peers.isReachable(peerId) && !missing?.includes(peerId)
       return {
