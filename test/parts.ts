@@ -80,6 +80,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/identity.spec.ts',
   'test/browser/inspector.spec.ts',
   'test/browser/leftovers.spec.ts',
+  'test/browser/lexical.spec.ts',
   'test/browser/link/contract.spec.ts',
   'test/browser/lives.spec.ts',
   'test/browser/locks-limits.spec.ts',

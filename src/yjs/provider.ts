@@ -10,6 +10,7 @@ import type { Room } from '../client/room.js'
 import { yjsPrefix } from '../shared/life.js'
 import type { Flushed } from './audience.js'
 import { Connection, untilAborted } from './connection.js'
+import { catchUpLexical } from './lexical.js'
 import { nameMax } from './message.js'
 import { decodeUpdate, mergeUpdates } from './packages.js'
 import { deleteCopy, StoredCopy } from './stored-copy.js'
@@ -169,8 +170,12 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     return super.on(name, listener)
   }
 
-  /** Exchanges updates again after `disconnect()`, or for the first time with `connect: false`. */
+  /**
+   * Exchanges updates again after `disconnect()`, or for the first time with `connect: false`. A Lexical editor
+   * that calls this gets the content that `doc` had before the editor observed it.
+   */
   connect(): void {
+    this.#tell(() => catchUpLexical(this.doc, this))
     this.#shouldConnect = true
     this.#follow()
   }

@@ -45,4 +45,4 @@ it("a lock's next holder writes behind the last holder's edit", async () => {
   expect(seen.map(({ mock }) => mock.calls[0]?.[0]).sort()).toEqual([0, 8])
 })
 
-itRunsEveryBlock('docs/yjs.md')
+itRunsEveryBlock('docs/yjs.md', { CollaborationPlugin: 'test/browser/lexical.spec.ts runs it' })
