@@ -1,6 +1,5 @@
 /** `comity/signaling`: the signaling server, for Node. */
 
-export type { KeepLimits, SignalingLimits } from './limit-types.js'
 export type {
   Authorize,
   AuthorizeRequest,
@@ -12,6 +11,7 @@ export type {
   TokenOptions,
 } from './public.js'
 export type { KeepMetrics, KeepOptions } from './server/keeping.js'
+export type { KeepLimits, SignalingLimits } from './server/limit-types.js'
 export { defaultSignalingLimits } from './server/limits.js'
 export { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
 export { createToken, requireToken } from './server/token.js'

@@ -52,7 +52,7 @@ describe("the page's own member", () => {
       const { peerId } = await page.join('r', { user: 'ann', state: 'red' })
       await network.settle()
       page.crash()
-    await network.advance(100)
+      await network.advance(100)
       const room = await network.page(page.browser).join('r', { until, user: 'ben', state: 'blue' })
       const shown = watchOwn(room)
       await network.settle()

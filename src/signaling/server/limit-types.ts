@@ -1,6 +1,6 @@
 /** The types of limits that a program may declare. The options and `defaultSignalingLimits` have the exact ones. */
-import type { KeepLimits as AllKeepLimits } from './server/keeping.js'
-import type { SignalingLimits as AllSignalingLimits } from './server/limits.js'
+import type { KeepLimits as AllKeepLimits } from './keeping.js'
+import type { SignalingLimits as AllSignalingLimits } from './limits.js'
 
 /**
  * Requires only the members `First`, which the type had when it was first released. A program from before a later
