@@ -112,6 +112,7 @@ export const moreFiles: readonly string[] = [
   'test/scenario/keeper-outage.test.ts',
   'test/scenario/kept-unmerged.test.ts',
   'test/scenario/many-calls.test.ts',
+  'test/scenario/merged-primitives.test.ts',
   'test/scenario/offline-typing.test.ts',
   'test/scenario/orderly-ends.test.ts',
   'test/scenario/roles.test.ts',
