@@ -1752,6 +1752,14 @@ const founding: readonly RoomMutant[] = [
     replace: "'to' in body",
     cites: ['N7'],
   },
+  {
+    file: 'host/history/lost-votes.ts',
+    tests: { files: ['test/scenario/forgotten-votes.test.ts'], title: 'only the deleted log' },
+    name: 'a peer with an old log goes on beside the heir of a deleted vote',
+    find: '[best, newest]',
+    replace: '[best]',
+    cites: ['N8'],
+  },
 ]
 
 const beyondLocks: readonly RoomMutant[] = [

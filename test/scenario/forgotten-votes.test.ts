@@ -115,6 +115,22 @@ describe('[N8] the browser that left last has forgotten the room', () => {
     expect(await get(story, tabs[1], 'key')).toBe('value')
   })
 
+  it('goes on if only a closed tab has the log', async () => {
+    const story = new Story('closed tab', abroad)
+    const [ann, cy] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await set(story, ann, 'key', 'value')
+    await exit(story, ann)
+    await logOut(story, cy)
+    const first = visit(story, {}, ann)
+    await story.pass(1_000)
+    const second = visit(story, {}, ann)
+    await story.pass(1_000)
+    await exit(story, first)
+    const back = visit(story, {}, cy)
+    await allInOne(story, [second, back])
+    expect(await get(story, back, 'key')).toBe('value')
+  })
+
   it('goes on beside a former member of wire 6, which is sent no report', async () => {
     const abilities = ({ browserId }: { browserId: string }) =>
       browserId === 'a' ? { protocol: [protocol[0], ...protocol.slice(1, 2)] as const } : {}
@@ -157,6 +173,23 @@ describe('[N8] a voter that is only away is waited for', () => {
     await set(story, ben, 'seat', 'Ben')
     await exit(story, ben)
     expect(await get(story, await expectWait(story, [ann, cy], ben), 'seat')).toBe('Ben')
+  })
+
+  it('if the best remaining log names it, and an older one does not', async () => {
+    const story = new Story('older log', abroad)
+    const [ann, cy] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await exit(story, ann)
+    const [ben, dan] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await exit(story, ben)
+    await story.settle(dan.page.room.counter('visits').add(2))
+    await exit(story, dan)
+    await logOut(story, cy)
+    const tabs = [ann, ben, cy].map((tab) => visit(story, {}, tab))
+    await story.pass(12_000)
+    expect(tabs.map(({ page }) => page.room.status)).not.toContain('ready')
+    const back = visit(story, {}, dan)
+    await allInOne(story, [...tabs, back])
+    expect(await story.settle(back.page.room.counter('visits').get())).toBe(2)
   })
 
   it('whatever a malformed report says', async () => {

@@ -6,7 +6,7 @@
 import type { PeerId } from '../../raft/entry.js'
 import { decode, encode } from '../../shared/codec.js'
 import { elapsedAtLeast, elapsedAtMost, type Instant } from '../../shared/instant.js'
-import { integer, list, type Of, object, text } from '../../shared/shape.js'
+import { integer, list, nullable, type Of, object, text } from '../../shared/shape.js'
 import type { Lineage, LogEnd, Tombstone } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { OwnHistory, OwnHistoryActions } from './history.js'
@@ -28,10 +28,14 @@ const heardMax = 4 * idsMax
 const itemsMax = 64 * idsMax
 
 const ids = list(text(64, 1), idsMax)
+const endShape = object({ roomId: text(64, 1), term: integer(), index: integer(), voters: ids, outgoing: ids })
 const reportShape = object({
   forgotten: ids,
   archived: ids,
-  ends: list(object({ roomId: text(64, 1), term: integer(), index: integer(), voters: ids, outgoing: ids }), idsMax),
+  /** The end of the sender's log. */
+  own: nullable(endShape),
+  /** The newest end that the sender knows, and those of its tombstones. */
+  ends: list(endShape, idsMax),
 })
 
 type History = Pick<OwnHistory, 'lineage' | 'recovery'>
@@ -47,8 +51,8 @@ export class LostVotes {
   readonly #forgotten = new Set<PeerId>()
   readonly #archived = new Set<PeerId>()
   #newestHeard: LogEnd | null = null
-  /** When the peers of this history that lack a quorum have last reported. */
-  readonly #reportedAt = new Map<PeerId, Instant>()
+  /** The peers of this history that lack a quorum: when each has last reported, and the end of its log. */
+  readonly #present = new Map<PeerId, { readonly at: Instant; readonly own: LogEnd | null }>()
   #toldAt: Instant | null = null
   /** Since when this peer could go on from that history. */
   #hopeless: { readonly lineage: Lineage; readonly since: Instant } | null = null
@@ -73,7 +77,7 @@ export class LostVotes {
     remember(this.#forgotten, report.forgotten)
     remember(this.#archived, report.archived)
     this.#newestHeard = this.#newestOf([this.#newestHeard, ...report.ends])
-    if (this.#context.peers.peer(from)) this.#reportedAt.set(from, this.#context.now)
+    if (this.#context.peers.peer(from)) this.#present.set(from, { at: this.#context.now, own: report.own })
   }
 
   tick(): void {
@@ -83,8 +87,7 @@ export class LostVotes {
     if (!lineage || (raft.hasQuorum && peers.strangers().length === 0)) return
     const tombstones = this.#tombstones
     if (tombstones.length + this.#forgotten.size === 0) return
-    for (const [peerId, at] of this.#reportedAt)
-      if (elapsedAtMost(at, now) > presentFor) this.#reportedAt.delete(peerId)
+    for (const [peerId, { at }] of this.#present) if (elapsedAtMost(at, now) > presentFor) this.#present.delete(peerId)
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
     this.#toldAt = now
     const forgotten = [...new Set([...tombstones.map(({ peerId }) => peerId), ...this.#forgotten])]
@@ -92,14 +95,15 @@ export class LostVotes {
     const own = this.#ownEnd(lineage)
     const buried = tombstones.flatMap(({ end }) => end ?? [])
     const newest = this.#newestOf([own, this.#newestHeard, ...buried])
-    this.#tell(forgotten, archived, newest ? [newest, ...buried] : buried)
-    if (!raft.hasQuorum && own && newest && this.#isHopeless([own, newest], forgotten, archived)) this.#goOn(lineage)
+    this.#tell(forgotten, archived, own, newest ? [newest, ...buried] : buried)
+    const best = this.#newestOf([own, ...[...this.#present.values()].map((peer) => peer.own)])
+    if (!raft.hasQuorum && best && newest && this.#isHopeless([best, newest], forgotten, archived)) this.#goOn(lineage)
     else this.#hopeless = null
   }
 
-  #tell(forgotten: readonly PeerId[], archived: readonly PeerId[], ends: readonly LogEnd[]): void {
+  #tell(forgotten: readonly PeerId[], archived: readonly PeerId[], own: LogEnd | null, ends: readonly LogEnd[]): void {
     const { raft, peers } = this.#context
-    const body = encode({ forgotten: forgotten.slice(0, idsMax), archived: archived.slice(0, idsMax), ends })
+    const body = encode({ forgotten: forgotten.slice(0, idsMax), archived: archived.slice(0, idsMax), own, ends })
     const item = { type: 'forgotten', body } as const
     for (const { peerId } of peers.strangers()) peers.sendToStranger(peerId, item)
     if (!raft.hasQuorum) for (const { peerId } of peers.all()) peers.send(peerId, item)
@@ -110,7 +114,7 @@ export class LostVotes {
    * Such a voter may have gone on alone (M2), or have entries that the peers here lack.
    */
   #isHopeless(ends: readonly LogEnd[], forgotten: readonly PeerId[], archived: readonly PeerId[]): boolean {
-    const isPresent = (peerId: PeerId): boolean => peerId === this.#context.self.peerId || this.#reportedAt.has(peerId)
+    const isPresent = (peerId: PeerId): boolean => peerId === this.#context.self.peerId || this.#present.has(peerId)
     const isGone = (peerId: PeerId): boolean =>
       !isPresent(peerId) && (forgotten.includes(peerId) || archived.includes(peerId))
     // A history that has lost its voters only to another one ends by N2.

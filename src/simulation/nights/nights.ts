@@ -51,8 +51,11 @@ const peopleMax = 4
 const floodedShare = { plain: 0.15, withGame: 0.03 }
 /** Most rounds of dismissals: a keeper's records of two floods, 256 at a time, and a reserve. */
 const dismissalsMax = 40
-/** In a week with logouts, the share of steps that are one, and of nights that begin with one of the last browser. */
-const logoutShare = { steps: 0.1, nights: 0.35 }
+/**
+ * In a week with logouts: the share of steps that are one, of nights that begin with one, and of steps that an evening
+ * together follows. Few other steps bring several browsers into one history, so most weeks end with such an evening.
+ */
+const logoutShare = { steps: 0.1, nights: 0.2, evenings: 0.1, lastEvening: 0.7 }
 /** Time until all frames of a closed tab have arrived and are on the disks, ms. */
 const storedWithin = 2_000
 
@@ -171,6 +174,8 @@ class Week {
       this.games?.step(this.#open.map(({ page }) => page))
       if (prng.chance(0.15)) await this.#keeper?.change()
       await this.sim.world.run(prng.pick([500, 2_000, 5_000, 5_000, 10_000]))
+      if (this.#logouts?.chance(steps === 1 ? logoutShare.lastEvening : logoutShare.evenings))
+        await this.#evening(this.#logouts)
       if (this.#floods > 0 && steps < 8 && prng.chance(0.5)) await this.#flood()
     }
   }
@@ -331,6 +336,23 @@ class Week {
     if (!this.#keeper?.hasRoom) registrar?.forget()
     if (this.#prng.chance(0.1)) registrar?.goDown()
     else registrar?.comeUp(false)
+  }
+
+  /** Most people meet, and go one after the other. The last one logs out, and some of the others. */
+  async #evening(prng: Prng): Promise<void> {
+    const { world } = this.sim
+    const guests = prng.shuffled(this.#people).filter((_, i) => i < 2 || prng.chance(0.7))
+    for (const tab of this.#open) if (!guests.includes(tab.browser)) this.#end(tab)
+    for (const browser of guests) {
+      this.#setOnline(browser, true)
+      if (!this.#open.some((tab) => tab.browser === browser)) this.sim.openTab(browser)
+    }
+    await world.run(10_000)
+    for (const browser of guests) {
+      if (browser === guests.at(-1) || prng.chance(0.15)) await this.#logOut(browser, prng)
+      for (const tab of this.#open) if (tab.browser === browser) this.#end(tab)
+      await world.run(prng.pick([20, 1_000, 3_000]))
+    }
   }
 
   /** The pages of a browser write a last time and leave or end, and the browser forgets the room. */
