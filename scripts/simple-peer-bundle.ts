@@ -2,7 +2,7 @@
  * `src/network/simple-peer.ts` as one module that imports nothing: simple-peer's own `index.js`, with small stand-ins for
  * its polyfills of Node. The build writes it to `dist/`; the plugins give the same code to the tests and the demo.
  */
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Plugin as BundlePlugin, build } from 'esbuild'
 import { normalizePath, type Plugin } from 'vite'
@@ -31,6 +31,10 @@ const withStandIns: BundlePlugin = {
     onLoad({ filter, namespace: 'stand-in' }, ({ path }) => ({
       contents: `import * as own from './simple-peer-stand-ins.ts'\nmodule.exports = ${standIns[path]}`,
       resolveDir: join(root, 'src/network'),
+    }))
+    // The stand-in for `debug` logs nothing, so an app's minifier may drop these calls and their texts.
+    onLoad({ filter: /simple-peer[\\/]index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('this._debug(', '/* @__PURE__ */ this._debug('),
     }))
   },
 }
