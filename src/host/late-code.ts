@@ -10,6 +10,7 @@ import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
 import { Lookout } from './history/lookout.js'
 import { LostVotes } from './history/lost-votes.js'
+import { HistoryMerge } from './history/merge.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
 import { Inquiry } from './page/inquiry.js'
@@ -19,6 +20,7 @@ export const lateCode = {
   Carrier,
   KeptUnmerged,
   Channels,
+  HistoryMerge,
   Inquiry,
   Lookout,
   LostVotes,

@@ -98,7 +98,7 @@ export class Outputs {
       }
       this.#noticeLeader()
       page.serve()
-      history.merge.serve()
+      history.merge.value?.serve()
       if (this.#parts.isActingLeader()) this.#lead()
       timing.settle()
     } while (raft.hasReady())
@@ -140,7 +140,7 @@ export class Outputs {
     inherited.applied(stateMachine.machine.appliedIndex)
     this.#useSettings()
     page.confirmed(ready.reads)
-    history.merge.confirmed(ready.reads)
+    history.merge.value?.confirmed(ready.reads)
     if (lastApplied) this.#compact()
   }
 

@@ -375,7 +375,7 @@ export class HostParts {
       dropped: (reason) => this.inbox.dropped(reason),
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),
-      archived: (peerIds) => this.history.merge.noteArchived(peerIds),
+      archived: (peerIds) => this.history.merge.value?.noteArchived(peerIds),
       forgotten: (peer, item) => this.inbox.item(peer, item),
       channelItem: (peer, item) => this.inbox.channelItem(peer, item),
       replicated: (peer, body) => this.inbox.replicated(peer, body),

@@ -100,6 +100,10 @@ describe('[N4] a carry', () => {
     await set(story, b, 'note', 'of b')
     expect(deliver).toBeUndefined()
     connect()
+    await story.pass(5_000)
+    // Without the code of a merge, the page goes on in its own history.
+    expect([b.page.room.status, await get(story, b, 'note')]).toEqual(['ready', 'of b'])
+    deliver?.()
     await story.pass(30_000)
     const reasons: string[] = []
     b.browser.joinOptions = { onWaiting: ({ reason }) => reasons.push(reason) }

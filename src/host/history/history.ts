@@ -20,7 +20,7 @@ import { sameLineage } from '../wire/frame.js'
 import type { Stranger } from '../wire/peers.js'
 import type { HistoryClaim } from './compare.js'
 import type { LostVotes } from './lost-votes.js'
-import { HistoryMerge } from './merge.js'
+import type { HistoryMerge, HistoryMergeActions } from './merge.js'
 import type { RecoveryActions } from './recover.js'
 
 /**
@@ -96,7 +96,7 @@ export interface OwnHistoryActions {
 
 export class OwnHistory {
   readonly recovery: RecoveryPart
-  readonly merge: HistoryMerge
+  readonly merge: Late<HistoryMerge>
   readonly lostVotes: Late<LostVotes>
   readonly #context: HostContext
   readonly #options: OwnHistoryOptions
@@ -124,11 +124,12 @@ export class OwnHistory {
     this.recovery = lateRecovery(
       late.map(({ Recovery }) => new Recovery(context, () => this.#lineage, recoveryActions, begunAt), inTurn),
     )
-    this.merge = new HistoryMerge(context, () => this.#lineage, {
+    const mergeActions: HistoryMergeActions = {
       leaveFor: (lineage, partsAt) => this.#leaveFor(lineage, partsAt),
       logged: () => actions.logged(),
       archived: () => actions.archived(),
-    })
+    }
+    this.merge = late.map(({ HistoryMerge }) => new HistoryMerge(context, () => this.#lineage, mergeActions), inTurn)
     this.lostVotes = late.map(({ LostVotes }) => new LostVotes(context, this, actions))
   }
 
@@ -176,7 +177,7 @@ export class OwnHistory {
     if (!this.#lineage && this.#unexpected) this.found(this.#unexpected.lineage)
     this.#context.lookout?.tick()
     this.recovery.tick()
-    this.merge.tick()
+    this.merge.value?.tick()
     this.lostVotes.value?.tick()
   }
 
@@ -199,7 +200,7 @@ export class OwnHistory {
 
   /** N3: this stranger may belong to the fork that this peer has agreed to join. */
   metStranger({ lineage }: Stranger): void {
-    this.merge.met()
+    this.merge.need((merge) => merge.met())
     const { raft } = this.#context
     const mine = this.#lineage
     const { foundation } = lineage
@@ -212,7 +213,8 @@ export class OwnHistory {
   }
 
   claimed(stranger: Stranger, claim: HistoryClaim): void {
-    if (!this.#context.lookout?.doubts(stranger.peerId)) this.merge.heard(stranger, claim)
+    // A stranger repeats its claim, so one that comes before the code of a merge can be dropped.
+    if (!this.#context.lookout?.doubts(stranger.peerId)) this.merge.value?.heard(stranger, claim)
   }
 
   /**

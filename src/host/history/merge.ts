@@ -5,8 +5,7 @@
  * The history that has to end does so by an entry in its log, so that all its members end it at the
  * same point. A peer without a quorum leaves alone.
  */
-import type { Instruction } from '../../machine/command.js'
-import { decodeInstruction, encodeInstruction } from '../../machine/instruction.js'
+import { encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { EntryId, PeerId } from '../../raft/entry.js'
@@ -178,14 +177,4 @@ export class HistoryMerge {
     const { foundedAt, lastCommand, branches } = hasQuorum ? this.#context.machine : this.#actions.logged()
     return { hasQuorum, foundedAt, lastCommand, branches }
   }
-}
-
-/**
- * N2, N3: decodes an entry that ends this history, which a follower may ask its leader for after it
- * met another one. Returns null for any other instruction. The entry is void unless the history is
- * still the one that the follower has compared.
- */
-export function readEnding(bytes: Uint8Array): Extract<Instruction, { type: 'yield' }> | null {
-  const instruction = decodeInstruction(bytes)
-  return instruction?.type === 'yield' ? instruction : null
 }

@@ -27,3 +27,13 @@ export function readSubmission(bytes: Uint8Array, peer: Peer, machine: MachineSt
       return null
   }
 }
+
+/**
+ * N2, N3: decodes an entry that ends this history, which a follower may ask its leader for after it
+ * met another one. Returns null for any other instruction. The entry is void unless the history is
+ * still the one that the follower has compared.
+ */
+export function readEnding(bytes: Uint8Array): Extract<Instruction, { type: 'yield' }> | null {
+  const instruction = decodeInstruction(bytes)
+  return instruction?.type === 'yield' ? instruction : null
+}
