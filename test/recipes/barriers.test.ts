@@ -28,19 +28,19 @@ it('a ready check waits for the second person, however long and however many tab
   for (const call of [ready(tabs[2]), ...early]) expect(await story.end(call)).toEqual(['ada', 'bob'])
 })
 
-it('an arrival ends with a reload or leave()', async () => {
-  const { story, tabs } = await people('gone', 'ada', 'bob', 'eve', 'dan')
-  const [ada, bob, eve, dan] = tabs
+it('an arrival ends with leave(), and stays over a reload', async () => {
+  const { story, tabs } = await people('gone', 'ada', 'bob', 'dan')
+  const [ada, bob, dan] = tabs
   const ready = (tab: SimTab) => story.start<string[]>(tab, blockOf(page, "'rematch'"), {}, 'arrived')
-  ready(ada)
-  await story.pass(500)
-  await story.reload(ada)
   const leaving = ready(dan)
   await story.pass(500)
   await story.leave(dan)
   await expect(story.end(leaving)).rejects.toMatchObject({ name: 'RoomLeftError' })
   await story.pass(500)
-  for (const call of [bob, eve].map(ready)) expect([...(await story.end(call))].sort()).toEqual(['bob', 'eve'])
+  ready(ada)
+  await story.pass(500)
+  await story.reload(ada)
+  expect(await story.end(ready(bob))).toEqual(['ada', 'bob'])
 })
 
 it('players get both moves at once, and a spectator sees them only then, also after all have reloaded', async () => {
