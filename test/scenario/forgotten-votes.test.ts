@@ -200,13 +200,8 @@ describe('[N8] a voter that is only away is waited for', () => {
     await exit(story, cy)
     const [from, to] = [visit(story, {}, ann), visit(story, {}, ben)]
     await story.pass(2_000)
-    const forgotten = [cy.page.peerId]
-    for (const body of [
-      Uint8Array.of(255),
-      encode(null),
-      encode({ forgotten }),
-      encode({ forgotten, archived: [], ends: [1] }),
-    ])
+    const gone = [cy.page.peerId]
+    for (const body of [Uint8Array.of(255), encode(null), encode({ gone }), encode({ gone, own: null, ends: [1] })])
       story.say(from, to, [{ type: 'forgotten', body }])
     await story.pass(10_000)
     expect([from, to].map(({ page }) => page.room.status)).toEqual(['no-quorum', 'no-quorum'])

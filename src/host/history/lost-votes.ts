@@ -20,18 +20,18 @@ const presentFor = 2.5 * tellEvery
  * ends, and a browser reopens the logs of its closed tabs (L4), which may be newer.
  */
 const goOnAfter = 4_000
-/** Most ids in one list of a report, and most log ends. With ids of 22 characters a list has 6 KB. */
+/** Most log ends in a report, and most voters in one. That is more than a room has members. */
 const idsMax = 256
-/** Most ids of each kind that a peer remembers of other browsers: several full reports. */
-const heardMax = 4 * idsMax
+/** Most gone identities that a peer reports and remembers: all those of several browsers, and 24 KB. */
+const goneMax = 4 * idsMax
 /** Most items in the arrays and objects of one report. Honest log ends name a few voters each. */
 const itemsMax = 64 * idsMax
 
 const ids = list(text(64, 1), idsMax)
 const endShape = object({ roomId: text(64, 1), term: integer(), index: integer(), voters: ids, outgoing: ids })
 const reportShape = object({
-  forgotten: ids,
-  archived: ids,
+  /** The identities that are forgotten or archived. */
+  gone: list(text(64, 1), goneMax),
   /** The end of the sender's log. */
   own: nullable(endShape),
   /** The newest end that the sender knows, and those of its tombstones. */
@@ -48,8 +48,7 @@ export class LostVotes {
   /** Of this browser, the latest first. */
   #tombstones: readonly Tombstone[] = []
   /** What other peers have reported, the latest last. */
-  readonly #forgotten = new Set<PeerId>()
-  readonly #archived = new Set<PeerId>()
+  readonly #gone = new Set<PeerId>()
   #newestHeard: LogEnd | null = null
   /** The peers of this history that lack a quorum: when each has last reported, and the end of its log. */
   readonly #present = new Map<PeerId, { readonly at: Instant; readonly own: LogEnd | null }>()
@@ -74,8 +73,8 @@ export class LostVotes {
   receive(from: PeerId, body: Uint8Array): void {
     const report = readReport(body)
     if (!report) return
-    remember(this.#forgotten, report.forgotten)
-    remember(this.#archived, report.archived)
+    for (const peerId of report.gone) this.#gone.add(peerId)
+    for (const peerId of this.#gone) if (this.#gone.size > goneMax) this.#gone.delete(peerId)
     this.#newestHeard = this.#newestOf([this.#newestHeard, ...report.ends])
     if (this.#context.peers.peer(from)) this.#present.set(from, { at: this.#context.now, own: report.own })
   }
@@ -86,24 +85,24 @@ export class LostVotes {
     if (raft.hasQuorum) this.#hopeless = null
     if (!lineage || (raft.hasQuorum && peers.strangers().length === 0)) return
     const tombstones = this.#tombstones
-    if (tombstones.length + this.#forgotten.size === 0) return
+    if (tombstones.length + this.#gone.size === 0) return
     for (const [peerId, { at }] of this.#present) if (elapsedAtMost(at, now) > presentFor) this.#present.delete(peerId)
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
     this.#toldAt = now
-    const forgotten = [...new Set([...tombstones.map(({ peerId }) => peerId), ...this.#forgotten])]
-    const archived = [...new Set([...this.#actions.archived(), ...this.#archived])]
+    // An archived voter counts too: the history that it left for may have been forgotten since.
+    const gone = [...new Set([...this.#actions.archived(), ...tombstones.map(({ peerId }) => peerId), ...this.#gone])]
     const own = this.#ownEnd(lineage)
     const buried = tombstones.flatMap(({ end }) => end ?? [])
     const newest = this.#newestOf([own, this.#newestHeard, ...buried])
-    this.#tell(forgotten, archived, own, newest ? [newest, ...buried] : buried)
+    this.#tell(gone, own, newest ? [newest, ...buried] : buried)
     const best = this.#newestOf([own, ...[...this.#present.values()].map((peer) => peer.own)])
-    if (!raft.hasQuorum && best && newest && this.#isHopeless([best, newest], forgotten, archived)) this.#goOn(lineage)
+    if (!raft.hasQuorum && best && newest && this.#isHopeless([best, newest], gone)) this.#goOn(lineage)
     else this.#hopeless = null
   }
 
-  #tell(forgotten: readonly PeerId[], archived: readonly PeerId[], own: LogEnd | null, ends: readonly LogEnd[]): void {
+  #tell(gone: readonly PeerId[], own: LogEnd | null, ends: readonly LogEnd[]): void {
     const { raft, peers } = this.#context
-    const body = encode({ forgotten: forgotten.slice(0, idsMax), archived: archived.slice(0, idsMax), own, ends })
+    const body = encode({ gone: gone.slice(0, goneMax), own, ends })
     const item = { type: 'forgotten', body } as const
     for (const { peerId } of peers.strangers()) peers.sendToStranger(peerId, item)
     if (!raft.hasQuorum) for (const { peerId } of peers.all()) peers.send(peerId, item)
@@ -113,13 +112,11 @@ export class LostVotes {
    * True if one of these logs can have no majority again, and neither names a voter that is only away.
    * Such a voter may have gone on alone (M2), or have entries that the peers here lack.
    */
-  #isHopeless(ends: readonly LogEnd[], forgotten: readonly PeerId[], archived: readonly PeerId[]): boolean {
+  #isHopeless(ends: readonly LogEnd[], gone: readonly PeerId[]): boolean {
     const isPresent = (peerId: PeerId): boolean => peerId === this.#context.self.peerId || this.#present.has(peerId)
-    const isGone = (peerId: PeerId): boolean =>
-      !isPresent(peerId) && (forgotten.includes(peerId) || archived.includes(peerId))
-    // A history that has lost its voters only to another one ends by N2.
+    const isGone = (peerId: PeerId): boolean => !isPresent(peerId) && gone.includes(peerId)
     const isBlocked = (group: readonly PeerId[]): boolean =>
-      group.some((peerId) => forgotten.includes(peerId)) && group.filter(isGone).length * 2 >= group.length
+      group.length > 0 && group.filter(isGone).length * 2 >= group.length
     const groups = ends.flatMap(({ voters, outgoing }) => [voters, outgoing])
     return groups.some(isBlocked) && groups.flat().every((peerId) => isPresent(peerId) || isGone(peerId))
   }
@@ -157,10 +154,4 @@ function readReport(body: Uint8Array): Of<typeof reportShape> | null {
   } catch {
     return null
   }
-}
-
-/** Adds the ids, and drops the oldest ones if there are too many. */
-function remember(known: Set<PeerId>, peerIds: readonly PeerId[]): void {
-  for (const peerId of peerIds) known.add(peerId)
-  for (const peerId of known) if (known.size > heardMax) known.delete(peerId)
 }
