@@ -81,6 +81,29 @@ describe('[L4] residents', () => {
     expect(failures).toHaveLength(1)
   })
 
+  it('[N4] keeps a removed resident of another history until that history has ended', async () => {
+    const own = { roomId: 'room', epoch: 1, forkId: 'fork' }
+    const lineages = { stray: { roomId: 'room', epoch: 0, forkId: '' }, removed: own }
+    const stopped: string[] = []
+    const residents = new Residents({
+      room: 'room',
+      locks,
+      identities: identitiesOf(['stray', 'removed'], async () => new MemoryStorage(new MemoryDisk(), 'n')),
+      clock: systemClock,
+      onDead: () => {},
+      lineage: () => own,
+      start: (peerId) => ({
+        ...resident,
+        lineage: lineages[peerId as keyof typeof lineages],
+        configuration: { ...emptyConfiguration, voters: ['other'] },
+        stop: () => stopped.push(peerId),
+      }),
+    })
+    await residents.adopt(null)
+    residents.review()
+    expect(stopped).toEqual(['removed'])
+  })
+
   it('takes over from other suspended tabs while one keeps its database locked', async () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())

@@ -8,13 +8,15 @@ import { membersOf } from '../raft/configuration.js'
 import type { Configuration, Incarnation, PeerId } from '../raft/entry.js'
 import { type Clock, elapsedAtLeast } from '../shared/instant.js'
 import { identityLockName, keptLockName, lifeLockName, trustedFor, wantedLockName } from '../shared/life.js'
-import type { Storage } from '../storage/storage.js'
+import type { Lineage, Storage } from '../storage/storage.js'
 import { isStandingStill } from './awake.js'
 import type { IdentityStore, LockService } from './browser.js'
 import { hasEarlierPage } from './earlier-page.js'
 import { LockSet } from './lock-set.js'
 
 export interface Resident {
+  /** The history of its log. */
+  readonly lineage?: Lineage | null
   /** The committed configuration in its log. Null while a change is under way. */
   readonly configuration: Configuration | null
   /** Voters of that configuration, or of a newer one in its log, to whom it has no link. */
@@ -43,6 +45,8 @@ export interface ResidentsOptions {
   readonly clock: Clock
   /** Called when this tab has held both locks of that life, which proves its end (L2). */
   readonly onDead: (life: { readonly peerId: PeerId; readonly incarnation: Incarnation }) => void
+  /** The history of this tab's own host. */
+  readonly lineage?: () => Lineage | null | undefined
   /** Starts a host on that disk. */
   readonly start: (peerId: PeerId, storage: Storage) => Resident
 }
@@ -321,10 +325,16 @@ export class Residents {
         this.release(peerId)
         continue
       }
-      if (!resident.configuration) continue
+      if (!resident.configuration || this.#isOfOtherHistory(resident)) continue
       const members = membersOf(resident.configuration)
       if (members.length > 0 && !members.includes(peerId)) this.release(peerId)
     }
+  }
+
+  /** Its log may have the last copy of a write, also if it is no member there. So it stays for the merge (N4). */
+  #isOfOtherHistory({ lineage }: Resident): boolean {
+    const own = this.#options.lineage?.()
+    return !!own && !!lineage && (own.roomId !== lineage.roomId || own.forkId !== lineage.forkId)
   }
 
   async #yield(peerId: PeerId, pageBefore: Incarnation | null): Promise<void> {

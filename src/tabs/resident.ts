@@ -39,6 +39,9 @@ export function startResident({ peerId, storage, browserId, createHost, archive 
   })
   host.start()
   return {
+    get lineage() {
+      return host.lineage
+    },
     get isOver() {
       return isOver
     },

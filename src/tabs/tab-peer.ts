@@ -199,6 +199,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     this.#residents = new Residents({
       ...context,
       onDead: (life) => this.#died(life),
+      lineage: () => this.#host?.lineage,
       start: (peerId, storage) => {
         const archive = (successor: Successor) => this.#archive(peerId, successor, tab).catch(this.#platform.report)
         return startResident({ peerId, storage, browserId, createHost, archive })
