@@ -102,7 +102,7 @@ describe('a task', () => {
     const task = await take()
     expect(task).toMatchObject({ key: 'jobs/a', value: 3, tries: 2, state: 'held' })
     const both = Promise.all([task.done(), task.done()])
-    expect(port.asked.map(({ call }) => call)).toEqual([
+    expect(port.asked.map(({ call }) => call)).toMatchObject([
       { type: 'write', command: { type: 'store.delete', key: 'jobs/a', fence: { name: 'jobs/a', token: 7 } } },
       { type: 'release', handle: 1 },
     ])

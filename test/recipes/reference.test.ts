@@ -66,7 +66,7 @@ it('has every error class with its code and fields, and every code', () => {
   ) => comity.ComityError)[]
   const errors = classes.map((Class) => {
     // Each constructor takes an empty array for any of its arguments.
-    const { name, code, retryable, cause: _cause, ...fields } = new Class([], [], [], [])
+    const { name, code, retryable, cause: _cause, outcomeUnknown: _unknown, ...fields } = new Class([], [], [], [])
     return { name, code, retryable, fields: Object.keys(fields) }
   })
   expect(new Set(rows.filter(({ name }) => name !== 'ComityError'))).toEqual(new Set(errors))
