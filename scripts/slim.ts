@@ -13,10 +13,15 @@ interface Manifest {
 export async function slim(dist: string): Promise<void> {
   const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
   const entries = Object.values(exports).filter((entry) => typeof entry !== 'string')
+  const types = entries.map((entry) => join(root, entry.types))
+  const declarations = declarationsOf(types)
+  const shown = declarationsOf(types, join(dist, 'simulation'))
+  // Only the inner classes of `comity/testing` lead to the others, so no editor shows their comments.
+  for (const path of declarations) if (!shown.has(path)) writeFileSync(path, withoutComments(path))
   const kept = new Set([
     ...shortenMap(join(dist, 'worker.js.map')).map((source) => join(dist, source)),
     ...(await modulesOf([...Object.values(bin), ...entries.map((entry) => entry.default)])),
-    ...declarationsOf(entries.map(({ types }) => join(root, types))),
+    ...declarations,
   ])
   // Backwards, so that a folder comes after its files.
   for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort().reverse()) {
@@ -28,7 +33,7 @@ export async function slim(dist: string): Promise<void> {
 
 /**
  * Lets the map lead to the modules of `dist/`, which have the lines of the sources, and returns their paths. It keeps
- * one place for each run of code from one line, and none for the code of other packages.
+ * the line, without a column, of each run of code from one line, and none for the code of other packages.
  */
 function shortenMap(path: string): string[] {
   const map = JSON.parse(readFileSync(path, 'utf8')) as { sources: (string | null)[]; mappings: string }
@@ -37,9 +42,9 @@ function shortenMap(path: string): string[] {
   const indexes = modules.map((module) => (module === undefined ? undefined : sources.indexOf(module)))
   const lines = decode(map.mappings).map((segments) =>
     segments
-      .map(([at, source = -1, line = 0, column = 0]): SourceMapSegment => {
+      .map(([at, source = -1, line = 0]): SourceMapSegment => {
         const index = indexes[source]
-        return index === undefined ? [at] : [at, index, line, column]
+        return index === undefined ? [at] : [at, index, line, 0]
       })
       .filter(([, source, line], i, all) => i === 0 || source !== all[i - 1]?.[1] || line !== all[i - 1]?.[2]),
   )
@@ -64,13 +69,21 @@ async function modulesOf(entryPoints: string[]): Promise<string[]> {
   return Object.keys(metafile.inputs).map((input) => join(root, input))
 }
 
-/** The same for declarations, whose imports the compiler has written in a regular form. */
-function declarationsOf(entries: readonly string[]): Set<string> {
+/** The same for declarations, whose imports the compiler has written in a regular form. It skips the folder `except`. */
+function declarationsOf(entries: readonly string[], except?: string): Set<string> {
   const reached = new Set(entries)
   for (const path of reached) {
-    const code = readFileSync(path, 'utf8').replace(/^\s*(\/\*|\*).*$/gm, '')
+    if (except && path.startsWith(except)) {
+      reached.delete(path)
+      continue
+    }
+    const code = withoutComments(path)
     for (const [, name] of code.matchAll(/(?:from |import |import\()['"](\.[^'"]+)\.js['"]/g))
       reached.add(join(dirname(path), `${name}.d.ts`))
   }
   return reached
+}
+
+function withoutComments(declaration: string): string {
+  return readFileSync(declaration, 'utf8').replace(/^ *\/\*[\s\S]*?\*\/\n/gm, '')
 }
