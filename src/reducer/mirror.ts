@@ -131,10 +131,14 @@ export class Mirror<S, A> {
     return history.game
   }
 
-  /** Frees the points that are older than the previous call. A batch that is on its way names a later one. */
+  /**
+   * Frees the points that are older than the previous call. A batch that is on its way names a later one. The point
+   * that a stored batch names stays, or else only the writer of that batch could put it into a checkpoint.
+   */
   forgetOldPoints(): void {
-    const kept = [this.#base.chain, this.history.game.chain]
-    for (const chain of this.#oldChains) if (!kept.includes(chain)) this.#points.delete(chain)
+    const kept = new Set([this.#base.chain, this.history.game.chain])
+    for (const { saw } of this.batches.values()) kept.add(saw[0])
+    for (const chain of this.#oldChains) if (!kept.has(chain)) this.#points.delete(chain)
     this.#oldChains = [...this.#points.keys()]
   }
 
