@@ -37,8 +37,8 @@ it('can put a raced batch of another page into a checkpoint, however long that b
   // A checkpoint of all but the last batch, which names the point after the first one.
   const earlier = mirrorOf(entries.slice(0, -1))
   for (const operation of checkpointOf(prefix, earlier, earlier.history.certain).then ?? []) {
-    if ('set' in operation) mirror.set(operation.set.slice(prefix.length), operation.value as Value, 1_000)
-    else if ('delete' in operation) mirror.delete(operation.delete.slice(prefix.length))
+    if (operation.set) mirror.set(operation.set.slice(prefix.length), operation.value as Value, 1_000)
+    else if (operation.delete) mirror.delete(operation.delete.slice(prefix.length))
   }
   mirror.commit()
   expect([mirror.history.applied.length, mirror.history.certain.batches.length]).toEqual([1, 1])
