@@ -103,10 +103,6 @@ export class MeshConnection {
     return this.#hasDescription
   }
 
-  fingerprints(): { local: string; remote: string } | undefined {
-    return this.#peer?.fingerprints()
-  }
-
   signal(signal: Signal): void {
     if (this.#state === 'closed') return
     if (signal.type !== 'candidate') {

@@ -157,10 +157,6 @@ export class MeshRemote {
     return connection !== undefined
   }
 
-  connection(connectionId: string): MeshConnection | undefined {
-    return this.#connections.get(connectionId)
-  }
-
   /** Gives all connections up. `gone` is called when the last one is closed. */
   dismiss(gone: () => void): void {
     this.#stop()

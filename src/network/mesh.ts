@@ -201,18 +201,6 @@ export class MeshManager {
   }
 
   /**
-   * The DTLS fingerprints of both ends, to which an authentication is bound. Undefined until both
-   * descriptions are known.
-   */
-  fingerprints(connectionId: string): { local: string; remote: string } | undefined {
-    for (const remote of this.#remotes.values()) {
-      const connection = remote.connection(connectionId)
-      if (connection) return connection.fingerprints()
-    }
-    return undefined
-  }
-
-  /**
    * For `pagehide`: closes everything before it returns, and reports nothing. Otherwise the page
    * could not enter the back/forward cache, and other peers would notice its end only after
    * seconds.

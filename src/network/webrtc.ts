@@ -112,16 +112,6 @@ export class WebRtcPeer {
     this.#peer.on('close', () => this.#onClose())
   }
 
-  /**
-   * The fingerprints of both ends, from their descriptions. An authentication of the peers is bound
-   * to them.
-   */
-  fingerprints(): { local: string; remote: string } | undefined {
-    const local = fingerprintOf(this.#connection?.localDescription)
-    const remote = fingerprintOf(this.#connection?.remoteDescription)
-    return local && remote ? { local, remote } : undefined
-  }
-
   /** A signal that cannot be used ends this connection only. Never throws. */
   signal(signal: Signal): void {
     if (this.#isClosed) return
@@ -246,10 +236,6 @@ function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
       return { type: localDescription.type, sdp: localDescription.sdp } as never
     }
   }
-}
-
-function fingerprintOf(description: RTCSessionDescription | null | undefined): string | undefined {
-  return /^a=fingerprint:(\S+ \S+)/m.exec(description?.sdp ?? '')?.[1]
 }
 
 export type HandedOver =

@@ -87,13 +87,3 @@ for (const side of ['a', 'b'] as const) {
     expect([a.downs, b.downs]).toEqual([[], []])
   })
 }
-
-test('both ends know the fingerprints, crosswise', async ({ openPair }) => {
-  const pair = await openPair('transferred')
-  await linked(pair)
-  const fingerprints = (page: typeof pair.a.page) => page.evaluate(() => window.tab.fingerprints()[0])
-  const ofA = await fingerprints(pair.a.page)
-  const ofB = await fingerprints(pair.b.page)
-  expect(ofA?.local).toMatch(/^sha-256 /)
-  expect(ofA).toEqual({ local: ofB?.remote, remote: ofB?.local })
-})

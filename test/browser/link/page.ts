@@ -115,7 +115,6 @@ window.tab = {
   spoilSignals: (count) => {
     spoils = count
   },
-  fingerprints: () => [...connectionIds].map((connectionId) => mesh?.fingerprints(connectionId)),
   block: (ms) => {
     const from = Date.now()
     while (Date.now() < from + ms);

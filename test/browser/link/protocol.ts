@@ -66,6 +66,5 @@ export interface TabApi {
   sayGoodbyeOnHide(content: Text): void
   /** Spoils the next signals from this page. */
   spoilSignals(count: number): void
-  fingerprints(): ({ local: string; remote: string } | undefined)[]
   block(ms: number): Span
 }
