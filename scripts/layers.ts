@@ -63,10 +63,17 @@ export const layers: readonly Layer[] = [
   },
   { name: 'replica', files: ['replica/**'], may: ['shared/**'], mayTypes: [], packages: ['valibot'] },
   {
+    name: 'contract',
+    files: ['contract/**'],
+    may: [],
+    mayTypes: ['raft/**', 'machine/**', 'replica/**', 'shared/**', ...contracts],
+    packages: [],
+  },
+  {
     name: 'host',
     files: ['host/**'],
     may: ['raft/**', 'machine/**', 'replica/**', 'shared/**', ...contracts],
-    mayTypes: ['bridge/messages.ts'],
+    mayTypes: ['contract/**'],
     packages: ['valibot'],
   },
   {
@@ -80,7 +87,7 @@ export const layers: readonly Layer[] = [
       'host/late-parts.ts',
       'shared/**',
     ],
-    mayTypes: ['bridge/protocol.ts', 'bridge/messages.ts', 'raft/**', 'machine/**', 'host/**', ...contracts],
+    mayTypes: ['contract/**', 'raft/**', 'machine/**', 'host/**', ...contracts],
     packages: [],
   },
   {
@@ -121,15 +128,15 @@ export const layers: readonly Layer[] = [
   {
     name: 'bridge, worker side',
     files: workerSide,
-    may: ['bridge/**', 'host/**', 'tabs/**', 'storage/**', 'network/**', 'shared/**', ...constants],
+    may: ['bridge/**', 'contract/**', 'host/**', 'tabs/**', 'storage/**', 'network/**', 'shared/**', ...constants],
     mayTypes: ['machine/**', 'raft/**', 'replica/**'],
     packages: ['comlink', 'valibot'],
   },
   {
     name: 'bridge, page side',
     files: ['bridge/**'],
-    may: ['shared/**', ...constants],
-    mayTypes: ['machine/**', 'raft/**', 'replica/**', 'host/**', ...contracts],
+    may: ['contract/**', 'shared/**', ...constants],
+    mayTypes: ['machine/**', 'raft/**', 'replica/**', ...contracts],
     // The empty name is a computed path: `chunk.ts` loads a chunk again by its address.
     packages: ['comlink', 'valibot', ''],
   },
@@ -140,14 +147,14 @@ export const layers: readonly Layer[] = [
       ...['bridge/**', '!bridge/worker*', 'bridge/worker-source.ts'],
       ...[...pageSignaling, ...pageNetwork, ...constants, 'shared/**'],
     ],
-    mayTypes: ['machine/**', 'raft/**', 'replica/**', 'host/**'],
+    mayTypes: ['contract/**', 'machine/**', 'raft/**', 'replica/**'],
     packages: ['valibot'],
   },
   {
     name: 'inspector',
     files: ['inspector/**'],
     may: ['client/**', 'shared/**', ...constants],
-    mayTypes: ['host/**', 'bridge/messages.ts'],
+    mayTypes: ['contract/**'],
     packages: [],
   },
   {
@@ -301,6 +308,7 @@ export function mayLoadInPage(file: string): boolean {
     'bridge/**',
     '!bridge/worker*',
     'bridge/worker-source.ts',
+    'contract/**',
     'network/**',
     'shared/**',
   ]

@@ -13,9 +13,9 @@ describe('the layer table', () => {
   })
 
   it.each([
-    ['raft/log.ts', "import { assert } from '../shared/assert.js'"],
-    ['raft/log.ts', "import type { Command } from '../machine/command.js'"],
-    ['raft/log.ts', "import { encode } from 'cborg'"],
+    ['raft/log/log.ts', "import { assert } from '../shared/assert.js'"],
+    ['raft/log/log.ts', "import type { Command } from '../machine/command.js'"],
+    ['raft/log/log.ts', "import { encode } from 'cborg'"],
     ['machine/machine.ts', "import { noEntry } from '../raft/entry.js'"],
     ['machine/machine.ts', "import { type Entry } from '../raft/entry.js'"],
     ['machine/machine.ts', "import type { Host } from '../host/host.js'"],
@@ -25,6 +25,11 @@ describe('the layer table', () => {
     ['host/host.ts', "import type { Mesh } from '../network/mesh.js'"],
     ['host/host.ts', "import { openDB } from 'idb'"],
     ['host/host.ts', "import { join } from '../client/join.js'"],
+    ['host/host.ts', "import type { WorkerPort } from '../bridge/port.js'"],
+    ['tabs/tab-peer.ts', "import type { LifeScope } from '../bridge/worker-scope.js'"],
+    ['contract/records.ts', "import type { Host } from '../host/host.js'"],
+    ['contract/protocol.ts', "import type { WorkerPort } from '../bridge/port.js'"],
+    ['client/join.ts', "import type { Host } from '../host/host.js'"],
     ['storage/memory.ts', "import { noEntry } from '../raft/entry.js'"],
     ['storage/memory.ts', "import type { Link } from '../network/link.js'"],
     ['storage/memory.ts', "import { wrap } from 'comlink'"],
@@ -37,7 +42,7 @@ describe('the layer table', () => {
     ['signaling/server/server.ts', "import { Host } from '../../host/host.js'"],
     ['bridge/client.ts', "import { start } from './worker.js'"],
     ['bridge/client.ts', "import { Host } from '../host/host.js'"],
-    ['bridge/protocol.ts', "export { createRaft } from '../raft/raft.js'"],
+    ['contract/protocol.ts', "export { createRaft } from '../raft/raft.js'"],
     ['bridge/worker.ts', "import { join } from '../client/join.js'"],
     ['client/join.ts', "import { Host } from '../host/host.js'"],
     ['client/join.ts', "import { noEntry } from '../raft/entry.js'"],

@@ -2,8 +2,9 @@
  * Starts the worker of a page. The code for that is loaded together with the worker's code, since a
  * page needs neither before it joins.
  */
+
+import type { Reply } from '../contract/messages.js'
 import { chunk } from './chunk.js'
-import type { Reply } from './messages.js'
 import type { WorkerPort } from './port.js'
 
 export type { WorkerPort } from './port.js'

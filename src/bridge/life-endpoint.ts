@@ -1,6 +1,6 @@
 /** One end of the line between the page's and the worker's side of a life. All lives share the worker's port. */
 import type { Endpoint } from 'comlink'
-import type { Envelope } from './protocol.js'
+import type { Envelope } from '../contract/protocol.js'
 
 type Listener = (event: MessageEvent) => void
 

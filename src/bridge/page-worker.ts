@@ -1,9 +1,10 @@
 /** A running worker, as its page sees it: the lives of the page's rooms in it, and its end. */
+
+import type { Envelope, LateScript, PageMessage, WorkerMessage, WorkerNews } from '../contract/protocol.js'
 import type { Failure } from '../shared/failure.js'
 import { completeWorkers, whenLateSource } from './late-script.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { WorkerPort } from './port.js'
-import type { Envelope, LateScript, PageMessage, WorkerMessage, WorkerNews } from './protocol.js'
 
 /**
  * How long a worker stays after a host in it has lost its identity, ms. The host's last transaction

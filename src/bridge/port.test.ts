@@ -2,10 +2,10 @@ import { setImmediate as quiet } from 'node:timers/promises'
 import { build } from 'esbuild'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../scripts/tree.js'
+import { type BeginRequest, bridgeVersion, type RegistrarApi, type WorkerApi } from '../contract/protocol.js'
 import type { startWorker } from './client.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { PageWorker } from './page-worker.js'
-import { type BeginRequest, bridgeVersion, type RegistrarApi, type WorkerApi } from './protocol.js'
 
 /**
  * The page's side as bundlers build it for targets without private fields (Vite 5 and 6 by

@@ -2,11 +2,7 @@
  * The page's port to one life in its worker: calls, notices, events, and the transfer of channels.
  */
 import { proxy, releaseProxy, wrap } from 'comlink'
-import type { VariablesNews, VariablesNotice } from '../host/variables/messages.js'
-import type { ServerPacket } from '../network/carried.js'
-import type { Failure } from '../shared/failure.js'
-import type { LifeEndpoint } from './life-endpoint.js'
-import type { HostEvent, Notice, Reply } from './messages.js'
+import type { HostEvent, Notice, Reply } from '../contract/messages.js'
 import type {
   BeginRequest,
   Claimed,
@@ -18,7 +14,11 @@ import type {
   ServerRelayMessage,
   WorkerApi,
   WorkerMessage,
-} from './protocol.js'
+} from '../contract/protocol.js'
+import type { VariablesNews, VariablesNotice } from '../contract/variables.js'
+import type { ServerPacket } from '../network/carried.js'
+import type { Failure } from '../shared/failure.js'
+import type { LifeEndpoint } from './life-endpoint.js'
 
 /** The worker's functions, and a function that releases comlink's proxies. */
 interface RemoteCalls extends WorkerApi {
@@ -98,7 +98,7 @@ export class WorkerPort implements HostPort {
 
   /**
    * Calls `tell` once when the life has stopped, or at once if it has already. The message `lost`
-   * of `protocol.ts` has the causes.
+   * of `contract/protocol.ts` has the causes.
    */
   whenLost(tell: (failure: Failure | null) => void): void {
     this.#onlost = tell

@@ -1,6 +1,7 @@
 /** Messages for a worker that did not start: the cause and how to fix it. */
+
+import { bridgeVersion } from '../contract/protocol.js'
 import type { Failure } from '../shared/failure.js'
-import { bridgeVersion } from './protocol.js'
 
 /** What the page has observed of the worker. */
 export type Trouble =

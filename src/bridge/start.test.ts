@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
-import { bridgeVersion } from './protocol.js'
+import { bridgeVersion } from '../contract/protocol.js'
 import { start } from './start.js'
 
 /** A worker that sends only what a test lets it send. */

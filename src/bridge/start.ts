@@ -1,10 +1,10 @@
 /** Starts the worker that the rooms of a page share, and returns the page's port to a new life in it. */
 
+import type { Reply } from '../contract/messages.js'
+import { bridgeVersion, type WorkerNews } from '../contract/protocol.js'
 import { lateSource, loadLateSource } from './late-script.js'
-import type { Reply } from './messages.js'
 import { PageWorker } from './page-worker.js'
 import type { WorkerPort } from './port.js'
-import { bridgeVersion, type WorkerNews } from './protocol.js'
 import { failureOf, type Trouble } from './refusal.js'
 
 export { completeWorkers } from './late-script.js'

@@ -3,6 +3,7 @@
  * for that or the browser allows no storage.
  */
 
+import type { ClaimRequest } from '../contract/protocol.js'
 import { forgettingLockName } from '../shared/life.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { Identities, randomText } from '../storage/identities.js'
@@ -12,7 +13,6 @@ import type { LockService } from '../tabs/browser.js'
 import { claimIdentity } from '../tabs/identity.js'
 import { holdWithin } from '../tabs/lock-set.js'
 import type { TabStorage } from '../tabs/platform.js'
-import type { ClaimRequest } from './protocol.js'
 import type { LifeScope } from './worker-scope.js'
 
 /**

@@ -1,6 +1,7 @@
 /** The worker's side of its second script: asks the page for the text, and runs it. */
+
+import type { WorkerNews } from '../contract/protocol.js'
 import { Late } from '../shared/late.js'
-import type { WorkerNews } from './protocol.js'
 import type { WorkerCode } from './worker-late.js'
 
 /** `import()`. The page adds this function to a worker that lacks its second script (`start.ts`). */

@@ -1,10 +1,11 @@
 /** Deletes all databases and records that this browser has of a room. Only tombstones stay (N8). */
+
+import type { Reply } from '../contract/messages.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import { forgettingLockName, identityLockName } from '../shared/life.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Identities } from '../storage/identities.js'
 import { LockSet } from '../tabs/lock-set.js'
-import type { Reply } from './messages.js'
 import type { LifeScope } from './worker-scope.js'
 
 /** Longest wait for the locks of a tab that has just been closed, ms. The same as for a reload. */

@@ -1,10 +1,10 @@
 /** One life of a room's peer in the worker: connects its `TabPeer` with the page. */
 import { expose, releaseProxy } from 'comlink'
+import type { PageMessage, RegistrarApi, WorkerApi, WorkerMessage } from '../contract/protocol.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
 import { internalFailure } from '../shared/failure.js'
 import { TabPeer } from '../tabs/tab-peer.js'
 import type { LifeEndpoint } from './life-endpoint.js'
-import type { PageMessage, RegistrarApi, WorkerApi, WorkerMessage } from './protocol.js'
 import { forget } from './worker-forget.js'
 import { workerPlatform } from './worker-platform.js'
 import { LifeScope } from './worker-scope.js'

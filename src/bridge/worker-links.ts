@@ -3,6 +3,7 @@
  * closed and frozen tabs.
  */
 
+import type { BeginRequest } from '../contract/protocol.js'
 import type { BroadcastNetworkOptions } from '../network/broadcast-channel.js'
 import { BroadcastNetwork } from '../network/broadcast-channel.js'
 import type { Network } from '../network/link.js'
@@ -11,7 +12,6 @@ import { PeerRelayNetwork, patienceMs } from '../network/peer-relay.js'
 import type { LateRelayCode } from '../network/peer-relay-code.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
 import { lifeOf } from '../shared/life.js'
-import type { BeginRequest } from './protocol.js'
 
 type Means = Pick<BroadcastNetworkOptions, 'createChannel' | 'timers'>
 

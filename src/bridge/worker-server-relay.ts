@@ -1,9 +1,10 @@
 /** Connects the page's signaling sockets with the network of its host, which starts later. */
+
+import type { ServerRelayMessage, WorkerMessage } from '../contract/protocol.js'
 import type { ServerRoutes } from '../network/carried.js'
 import type { LateRelayCode } from '../network/peer-relay-code.js'
 import { ServerRelayNetwork } from '../network/server-relay.js'
 import type { Incarnation, PeerId } from '../raft/entry.js'
-import type { ServerRelayMessage, WorkerMessage } from './protocol.js'
 
 export class WorkerServerRelay {
   readonly #post: (message: WorkerMessage) => void

@@ -3,9 +3,9 @@
  * locks and channels.
  */
 
+import { bridgeVersion, type Envelope, type LateScript, type WorkerNews } from '../contract/protocol.js'
 import { randomText } from '../storage/identities.js'
 import { LifeEndpoint } from './life-endpoint.js'
-import { bridgeVersion, type Envelope, type LateScript, type WorkerNews } from './protocol.js'
 import { runScript } from './worker-code.js'
 import { runLife } from './worker-life.js'
 import { BrowserLocks } from './worker-locks.js'

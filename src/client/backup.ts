@@ -1,6 +1,5 @@
 /** `room.export()` and `room.import()`. The worker writes and checks the bytes (`host/backup`). */
-import type { ImportCommand } from '../host/backup/backup.js'
-import type { NamedValues } from '../host/backup/format.js'
+import type { ImportCommand, NamedValues } from '../contract/backup.js'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
 import { checkMembers } from './arguments.js'
 import type { PageDocuments } from './documents/documents.js'

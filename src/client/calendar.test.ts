@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { Call } from '../bridge/messages.js'
+import type { Call } from '../contract/messages.js'
 import { viewOf } from '../machine/registry.js'
 import { listStore } from '../machine/store/view.js'
 import { put, roomAt, roomOf, type TestRoom } from '../machine/test-script.js'

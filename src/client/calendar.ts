@@ -1,6 +1,6 @@
 /** The page's side of a calendar. Its bookings are keys of the store (`machine/calendar`). */
 
-import type { StoreRecord } from '../bridge/messages.js'
+import type { StoreRecord } from '../contract/messages.js'
 import type { CalendarRecord } from '../machine/calendar/calendar.js'
 import { fullTimes, overlap, type Slot, slotOf } from '../shared/slots.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'

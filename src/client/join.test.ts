@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { HostStatus } from '../bridge/messages.js'
-import type { ClaimRequest } from '../bridge/protocol.js'
+import type { HostStatus } from '../contract/messages.js'
+import type { ClaimRequest } from '../contract/protocol.js'
 import { forget, join } from './join.js'
 import { createSecret } from './secret.js'
 import { quiet, TestPort } from './test-port.js'

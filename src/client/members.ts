@@ -1,4 +1,4 @@
-import type { MemberRecord } from '../bridge/messages.js'
+import type { MemberRecord } from '../contract/messages.js'
 import { isKeeperId } from '../shared/keeper.js'
 import { decodeValue } from '../shared/value.js'
 import type { Member } from './room.js'

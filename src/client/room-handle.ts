@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** `RoomHandle`, the implementation of `Room`. */
-import type { MemberRecord, Reset } from '../bridge/messages.js'
+import type { MemberRecord, Reset } from '../contract/messages.js'
 import type { RoomSettings } from '../machine/command.js'
 import { defaultTiming } from '../machine/settings.js'
 import type { Failure } from '../shared/failure.js'

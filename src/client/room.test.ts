@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { HostStatus } from '../bridge/messages.js'
+import type { HostStatus } from '../contract/messages.js'
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { PageDocuments } from './documents/documents.js'
 import { DocumentKeepers } from './documents/keepers.js'

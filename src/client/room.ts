@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { HostMetrics } from '../bridge/messages.js'
+import type { HostMetrics } from '../contract/messages.js'
 import type { Limits, Timing } from '../machine/command.js'
 import type { Value } from '../shared/value.js'
 import type { ImportResult } from './backup.js'

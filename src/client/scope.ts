@@ -2,7 +2,7 @@
  * One handle on a room. It has the defaults for calls, and ends everything that was asked for
  * through it when the page leaves.
  */
-import type { Answers, Call, CallType } from '../bridge/messages.js'
+import type { Answers, Call, CallType } from '../contract/messages.js'
 import type { AnswerTo } from '../machine/answers.js'
 import type { Command, Timing } from '../machine/command.js'
 import { checkSignal, checkWhenNoQuorum } from './arguments.js'

@@ -4,8 +4,8 @@
  * were sent before it, and maybe later than events that were sent after it.
  */
 
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../bridge/messages.js'
-import type { HostPort } from '../bridge/protocol.js'
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../contract/messages.js'
+import type { HostPort } from '../contract/protocol.js'
 import { PageRequests } from '../host/page/requests.js'
 import { OwnSession } from '../host/page/session.js'
 import { TestContext } from '../host/test-context.js'

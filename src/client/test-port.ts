@@ -3,8 +3,8 @@
  * the test sets.
  */
 
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../bridge/messages.js'
-import type { HostPort } from '../bridge/protocol.js'
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../contract/messages.js'
+import type { HostPort } from '../contract/protocol.js'
 import type { AnswerTo } from '../machine/answers.js'
 import type { Command } from '../machine/command.js'
 import type { Outcome } from '../machine/outcome.js'

@@ -1,5 +1,5 @@
 /** The page's side of `room.unmerged` (N5). */
-import type { UnmergedRecord } from '../host/carry/records.js'
+import type { UnmergedRecord } from '../contract/merges.js'
 import { isCopyId } from '../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import type { Loadable } from './observable.js'

@@ -1,4 +1,4 @@
-import type { Answers, Call, CallType } from '../bridge/messages.js'
+import type { Answers, Call, CallType } from '../contract/messages.js'
 import { whenAborted } from './aborted.js'
 import { NoQuorumError, OutcomeUnknownError } from './errors.js'
 import type { WaitOptions } from './locks/options.js'

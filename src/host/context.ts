@@ -1,4 +1,4 @@
-import type { HostEvent } from '../bridge/messages.js'
+import type { HostEvent } from '../contract/messages.js'
 import type { MachineState } from '../machine/machine.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'

@@ -3,6 +3,7 @@
  * history has ended (N1 to N3). `history/history.ts` decides that.
  */
 
+import type { Losses } from '../contract/messages.js'
 import { barrier } from '../machine/barrier/barrier.js'
 import type { MachineState } from '../machine/machine.js'
 import { queue } from '../machine/queue/queue.js'
@@ -16,7 +17,7 @@ import type { ClusterClock } from './clock.js'
 import { callsIn, countersSince } from './history/counter-losses.js'
 import type { Ending, OwnHistory, OwnHistoryActions } from './history/history.js'
 import type { InheritedLosses } from './history/losses.js'
-import { type Losses, sharedWith } from './history/losses.js'
+import { sharedWith } from './history/losses.js'
 import type { EventLog } from './inspection/event-log.js'
 import type { StateMachine } from './log/state-machine.js'
 import type { WriteQueue } from './log/write-queue.js'

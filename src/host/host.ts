@@ -4,7 +4,7 @@
  * those in its options. This class passes what arrives on to the parts of the host (`parts.ts`).
  */
 
-import type { Answers, Call, CallType, Notice, Reply } from '../bridge/messages.js'
+import type { Answers, Call, CallType, Notice, Reply } from '../contract/messages.js'
 import type { MachineState } from '../machine/machine.js'
 import { hasSession } from '../machine/session/view.js'
 import type { Network } from '../network/link.js'

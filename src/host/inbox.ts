@@ -1,5 +1,6 @@
 /** Handles what arrives from other peers: their messages, and changes of the links to them. */
 
+import type { DropReason } from '../contract/messages.js'
 import type { DownReason, Lane, Link } from '../network/link.js'
 import { isVoter } from '../raft/configuration.js'
 import type { PeerId } from '../raft/entry.js'
@@ -31,7 +32,7 @@ import type { HostTiming } from './timing/timing.js'
 import type { Turns } from './turns.js'
 import type { ChannelItem, Item } from './wire/frame.js'
 import type { Peer, Peers, PeersListener, Stranger } from './wire/peers.js'
-import type { DropReason, Refusal, Refusals } from './wire/refusals.js'
+import type { Refusal, Refusals } from './wire/refusals.js'
 
 export interface InboxParts {
   readonly options: Pick<HostOptions, 'listener' | 'self' | 'variables'>

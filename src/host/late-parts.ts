@@ -1,14 +1,15 @@
 /** Presence, channels, variables and recovery as the other parts see them. Until their code is there, what arrives for them waits. */
-import type { Declaration } from '../bridge/messages.js'
+
+import type { ChannelNotice } from '../contract/channels.js'
+import type { Declaration } from '../contract/messages.js'
+import type { VariablesNotice } from '../contract/variables.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Clock } from '../shared/instant.js'
 import type { Late } from '../shared/late.js'
 import type { Channels } from './channels/channels.js'
-import type { ChannelNotice } from './channels/messages.js'
 import type { Recovery } from './history/recover.js'
 import type { PageLife } from './presence/message.js'
 import type { Presence } from './presence/presence.js'
-import type { VariablesNotice } from './variables/messages.js'
 import type { Neighbours, Variables } from './variables/variables.js'
 import type { ChannelItem } from './wire/frame.js'
 

@@ -1,6 +1,7 @@
 /** What a host is given by its surroundings: the worker, or the simulation. */
 
-import type { HostEvent } from '../bridge/messages.js'
+import type { MergeRecords } from '../contract/merges.js'
+import type { HostEvent, Shared } from '../contract/messages.js'
 import type { RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import type { CarriedNetwork, FallbackNetwork } from '../network/carried.js'
@@ -10,8 +11,6 @@ import type { Failure } from '../shared/failure.js'
 import type { Clock } from '../shared/instant.js'
 import type { Late } from '../shared/late.js'
 import type { Lineage, Storage, StoredState, Tombstone } from '../storage/storage.js'
-import type { MergeRecords } from './carry/records.js'
-import type { Shared } from './history/losses.js'
 import type { LateCode } from './late-code.js'
 import type { VariablesPart } from './late-parts.js'
 import type { SnapshotSizes } from './log/state-machine.js'

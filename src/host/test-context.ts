@@ -3,7 +3,7 @@
  * test. Everything else is a double.
  */
 
-import type { HostEvent } from '../bridge/messages.js'
+import type { HostEvent } from '../contract/messages.js'
 import type { Instruction } from '../machine/command.js'
 import { decodeInstruction } from '../machine/instruction.js'
 import type { MachineState } from '../machine/machine.js'

@@ -1,6 +1,6 @@
 /** A room of hosts in one process, for tests. Time is real, disks and links are in memory. */
 
-import type { Answers, Call, CallType, HostEvent, Reply } from '../bridge/messages.js'
+import type { Answers, Call, CallType, HostEvent, Reply, Shared } from '../contract/messages.js'
 import { defaultSettings } from '../machine/settings.js'
 import { machineVersion } from '../machine/version.js'
 import type { MemoryHub } from '../network/memory.js'
@@ -10,7 +10,6 @@ import { MemoryDisk, MemoryStorage } from '../storage/memory.js'
 import type { StoredState } from '../storage/storage.js'
 import type { IdentityStore, LockService } from '../tabs/browser.js'
 import { settleRoom } from '../tabs/identity.js'
-import type { Shared } from './history/losses.js'
 import { Host } from './host.js'
 import { lateCode } from './late-code.js'
 

@@ -4,7 +4,7 @@ import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
 import type { Unmerged } from '../client/unmerged.js'
 import { payloadsOf } from '../client/variables/versions.js'
-import type { Inventory, LogEntry } from '../host/inspection/records.js'
+import type { Inventory, LogEntry } from '../contract/inspection.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import { type Piece, preview } from './text.js'
 

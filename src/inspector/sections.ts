@@ -1,6 +1,6 @@
 /** The tables of the inspector, as data. The panel and the report show the same ones. */
 import type { Member } from '../client/room.js'
-import type { Claim, LimitUse, Listing } from '../host/inspection/records.js'
+import type { Claim, LimitUse, Listing } from '../contract/inspection.js'
 import { variablesBytesMax, variablesMax } from '../replica/limits.js'
 import { channelsMax, unsettledBytesMax, unsettledMax } from '../shared/channel.js'
 import { shortId } from '../shared/log-text.js'

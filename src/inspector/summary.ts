@@ -1,6 +1,6 @@
 /** What the room does, why it waits, and what helps. */
 import type { Waiting } from '../client/page/waiting.js'
-import type { OwnWait } from '../host/inspection/records.js'
+import type { OwnWait } from '../contract/inspection.js'
 import { shortId } from '../shared/log-text.js'
 import type { AnyRoom, RoomReader } from './reader.js'
 import { count, type Text } from './text.js'

@@ -1,6 +1,10 @@
 /** A `TabPeer` in the thread of its page, behind the same port as in a browser. */
 
-import type { HostEvent, Notice, Reply } from '../bridge/messages.js'
+import { relaysOf, WorkerLinks } from '../bridge/worker-links.js'
+import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
+import type { LinksPort } from '../client/page/network-platform.js'
+import type { PeerPort } from '../client/page/platform.js'
+import type { HostEvent, Notice, Reply } from '../contract/messages.js'
 import type {
   BeginRequest,
   Claimed,
@@ -10,14 +14,10 @@ import type {
   RegistrarApi,
   ServerRelayMessage,
   WorkerMessage,
-} from '../bridge/protocol.js'
-import { relaysOf, WorkerLinks } from '../bridge/worker-links.js'
-import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
-import type { LinksPort } from '../client/page/network-platform.js'
-import type { PeerPort } from '../client/page/platform.js'
+} from '../contract/protocol.js'
+import type { VariablesNotice } from '../contract/variables.js'
 import { Host } from '../host/host.js'
 import { lateCode } from '../host/late-code.js'
-import type { VariablesNotice } from '../host/variables/messages.js'
 import { Variables } from '../host/variables/variables.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'

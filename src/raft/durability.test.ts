@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { crc32 } from './checksum.js'
 import type { Entry } from './entry.js'
 import type { Raft } from './raft.js'
+import { crc32 } from './snapshots/checksum.js'
 import {
   acknowledge,
   bytes,

@@ -1,12 +1,12 @@
 import { assert } from './assert.js'
-import { onOwnVoteDurable } from './candidate.js'
+import { onOwnVoteDurable } from './elections/candidate.js'
 import type { Entry } from './entry.js'
-import { entryBytes } from './entry-bytes.js'
-import { advanceCommit } from './leader.js'
-import { entriesBetween, lastIndex } from './log.js'
-import { advanceCommitByPair, sendStableIndex } from './pair.js'
+import { entryBytes } from './log/entry-bytes.js'
+import { entriesBetween, lastIndex } from './log/log.js'
 import type { Ready, Write } from './ready.js'
-import { flush } from './replication.js'
+import { advanceCommit } from './replication/leader.js'
+import { advanceCommitByPair, sendStableIndex } from './replication/pair.js'
+import { flush } from './replication/replication.js'
 import type { RaftState } from './state.js'
 
 export function hasReady(state: RaftState): boolean {

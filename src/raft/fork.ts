@@ -1,9 +1,9 @@
 import { assert } from './assert.js'
 import type { Configuration, EntryId, Incarnation } from './entry.js'
 import { noEntry } from './entry.js'
-import { becomeFollower, enterTerm } from './follower.js'
-import { becomeLeader } from './leader.js'
-import { configurationOf, lastIndex } from './log.js'
+import { configurationOf, lastIndex } from './log/log.js'
+import { becomeFollower, enterTerm } from './replication/follower.js'
+import { becomeLeader } from './replication/leader.js'
 import type { RaftState } from './state.js'
 
 /**

@@ -5,8 +5,8 @@
  */
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { campaign } from './candidate.js'
 import { onPersisted, takeReady } from './durability.js'
+import { campaign } from './elections/candidate.js'
 import type { Entry, EntryId } from './entry.js'
 import type { Message } from './message.js'
 import { createState, type RaftState } from './state.js'

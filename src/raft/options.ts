@@ -1,7 +1,7 @@
 /** The options of a core, with their defaults and checks. */
 import { assert } from './assert.js'
 import type { EntryId, PeerId } from './entry.js'
-import type { Restored } from './log.js'
+import type { Restored } from './log/log.js'
 
 /** The times of a core, in ticks. */
 export interface RaftTiming {

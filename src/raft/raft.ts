@@ -1,11 +1,10 @@
 import { assert } from './assert.js'
-import { campaign, campaignAsHeir, takePromisedVote } from './candidate.js'
-import { requestNotice } from './commit-notices.js'
 import { hasReady, onApplied, onPersisted, takeReady } from './durability.js'
+import { campaign, campaignAsHeir, takePromisedVote } from './elections/candidate.js'
+import { promiseVote, revokePromise } from './elections/promise.js'
 import type { Configuration, Entry, EntryId, Incarnation, PeerId } from './entry.js'
-import { adoptSnapshot, doubtLeader, forgetLeader, retime } from './follower.js'
 import { fork, found, joinFork } from './fork.js'
-import { stepDown } from './leader.js'
+import { requestNotice } from './log/commit-notices.js'
 import {
   compactLog,
   configurationOf,
@@ -16,17 +15,18 @@ import {
   mayBeVoter,
   possibleConfigurations,
   termAt,
-} from './log.js'
+} from './log/log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
 import { checkOptions, checkTiming, type RaftOptions, type RaftTiming } from './options.js'
-import { noteAwaited } from './pair.js'
-import { noteUnderWay } from './progress.js'
-import { promiseVote, revokePromise } from './promise.js'
-import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './proposal.js'
-import { failReadsOf, requestRead } from './read-index.js'
+import { failReadsOf, requestRead } from './reads/read-index.js'
 import type { Ready, Role, Status } from './ready.js'
-import { backlogOf } from './replication.js'
-import { reportUnreachable } from './reply.js'
+import { adoptSnapshot, doubtLeader, forgetLeader, retime } from './replication/follower.js'
+import { stepDown } from './replication/leader.js'
+import { noteAwaited } from './replication/pair.js'
+import { noteUnderWay } from './replication/progress.js'
+import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './replication/proposal.js'
+import { backlogOf } from './replication/replication.js'
+import { reportUnreachable } from './replication/reply.js'
 import { laggardsAtRest, laggardsWhenIdle, nudge, offerRest, rest, stepQuiet, wake } from './rest.js'
 import { createState, hasCommittedInTerm, type RaftState } from './state.js'
 import { statusOf } from './status.js'

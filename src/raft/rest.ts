@@ -1,9 +1,9 @@
 import { isJoint, isVoter } from './configuration.js'
 import type { PeerId } from './entry.js'
-import { answerHeartbeat, hearHeartbeat } from './follower.js'
-import { configurationIndexOf, configurationOf, lastIndex } from './log.js'
+import { configurationIndexOf, configurationOf, lastIndex } from './log/log.js'
 import type { MessageOf } from './message.js'
 import { voteResult } from './quorum.js'
+import { answerHeartbeat, hearHeartbeat } from './replication/follower.js'
 import { hasCommittedInTerm, type Leading, type RaftState } from './state.js'
 import { admit } from './step.js'
 

@@ -1,13 +1,13 @@
 import { type Configuration, type EntryId, noEntry, type PeerId } from './entry.js'
-import { createLog, type Log, type Restored, termAt } from './log.js'
+import { createLog, type Log, type Restored, termAt } from './log/log.js'
+import { checkRestored } from './log/restored.js'
 import type { Message } from './message.js'
 import { type Limits, limitsOf, type RaftOptions, type RaftTiming } from './options.js'
-import type { PartialSnapshot } from './partial.js'
-import type { Progress } from './progress.js'
 import { createRandom, nextFraction, nextUint32, type Random } from './random.js'
 import type { ReadState, Role } from './ready.js'
-import { checkRestored } from './restored.js'
-import type { SnapshotSource } from './stream.js'
+import type { Progress } from './replication/progress.js'
+import type { PartialSnapshot } from './snapshots/partial.js'
+import type { SnapshotSource } from './snapshots/stream.js'
 
 /** A handover of leadership to another voter. */
 export interface Transfer {

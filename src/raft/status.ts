@@ -1,7 +1,7 @@
-import { configurationIndexOf, configurationOf, lastId, lastIndex } from './log.js'
+import { configurationIndexOf, configurationOf, lastId, lastIndex } from './log/log.js'
 import type { ProgressStatus, SnapshotStatus, Status } from './ready.js'
+import type { Stream } from './snapshots/stream.js'
 import type { RaftState } from './state.js'
-import type { Stream } from './stream.js'
 
 export function statusOf(state: RaftState): Status {
   const { log } = state

@@ -1,12 +1,12 @@
-import { onPreVoteReply, onTimeoutNow, onVoteReply } from './candidate.js'
-import { becomeFollower, onAppend, onCommit, onHeartbeat, onSnapshot } from './follower.js'
-import { lastId } from './log.js'
+import { onPreVoteReply, onTimeoutNow, onVoteReply } from './elections/candidate.js'
+import { isSticky, onPreVote, onVote } from './elections/vote.js'
+import { lastId } from './log/log.js'
 import type { Message } from './message.js'
-import { onStable } from './pair.js'
-import { onReadIndex, onReadIndexReply, refuseRead } from './read-index.js'
-import { onAppendReply, onHeartbeatReply, onSnapshotReply } from './reply.js'
+import { onReadIndex, onReadIndexReply, refuseRead } from './reads/read-index.js'
+import { becomeFollower, onAppend, onCommit, onHeartbeat, onSnapshot } from './replication/follower.js'
+import { onStable } from './replication/pair.js'
+import { onAppendReply, onHeartbeatReply, onSnapshotReply } from './replication/reply.js'
 import { type RaftState, sendAfterWrite } from './state.js'
-import { isSticky, onPreVote, onVote } from './vote.js'
 
 /**
  * Messages whose term is this much higher than the peer's own are dropped (F1). Such a term is an

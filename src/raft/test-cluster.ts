@@ -2,14 +2,15 @@
  * Helpers for the tests of the core: single cores in a given state, and a cluster with a network
  * and with disks that lose unfinished writes in a crash.
  */
-import { crc32 } from './checksum.js'
+
 import type { Configuration, Entry, EntryId, PeerId } from './entry.js'
-import type { Restored } from './log.js'
+import type { Restored } from './log/log.js'
 import type { Message, MessageOf, Snapshot } from './message.js'
 import type { RaftOptions } from './options.js'
 import { Raft } from './raft.js'
 import { createRandom, nextUint32, type Random } from './random.js'
 import type { HardState, ReadState, Ready, Write } from './ready.js'
+import { crc32 } from './snapshots/checksum.js'
 
 export const T = 150
 

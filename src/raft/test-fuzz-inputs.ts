@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check'
 import type { Configuration, Entry, EntryId, PeerId } from './entry.js'
-import type { Restored } from './log.js'
+import type { Restored } from './log/log.js'
 import type { Message, MessageOf } from './message.js'
 import type { Raft } from './raft.js'
 import type { Role, SnapshotStatus } from './ready.js'

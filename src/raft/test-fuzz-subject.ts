@@ -1,6 +1,6 @@
 /** A core with the duties of its host, for the tests with random inputs. */
 import type { Entry } from './entry.js'
-import type { Restored } from './log.js'
+import type { Restored } from './log/log.js'
 import type { Message } from './message.js'
 import type { RaftOptions } from './options.js'
 import { Raft } from './raft.js'

@@ -1,9 +1,9 @@
 import { assert } from './assert.js'
-import { campaign, canCampaign } from './candidate.js'
 import { isVoter } from './configuration.js'
-import { beatIfDue, tickLeader } from './leader.js'
-import { configurationOf } from './log.js'
-import { expireForwardedReads } from './read-index.js'
+import { campaign, canCampaign } from './elections/candidate.js'
+import { configurationOf } from './log/log.js'
+import { expireForwardedReads } from './reads/read-index.js'
+import { beatIfDue, tickLeader } from './replication/leader.js'
 import { drawTimeout, dropLeader, type RaftState } from './state.js'
 
 /**

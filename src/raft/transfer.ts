@@ -1,6 +1,6 @@
 import type { PeerId } from './entry.js'
-import { configurationOf, lastIndex } from './log.js'
-import type { Progress } from './progress.js'
+import { configurationOf, lastIndex } from './log/log.js'
+import type { Progress } from './replication/progress.js'
 import { type Leading, type RaftState, send } from './state.js'
 
 /**

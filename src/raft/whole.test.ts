@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { recoverRestored } from './restored.js'
+import { recoverRestored } from './log/restored.js'
 import {
   acknowledge,
   bytes,

@@ -1,4 +1,4 @@
-import type { PageCondition } from '../bridge/messages.js'
+import type { PageCondition } from '../contract/messages.js'
 import type { SimBrowser } from './doubles/browser.js'
 import type { Thread } from './doubles/thread.js'
 import { SimPage } from './page.js'

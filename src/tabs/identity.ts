@@ -1,6 +1,6 @@
 /** How a peer gets its identity and its room, before there is a host. */
 
-import type { Successor } from '../bridge/messages.js'
+import type { Successor } from '../contract/messages.js'
 import type { Instruction, RoomSettings } from '../machine/command.js'
 import { encodeInstruction } from '../machine/instruction.js'
 import { baseAt } from '../machine/token-base.js'

@@ -2,7 +2,7 @@
  * Keeps the stores of ended histories and the unmerged writes on the browser's disk, for all its
  * tabs (N4, N5).
  */
-import type { EndedStore, ForkBase, MergeRecords, Merges, UnmergedRecord } from '../host/carry/records.js'
+import type { EndedStore, ForkBase, MergeRecords, Merges, UnmergedRecord } from '../contract/merges.js'
 import type { SharedRecord } from '../storage/storage.js'
 
 /** Most dismissed records that are remembered: one for each key of a full store. */

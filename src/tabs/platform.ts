@@ -1,7 +1,7 @@
 /** What a `TabPeer` is given: by a browser's worker, or by the simulator. */
 
-import type { BeginRequest, ClaimRequest, WorkerMessage } from '../bridge/protocol.js'
-import type { Merges } from '../host/carry/records.js'
+import type { Merges } from '../contract/merges.js'
+import type { BeginRequest, ClaimRequest, WorkerMessage } from '../contract/protocol.js'
 import type { Host } from '../host/host.js'
 import type { HostOptions } from '../host/options.js'
 import type { Variables } from '../host/variables/variables.js'

@@ -1,4 +1,4 @@
-import type { Successor } from '../bridge/messages.js'
+import type { Successor } from '../contract/messages.js'
 import type { Host } from '../host/host.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Storage } from '../storage/storage.js'

@@ -3,12 +3,12 @@
  * host. Uses no browser API: the worker and the simulator each give it a `TabPlatform`.
  */
 
-import type { Answers, Call, CallType, HostEvent, HostStatus, Notice, Reply, Successor } from '../bridge/messages.js'
-import type { BeginRequest, Claimed, ClaimRequest, RegistrarApi, WorkerApi } from '../bridge/protocol.js'
+import type { Answers, Call, CallType, HostEvent, HostStatus, Notice, Reply, Successor } from '../contract/messages.js'
+import type { BeginRequest, Claimed, ClaimRequest, RegistrarApi, WorkerApi } from '../contract/protocol.js'
+import type { VariablesNotice } from '../contract/variables.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import type { Host } from '../host/host.js'
 import { lateVariables, type VariablesPart } from '../host/late-parts.js'
-import type { VariablesNotice } from '../host/variables/messages.js'
 import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'

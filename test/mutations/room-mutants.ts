@@ -845,7 +845,7 @@ const reads: readonly RoomMutant[] = [
     cites: ['R1'],
   },
   {
-    file: 'raft/read-index.ts',
+    file: 'raft/reads/read-index.ts',
     tests: { files: ['test/scenario/follower-reads.test.ts'], title: 'the history is linearizable' },
     name: 'the read of a follower misses a write that the other follower has seen committed',
     find: 'leading.maybeCommitted > log.commit',
@@ -1401,8 +1401,8 @@ const pace: readonly RoomMutant[] = [
   },
   {
     ...handover,
-    file: 'raft/candidate.ts',
-    tests: { files: ['src/raft/election.test.ts'] },
+    file: 'raft/elections/candidate.ts',
+    tests: { files: ['src/raft/elections/election.test.ts'] },
     name: 'an heir asks first whether it may ask',
     find: '  becomeCandidate(state, true)\n  return true',
     replace: '  campaign(state)\n  return true',

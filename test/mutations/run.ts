@@ -115,7 +115,9 @@ const tsconfig = {
   extends: join(root, 'tsconfig.json'),
   // Only what a mutant can touch is looked at again.
   compilerOptions: { incremental: true, tsBuildInfoFile: './types.json' },
-  include: ['raft', 'machine', 'host', 'network', 'client', 'bridge', 'simulation'].map((folder) => `src/${folder}`),
+  include: ['raft', 'machine', 'host', 'network', 'client', 'contract', 'bridge', 'simulation'].map(
+    (folder) => `src/${folder}`,
+  ),
   exclude: ['**/*.test.ts', '**/test-*.ts'],
 }
 

@@ -4,15 +4,15 @@
  */
 
 import { describe, expect, it } from 'vitest'
+import type { DropReason } from '../../src/contract/messages.js'
 import { encodeFrame, type Item } from '../../src/host/wire/frame.js'
-import type { DropReason } from '../../src/host/wire/refusals.js'
 import { protocol, protocolVersion, rangeOf } from '../../src/host/wire/versions.js'
 import { encodeInstruction } from '../../src/machine/instruction.js'
 import { findSessionOfPeer } from '../../src/machine/session/view.js'
 import type { LinkListener, Network } from '../../src/network/link.js'
-import { crc32 } from '../../src/raft/checksum.js'
 import type { Configuration } from '../../src/raft/entry.js'
 import type { Message } from '../../src/raft/message.js'
+import { crc32 } from '../../src/raft/snapshots/checksum.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, withLease } from './story.js'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Progress } from '../../src/bridge/messages.js'
+import type { Progress } from '../../src/contract/messages.js'
 import { type Protocol, protocol } from '../../src/host/wire/versions.js'
 import { defaultLimits, defaultSettings } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'

@@ -3,9 +3,9 @@
  * room does the rest.
  */
 
-import type { HostMetrics } from '../../src/bridge/messages.js'
 import type { Lock } from '../../src/client/locks/lock.js'
 import type { LockOptions } from '../../src/client/locks/options.js'
+import type { HostMetrics } from '../../src/contract/messages.js'
 import { encodeFrame, type Frame, type Item, protocolVersion } from '../../src/host/wire/frame.js'
 import { defaultSettings, defaultTiming } from '../../src/machine/settings.js'
 import { Trace } from '../../src/simulation/doubles/trace.js'

@@ -46,7 +46,7 @@ export function mergeLines(all: readonly Lines[]): Lines {
   return merged
 }
 
-/** One line for each file with gaps, such as `src/raft/vote.ts: 12-14, 31 (4 of 80)`. */
+/** One line for each file with gaps, such as `src/raft/elections/vote.ts: 12-14, 31 (4 of 80)`. */
 export function listUnexecuted(all: Lines): string[] {
   return Object.entries(all)
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -1,7 +1,7 @@
 /** Planted bugs in the port between a page and its worker. */
 
-import type { Call, HostEvent, Notice, Reply, StoreRecord, WatchPosition } from '../../src/bridge/messages.js'
-import type { HostPort } from '../../src/bridge/protocol.js'
+import type { Call, HostEvent, Notice, Reply, StoreRecord, WatchPosition } from '../../src/contract/messages.js'
+import type { HostPort } from '../../src/contract/protocol.js'
 import { decodeFrame } from '../../src/host/wire/frame.js'
 import type { AnswerTo } from '../../src/machine/answers.js'
 import type { Command } from '../../src/machine/command.js'

@@ -4,7 +4,7 @@
  */
 import type { Leftover } from '../../src/client/variables/leftovers.js'
 import { PageVariables } from '../../src/client/variables/page-variables.js'
-import type { Baton } from '../../src/host/variables/messages.js'
+import type { Baton } from '../../src/contract/variables.js'
 import { type Neighbours, Variables } from '../../src/host/variables/variables.js'
 import type { Lane } from '../../src/network/link.js'
 import type { Batch, Dot } from '../../src/replica/batch.js'

@@ -1,5 +1,5 @@
 /** The channels of a page, for all its handles: its listeners, its streams and its unsettled messages. */
-import type { ChannelNews, ChannelNotice } from '../../host/channels/messages.js'
+import type { ChannelNews, ChannelNotice } from '../../contract/channels.js'
 import { channelsMax, messageBytesMax, type StreamEnd, unsettledBytesMax, unsettledMax } from '../../shared/channel.js'
 import { decodeValue } from '../../shared/value.js'
 import { ChannelError, LimitExceededError } from '../errors.js'

@@ -1,5 +1,5 @@
 /** A room's Yjs documents in a backup. A document is a list of updates here, so this file needs no Yjs. */
-import type { NamedValues } from '../../host/backup/format.js'
+import type { NamedValues } from '../../contract/backup.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { InvalidExportError } from '../errors.js'
 import type { DocumentKeepers } from './keepers.js'

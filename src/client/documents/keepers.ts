@@ -1,5 +1,5 @@
 /** Finds the keepers that store a room's Yjs documents, and makes the requests of a backup to them. */
-import type { MemberRecord } from '../../bridge/messages.js'
+import type { MemberRecord } from '../../contract/messages.js'
 import { type KeeperAnswer, type KeptContent, keeperChannel, type Refusal } from '../../shared/documents.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { encodeValue } from '../../shared/value.js'

@@ -2,7 +2,7 @@
  * A request that the room may answer later: for a lock, an upgrade, permits, or a barrier. If its
  * host is replaced, it is sent again. If the page gives up waiting, it is withdrawn.
  */
-import type { AboutCommand, HostEvent } from '../../bridge/messages.js'
+import type { AboutCommand, HostEvent } from '../../contract/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Command } from '../../machine/command.js'
 import type { Outcome, Recall } from '../../machine/outcome.js'

@@ -3,7 +3,7 @@
  * does with the answers.
  */
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { LockRecord } from '../../bridge/messages.js'
+import type { LockRecord } from '../../contract/messages.js'
 import type { Grant } from '../../machine/outcome.js'
 import { RoomLeftError } from '../errors.js'
 import { RoomConnection } from '../page/connection.js'

@@ -1,5 +1,5 @@
 /** Locks and waits as a page sees them, made of the records that the host sends. */
-import type { LockRecord, WaitGraphRecord, WaitRecord } from '../../bridge/messages.js'
+import type { LockRecord, WaitGraphRecord, WaitRecord } from '../../contract/messages.js'
 import { decodeValue, type Value } from '../../shared/value.js'
 import type { LockMode } from './lock.js'
 

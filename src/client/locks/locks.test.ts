@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { LockRecord } from '../../bridge/messages.js'
+import type { LockRecord } from '../../contract/messages.js'
 import { RoomLeftError } from '../errors.js'
 import { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'

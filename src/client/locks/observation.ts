@@ -1,5 +1,5 @@
 /** The state of one lock for a user interface. It is read from this peer's copy of the log. */
-import type { LockRecord } from '../../bridge/messages.js'
+import type { LockRecord } from '../../contract/messages.js'
 import type { Value } from '../../shared/value.js'
 import { type Certainty, watchState } from '../holds/hold.js'
 import type { Loadable } from '../observable.js'

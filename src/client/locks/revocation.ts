@@ -1,5 +1,5 @@
 /** `locks.revoke()`: asks for a lock back, and waits until its holders do not have it any more. */
-import type { LockRecord } from '../../bridge/messages.js'
+import type { LockRecord } from '../../contract/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
 import { withUnknownOutcome } from '../error-of.js'
 import { RoomLeftError } from '../errors.js'

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { LockEventRecord } from '../../bridge/messages.js'
+import type { LockEventRecord } from '../../contract/messages.js'
 import { RoomLeftError, StorageError } from '../errors.js'
 import { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'

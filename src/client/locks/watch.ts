@@ -1,5 +1,5 @@
 /** The events of all locks with a prefix, in the order of the log and without gaps. */
-import type { LockEventRecord } from '../../bridge/messages.js'
+import type { LockEventRecord } from '../../contract/messages.js'
 import { LimitExceededError, type LockLossReason } from '../errors.js'
 import type { RoomConnection } from '../page/connection.js'
 import type { LockMode } from './lock.js'

@@ -1,5 +1,5 @@
 /** Tells the host how this page is: visible, on a phone, frozen (M4, S4). */
-import type { MemberRecord, PageCondition } from '../../bridge/messages.js'
+import type { MemberRecord, PageCondition } from '../../contract/messages.js'
 import type { RoomConnection } from './connection.js'
 import { listenToPage } from './listen.js'
 

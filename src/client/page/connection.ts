@@ -4,6 +4,7 @@
  * cache. Then everything that was held is lost, and waiting requests are sent to the next host.
  */
 
+import type { Merges } from '../../contract/merges.js'
 import type {
   Answers,
   Call,
@@ -17,10 +18,9 @@ import type {
   Reply,
   Reset,
   Successor,
-} from '../../bridge/messages.js'
-import type { HostPort } from '../../bridge/protocol.js'
-import type { Merges } from '../../host/carry/records.js'
-import type { WriteTrace } from '../../host/page/records.js'
+} from '../../contract/messages.js'
+import type { HostPort } from '../../contract/protocol.js'
+import type { WriteTrace } from '../../contract/records.js'
 import type { Command, RoomSettings } from '../../machine/command.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Clock } from '../../shared/instant.js'

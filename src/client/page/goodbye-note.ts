@@ -1,5 +1,5 @@
 /** The note by which a life tells later pages of its browser that it has ended in order (S11). */
-import type { Claimed } from '../../bridge/protocol.js'
+import type { Claimed } from '../../contract/protocol.js'
 import { noteOf } from '../../shared/note.js'
 import type { RoomConnection } from './connection.js'
 import type { PeerPort } from './platform.js'

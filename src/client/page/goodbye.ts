@@ -1,5 +1,5 @@
-import type { Goodbye } from '../../bridge/messages.js'
-import type { Claimed } from '../../bridge/protocol.js'
+import type { Goodbye } from '../../contract/messages.js'
+import type { Claimed } from '../../contract/protocol.js'
 import { goodbyeMessage, postGoodbye } from '../../network/broadcast-goodbye.js'
 import { lifeOf } from '../../shared/life.js'
 

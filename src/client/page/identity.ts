@@ -1,5 +1,5 @@
 /** The life lock of this tab, and the identity that it keeps over a reload. */
-import type { Claimed } from '../../bridge/protocol.js'
+import type { Claimed } from '../../contract/protocol.js'
 import { lifeLockName } from '../../shared/life.js'
 
 /**

@@ -3,7 +3,7 @@
  * page's last message that a quorum has confirmed (S4). A hold with a fixed end, such as that of
  * `maxHold`, also ends when the room's clock may have reached that time (S7).
  */
-import type { HostEvent } from '../../bridge/messages.js'
+import type { HostEvent } from '../../contract/messages.js'
 import { type Clock, elapsedAtMost, type Instant } from '../../shared/instant.js'
 
 type Echo = Omit<Extract<HostEvent, { type: 'heard' }>, 'type'>

@@ -1,7 +1,7 @@
 /** One life of a page's peer: its part of the worker, an identity, the life lock, and links (L1, L3). */
 
-import type { Goodbye, MemberRecord } from '../../bridge/messages.js'
-import type { Claimed } from '../../bridge/protocol.js'
+import type { Goodbye, MemberRecord } from '../../contract/messages.js'
+import type { Claimed } from '../../contract/protocol.js'
 import { errorOf } from '../error-of.js'
 import { type Joining, localNameOf } from '../options.js'
 import type { RoomConnection } from './connection.js'

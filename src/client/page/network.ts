@@ -3,8 +3,8 @@
  * browsers, and relays for channels that cannot be transferred to the worker.
  */
 
-import type { Goodbye, MemberRecord, Reply } from '../../bridge/messages.js'
-import type { Claimed, RegistrarApi } from '../../bridge/protocol.js'
+import type { Goodbye, MemberRecord, Reply } from '../../contract/messages.js'
+import type { Claimed, RegistrarApi } from '../../contract/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
 import { goodbyeText, parseGoodbye } from '../../network/mesh-signal.js'
 import type { SignalSeal } from '../../network/signal-seal.js'

@@ -4,8 +4,8 @@
  * page does not notice the change.
  */
 
-import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../../bridge/messages.js'
-import type { HostPort } from '../../bridge/protocol.js'
+import type { Answers, Call, CallType, HostEvent, Notice, Reply } from '../../contract/messages.js'
+import type { HostPort } from '../../contract/protocol.js'
 
 interface Unanswered {
   readonly call: Call

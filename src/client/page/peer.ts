@@ -3,10 +3,9 @@
  * back/forward cache. Uses no browser API: `join` and the simulator each give it a `PagePlatform`.
  */
 
-import type { Founding, MemberRecord, Successor } from '../../bridge/messages.js'
-import type { Claimed } from '../../bridge/protocol.js'
-import type { Merges } from '../../host/carry/records.js'
-import type { Shared } from '../../host/history/losses.js'
+import type { Merges } from '../../contract/merges.js'
+import type { Founding, MemberRecord, Shared, Successor } from '../../contract/messages.js'
+import type { Claimed } from '../../contract/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
 import { leaveWithinMax } from '../../shared/life.js'

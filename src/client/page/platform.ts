@@ -1,8 +1,8 @@
 /** What a `PagePeer` is given: by the browser, or by the simulator. */
 
 import type { WorkerPort } from '../../bridge/client.js'
-import type { Goodbye } from '../../bridge/messages.js'
-import type { Claimed } from '../../bridge/protocol.js'
+import type { Goodbye } from '../../contract/messages.js'
+import type { Claimed } from '../../contract/protocol.js'
 import type { Clock } from '../../shared/instant.js'
 import type { DocumentCopies } from '../documents/documents.js'
 import type { Timelines } from '../holds/metrics.js'

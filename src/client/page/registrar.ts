@@ -1,7 +1,7 @@
 /** Passes the worker's questions on to the signaling servers, and can stop waiting for them (N1). */
 
-import type { Reply } from '../../bridge/messages.js'
-import type { RegistrarApi } from '../../bridge/protocol.js'
+import type { Reply } from '../../contract/messages.js'
+import type { RegistrarApi } from '../../contract/protocol.js'
 
 export class PageRegistrar implements RegistrarApi {
   /** True while the worker cannot find or found the room without an answer of the servers. */

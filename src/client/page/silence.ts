@@ -2,7 +2,7 @@
  * Notices that connections may have died, as after a change of network. The worker's heartbeats
  * show that within 2 s, while ICE reports `failed` only after a lease has run out.
  */
-import type { HostStatus, MemberRecord } from '../../bridge/messages.js'
+import type { HostStatus, MemberRecord } from '../../contract/messages.js'
 import type { MeshManager } from '../../network/mesh.js'
 
 /** The worker still lists a silent member as connected for up to this long, ms. */

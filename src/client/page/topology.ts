@@ -4,7 +4,7 @@
  * member yet connects to all, and all connect to it. In a crowd it connects to a few contacts, and
  * the voters connect to it. So the connections of a room grow with its peers, not with their pairs.
  */
-import type { MemberRecord } from '../../bridge/messages.js'
+import type { MemberRecord } from '../../contract/messages.js'
 import { crowdAbove } from '../../shared/room-size.js'
 
 /**

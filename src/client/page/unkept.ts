@@ -1,5 +1,5 @@
 /** Tells a page that a keeper does not keep its room, so that the page does not rely on one (M7). */
-import type { MemberRecord } from '../../bridge/messages.js'
+import type { MemberRecord } from '../../contract/messages.js'
 import type { Failure } from '../../shared/failure.js'
 import { isKeeperId } from '../../shared/keeper.js'
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import type { MemberRecord } from '../../bridge/messages.js'
+import type { MemberRecord } from '../../contract/messages.js'
 import type { RoomConnection } from './connection.js'
 import { WaitWatch } from './waiting.js'
 

@@ -2,7 +2,7 @@
  * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
  * the missing members (N6).
  */
-import type { MemberRecord, Progress } from '../../bridge/messages.js'
+import type { MemberRecord, Progress } from '../../contract/messages.js'
 import type { ConnectionReason } from '../../shared/failure.js'
 import type { Timer } from '../../shared/instant.js'
 import type { RoomConnection } from './connection.js'

@@ -1,4 +1,4 @@
-import type { HostEvent, Notice, WatchId } from '../../bridge/messages.js'
+import type { HostEvent, Notice, WatchId } from '../../contract/messages.js'
 
 /** A value that the host sends for a watch. */
 export type Watched = Extract<HostEvent, { type: 'watched' }>['value']

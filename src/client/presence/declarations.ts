@@ -3,8 +3,8 @@
  * page's own declarations, which each new host is told, and those of the others.
  */
 
-import type { Declaration, HostEvent } from '../../bridge/messages.js'
-import type { HostPort } from '../../bridge/protocol.js'
+import type { Declaration, HostEvent } from '../../contract/messages.js'
+import type { HostPort } from '../../contract/protocol.js'
 import type { Clock } from '../../shared/instant.js'
 import { isSameRecord } from '../unchanged.js'
 

@@ -1,4 +1,4 @@
-import type { LockRecord } from '../../bridge/messages.js'
+import type { LockRecord } from '../../contract/messages.js'
 import { lockNameMax } from '../../machine/lock/command.js'
 import { checkDuration, checkObject, checkText } from '../arguments.js'
 import { endWithBlock } from '../disposal.js'

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { Declaration } from '../../bridge/messages.js'
+import type { Declaration } from '../../contract/messages.js'
 import { encodeValue, type Value } from '../../shared/value.js'
 import { LimitExceededError, RoomLeftError } from '../errors.js'
 import { RoomConnection } from '../page/connection.js'

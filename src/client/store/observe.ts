@@ -1,5 +1,5 @@
 /** `store.observe()` and `store.observeAll()`. */
-import type { StoreRecord } from '../../bridge/messages.js'
+import type { StoreRecord } from '../../contract/messages.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'

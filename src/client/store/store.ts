@@ -1,4 +1,4 @@
-import type { StoreRecord } from '../../bridge/messages.js'
+import type { StoreRecord } from '../../contract/messages.js'
 import { decodeValue, type Storable, type Value } from '../../shared/value.js'
 import { checkSignal, checkWhenNoQuorum, typeOf } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'

@@ -6,7 +6,7 @@
  * asks for a lock, and pages that see this lock in use line up for it too. The lock only gives the
  * turns: the comparison alone makes an update safe.
  */
-import type { StoreRecord } from '../../bridge/messages.js'
+import type { StoreRecord } from '../../contract/messages.js'
 import { lockNameMax } from '../../machine/lock/command.js'
 import type { FenceCheck } from '../../machine/store/command.js'
 import { decodeValue } from '../../shared/value.js'

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { ChangeRecord, ChangesRecord, WatchPosition } from '../../bridge/messages.js'
+import type { ChangeRecord, ChangesRecord, WatchPosition } from '../../contract/messages.js'
 import { encodeValue } from '../../shared/value.js'
 import { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'

@@ -1,5 +1,5 @@
 /** The iterator behind `store.watch()`. It continues when the host of the page is replaced. */
-import type { ChangeRecord, ChangesRecord, WatchPosition } from '../../bridge/messages.js'
+import type { ChangeRecord, ChangesRecord, WatchPosition } from '../../contract/messages.js'
 import { decodeValue, type Value } from '../../shared/value.js'
 import { whenAborted } from '../aborted.js'
 import { typeOf } from '../arguments.js'
@@ -8,7 +8,7 @@ import type { RoomConnection } from '../page/connection.js'
 import { checkRevision } from './arguments.js'
 import type { Revised } from './store.js'
 
-export type { WatchPosition } from '../../bridge/messages.js'
+export type { WatchPosition } from '../../contract/messages.js'
 
 interface Told {
   /**

@@ -3,7 +3,7 @@
  * clock (V2). A baton travels only by ways that a copied or restored profile does not have: the
  * tab's `sessionStorage` for a minute, and the memory of the room's other tabs.
  */
-import type { Baton } from '../../host/variables/messages.js'
+import type { Baton } from '../../contract/variables.js'
 
 export interface Batons {
   /** Offers the author of a life that has ended. */

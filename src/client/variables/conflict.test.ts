@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { VariablesNotice } from '../../host/variables/messages.js'
+import type { VariablesNotice } from '../../contract/variables.js'
 import { defaultTiming } from '../../machine/settings.js'
 import { encodeValue } from '../../shared/value.js'
 import { RoomConnection } from '../page/connection.js'

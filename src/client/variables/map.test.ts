@@ -1,7 +1,7 @@
 import { cpuUsage } from 'node:process'
 import { beforeEach, describe, expect, it } from 'vitest'
+import type { VariablesEvent, VariablesNotice } from '../../contract/variables.js'
 import { VariablesFeed } from '../../host/variables/feed.js'
-import type { VariablesEvent, VariablesNotice } from '../../host/variables/messages.js'
 import type { Batch } from '../../replica/batch.js'
 import { apply, emptyReplica, type Replica } from '../../replica/replica.js'
 import { encodeValue } from '../../shared/value.js'

@@ -10,7 +10,7 @@ import type {
   VariablesNews,
   VariablesNotice,
   VariablesWatch,
-} from '../../host/variables/messages.js'
+} from '../../contract/variables.js'
 import type { Dot } from '../../replica/batch.js'
 import { timeMax, variablesBytesMax, variablesMax } from '../../replica/limits.js'
 import { LimitExceededError, StorageError } from '../errors.js'

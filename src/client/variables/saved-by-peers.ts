@@ -1,5 +1,5 @@
 /** Asks the other members of the room which updates of this page they have saved. */
-import type { SavedElsewhere, VariablesNotice } from '../../host/variables/messages.js'
+import type { SavedElsewhere, VariablesNotice } from '../../contract/variables.js'
 import type { Dot } from '../../replica/batch.js'
 
 interface Question {

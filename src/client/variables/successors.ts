@@ -2,7 +2,7 @@
  * Remembers which versions of this page follow from which earlier ones. An editor passes the same
  * `replaces` with each key, and means to replace the text of the last key too.
  */
-import type { ShownVersion } from '../../host/variables/messages.js'
+import type { ShownVersion } from '../../contract/variables.js'
 
 /** Versions that this page has replaced by each other. It has the same size after any number of writes. */
 interface Line {

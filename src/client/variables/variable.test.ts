@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { VariablesEvent, VariablesNotice } from '../../host/variables/messages.js'
+import type { VariablesEvent, VariablesNotice } from '../../contract/variables.js'
 import { defaultTiming } from '../../machine/settings.js'
 import type { Batch } from '../../replica/batch.js'
 import { encodeValue } from '../../shared/value.js'

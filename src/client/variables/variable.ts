@@ -1,4 +1,4 @@
-import type { ShownVersion } from '../../host/variables/messages.js'
+import type { ShownVersion } from '../../contract/variables.js'
 import { nameMax } from '../../replica/limits.js'
 import { decodeValue } from '../../shared/value.js'
 import { checkMembers, checkText } from '../arguments.js'

@@ -1,5 +1,5 @@
 /** The present versions of a variable, as a page sees them. */
-import type { ShownVersion } from '../../host/variables/messages.js'
+import type { ShownVersion } from '../../contract/variables.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { checkObject, typeOf } from '../arguments.js'
 

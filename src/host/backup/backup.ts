@@ -1,5 +1,5 @@
 /** Makes an export of the machine, and turns an export into ordinary commands. */
-import type { Command } from '../../machine/command.js'
+import type { ImportCommand, ImportPlan, NamedValues } from '../../contract/backup.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import { counterNameMax, countersMax } from '../../machine/counter/limits.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -16,18 +16,7 @@ import { nameMax, variablesBytesMax, variablesMax } from '../../replica/limits.j
 import { compareStrings } from '../../shared/codec.js'
 import { valueBytesMax } from '../../shared/value.js'
 import { HostFailure } from '../failure.js'
-import { type Backup, encodeBackup, type NamedValues } from './format.js'
-
-/** What an import has to write. The page sends it like its own writes. */
-export interface ImportPlan {
-  readonly commands: readonly ImportCommand[]
-  readonly variables: NamedValues
-  readonly documents: NamedValues
-  /** The names that exist, and stay as they are. */
-  readonly skipped: readonly string[]
-}
-
-export type ImportCommand = Extract<Command, { type: 'store.transact' | 'counter.compareAndSet' }>
+import { type Backup, encodeBackup } from './format.js'
 
 export function exportOf(machine: MachineState, variables: NamedValues, documents: NamedValues): Uint8Array {
   const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)

@@ -3,15 +3,14 @@
  * byte string with the CBOR of a `Backup`, and `checksum` is its CRC-32. Every later format keeps
  * the first two items.
  */
+
 import * as v from 'valibot'
+import type { NamedValues } from '../../contract/backup.js'
 import { bytes, integer, natural } from '../../machine/schema.js'
-import { crc32 } from '../../raft/checksum.js'
+import { crc32 } from '../../raft/snapshots/checksum.js'
 import { decode, encode } from '../../shared/codec.js'
 import { decodeValue, valueBytesMax } from '../../shared/value.js'
 import { HostFailure } from '../failure.js'
-
-/** Names with encoded values. */
-export type NamedValues = readonly (readonly [name: string, value: Uint8Array])[]
 
 /** `keys` is in the order of their last writes. The other lists are sorted by name. */
 export interface Backup {

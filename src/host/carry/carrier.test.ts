@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import type { ForkBase, Tie } from '../../contract/merges.js'
 import type { Command, Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from '../../machine/machine.js'
@@ -12,7 +13,6 @@ import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
 import { Carrier } from './carrier.js'
 import { endedStoreOf, forkBaseOf, tieOf } from './ended-store.js'
-import type { ForkBase, Tie } from './records.js'
 
 const session = 3
 let ids = 0

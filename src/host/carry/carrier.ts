@@ -2,6 +2,8 @@
  * Carries the stores of ended histories into the room, one round of commands at a time (N4). It keeps no
  * progress on the disk: after a reload it begins again, and finds what the room has already.
  */
+
+import type { EndedStore, MergeRecords, UnmergedRecord } from '../../contract/merges.js'
 import { counter } from '../../machine/counter/counter.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isLocked } from '../../machine/store/carry.js'
@@ -13,7 +15,6 @@ import type { OwnSession } from '../page/session.js'
 import { sameLineage } from '../wire/frame.js'
 import { type Batch, Judge } from './judge.js'
 import { settleStore } from './listing.js'
-import type { EndedStore, MergeRecords, UnmergedRecord } from './records.js'
 
 /** What a carrier sees of its host. */
 type CarrierContext = Pick<HostContext, 'machine'> & { readonly raft: Pick<Raft, 'entryTerm'> }

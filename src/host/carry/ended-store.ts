@@ -1,10 +1,10 @@
+import type { Calls, EndedStore, ForkBase, Tie } from '../../contract/merges.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied } from '../../machine/outcome.js'
 import { beginOrigins, lastChange, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
 import { forgottenOf } from './marks.js'
-import type { Calls, EndedStore, ForkBase, Tie } from './records.js'
 
 /**
  * What a peer takes along from a history that has ended (N4), or null if it has nothing to merge.

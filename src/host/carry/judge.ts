@@ -1,4 +1,6 @@
 /** Compares the store of an ended history with the room's, and decides what becomes of each write (N4). */
+
+import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from '../../contract/merges.js'
 import { readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
 import { fillAfter, hasResult, isLocked } from '../../machine/store/carry.js'
@@ -11,7 +13,6 @@ import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
 import { doubtedWriters, hasForgotten } from './doubts.js'
 import { forgottenMark, forgottenOf, isMark, marksOf } from './marks.js'
-import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from './records.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
 import { isTooLarge, joinTied } from './ties.js'

@@ -6,6 +6,7 @@
  * dismissed, and asks a keeper for what it lacks. Each message may be lost or repeated.
  */
 import * as v from 'valibot'
+import type { MergeRecords, UnmergedRecord } from '../../contract/merges.js'
 import { bytes, id, positive } from '../../machine/schema.js'
 import { storeBytesMax } from '../../machine/store/limits.js'
 import type { PeerId } from '../../raft/entry.js'
@@ -17,7 +18,6 @@ import { decodeValue } from '../../shared/value.js'
 import type { HostContext } from '../context.js'
 import type { Peer } from '../wire/peers.js'
 import { copyRecords, dropDismissed } from './listing.js'
-import type { MergeRecords, UnmergedRecord } from './records.js'
 
 /**
  * Most records that a peer names at once, and most bytes of a keeper's values among them: every

@@ -1,10 +1,11 @@
 /** The part of a carry that cannot wait for the worker's second script, which has the carrier itself (N4). */
+
+import type { MergeRecords } from '../../contract/merges.js'
 import type { Late } from '../../shared/late.js'
 import type { HostContext } from '../context.js'
 import type { LateCode } from '../late-code.js'
 import type { Carrier } from './carrier.js'
 import { forkBaseOf } from './ended-store.js'
-import type { MergeRecords } from './records.js'
 
 export class LateCarrier {
   readonly #context: Pick<HostContext, 'machine'>

@@ -1,7 +1,8 @@
 /** Changes the browser's list of unmerged writes (N5). A failure of the disk stops the host. */
+
+import type { MergeRecords, UnmergedRecord } from '../../contract/merges.js'
 import { dotsCover } from '../../shared/dots.js'
 import { isCopyId } from '../../shared/reducer-copy.js'
-import type { MergeRecords, UnmergedRecord } from './records.js'
 
 /**
  * Stores what is left of an ended store after a pass over it. The store itself is dropped unless

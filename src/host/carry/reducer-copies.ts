@@ -1,4 +1,6 @@
 /** Makes the records that stand for the reducers of an ended store (N4). */
+
+import type { EndedStore, UnmergedRecord } from '../../contract/merges.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { CarriedChange } from '../../machine/store/command.js'
 import { dotsMax } from '../../machine/store/origins.js'
@@ -7,7 +9,6 @@ import { compareStrings } from '../../shared/codec.js'
 import { clockCovers, type Dots } from '../../shared/dots.js'
 import { type ReducerCopy, reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
-import type { EndedStore, UnmergedRecord } from './records.js'
 
 /** What the two histories know of each other's writes. */
 export interface Knowledge {

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
+import type { Tie } from '../../contract/merges.js'
 import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
-import type { Tie } from './records.js'
 import { keepTies } from './ties.js'
 
 const tie = (index: number, ...keys: string[]): Tie => ({ dot: ['w.1', index], keys })

@@ -2,10 +2,11 @@
  * Keys that one entry changed together are tied: a merge carries all their last writes, or lists all
  * of them (N4). A snapshot has no ties, so each browser keeps those of the entries that it has applied.
  */
+
+import type { MergeRecords, Tie } from '../../contract/merges.js'
 import type { CarriedChange } from '../../machine/store/command.js'
 import { itemSize, transactionBytesMax, transactionOpsMax } from '../../machine/store/limits.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
-import type { MergeRecords, Tie } from './records.js'
 
 /** Most code units of the stored ties: 10,000 ties of two short keys. Each worker reads them at its start. */
 const storedMax = 512 * 1024

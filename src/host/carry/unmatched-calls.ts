@@ -2,6 +2,8 @@
  * Lists what `resize` and `retry` have done in an ended history, and the room lacks (N5). These calls
  * leave no dot, so the saved store has them as the log had them.
  */
+
+import type { Calls, EndedStore, LoggedCall, UnmergedRecord } from '../../contract/merges.js'
 import type { MachineState } from '../../machine/machine.js'
 import { queue } from '../../machine/queue/queue.js'
 import { isResting } from '../../machine/queue/retries.js'
@@ -9,7 +11,6 @@ import { hasResult } from '../../machine/store/carry.js'
 import type { CarriedChange } from '../../machine/store/command.js'
 import { clockCovers } from '../../shared/dots.js'
 import { encodeValue } from '../../shared/value.js'
-import type { Calls, EndedStore, LoggedCall, UnmergedRecord } from './records.js'
 
 /** What is known of the room's log. */
 export interface RoomLog {

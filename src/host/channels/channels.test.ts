@@ -1,11 +1,11 @@
 /** One worker, and packets of a neighbour that keeps no rule. Whole rooms are in `test/scenario/channels.test.ts`. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import type { ChannelNews } from '../../contract/channels.js'
 import { messageBytesMax, unsettledMax } from '../../shared/channel.js'
 import type { Body, Packet } from '../wire/channel-packet.js'
 import { packet } from '../wire/test-packets.js'
 import { Channels } from './channels.js'
-import type { ChannelNews } from './messages.js'
 
 /** A worker whose page listens under the number 1, and answers no message. */
 function listeningWorker() {

@@ -3,13 +3,14 @@
  * opens an association with each peer in reach; the others only answer. So a room without channels
  * sends nothing, and neither does one whose channels are silent.
  */
+
+import type { ChannelNews, ChannelNotice } from '../../contract/channels.js'
 import type { PeerId } from '../../raft/entry.js'
 import { channelsMax, type StreamEnd } from '../../shared/channel.js'
 import type { Body, Packet } from '../wire/channel-packet.js'
 import type { ChannelItem } from '../wire/frame.js'
 import { Arrivals } from './arrivals.js'
 import { Association, answerWithin, type Outgoing, pieceMin, Stream } from './association.js'
-import type { ChannelNews, ChannelNotice } from './messages.js'
 import { type ChannelLinks, Routes, resetOf } from './routes.js'
 import { Surveys } from './surveys.js'
 

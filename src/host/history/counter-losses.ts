@@ -1,9 +1,9 @@
-import type { CounterLoss } from '../../bridge/messages.js'
+import type { LoggedCall } from '../../contract/merges.js'
+import type { CounterLoss } from '../../contract/messages.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import { decodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Entry } from '../../raft/entry.js'
-import type { LoggedCall } from '../carry/records.js'
 
 /** The commands of pages among these entries. */
 export function callsIn(log: readonly Entry[]): LoggedCall[] {

@@ -1,7 +1,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import type { Losses } from '../../contract/messages.js'
 import { MemoryHub } from '../../network/memory.js'
 import { foundRoom, joinRoom } from '../test-room.js'
-import { InheritedLosses, type Losses, sharedWith } from './losses.js'
+import { InheritedLosses, sharedWith } from './losses.js'
 
 const there = { roomId: 'room', epoch: 1, forkId: 'fork' }
 const before = { roomId: 'room', epoch: 0, forkId: '' }

@@ -1,23 +1,6 @@
-import type { Reset, StoreLoss } from '../../bridge/messages.js'
+import type { Losses, Shared, StoreLoss } from '../../contract/messages.js'
 import type { Lineage } from '../../storage/storage.js'
 import { sameLineage } from '../wire/frame.js'
-
-/** The losses of an ended history, as a `reset` event reports them. */
-export type Losses = Omit<Reset, 'cause'>
-
-/**
- * What a history that has ended for this page has in common with its successor. The page's last
- * reset did not report it as lost. It can still be lost with the successor, until the page's next
- * peer has applied all of it itself (N3).
- */
-export interface Shared extends Losses {
-  /** The successor. */
-  readonly lineage: Lineage
-  /** The histories that have ended for this page, the last one last. */
-  readonly left: readonly Lineage[]
-  /** The last index that the two have in common. */
-  readonly upTo: number
-}
 
 /** What an earlier peer of this page reported as agreed, until this peer has applied it itself. */
 export class InheritedLosses {

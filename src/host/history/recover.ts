@@ -8,7 +8,7 @@
  * as that leader's (Log Matching). So no peer has to undo what it has applied.
  */
 
-import type { Founding, Reply } from '../../bridge/messages.js'
+import type { Founding, Reply } from '../../contract/messages.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { EntryId, PeerId } from '../../raft/entry.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'

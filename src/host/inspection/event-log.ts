@@ -4,13 +4,13 @@
  * only while it watches.
  */
 
-import type { HostEvent, HostStatus, MemberRecord, WatchId } from '../../bridge/messages.js'
+import type { LogEntry } from '../../contract/inspection.js'
+import type { HostEvent, HostStatus, MemberRecord, WatchId } from '../../contract/messages.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import type { DownReason, Link } from '../../network/link.js'
 import type { Clock } from '../../shared/instant.js'
 import { shortId } from '../../shared/log-text.js'
 import type { Lineage } from '../../storage/storage.js'
-import type { LogEntry } from './records.js'
 
 /** The most entries kept: as many as the inspector shows, some 50 KB. */
 const entriesMax = 500

@@ -1,4 +1,7 @@
 /** A bounded extract of this peer's copy of the room, for the inspector. */
+
+import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } from '../../contract/inspection.js'
+import type { HostMetrics } from '../../contract/records.js'
 import { ballot } from '../../machine/ballot/ballot.js'
 import { ballotsMax } from '../../machine/ballot/limits.js'
 import { counter } from '../../machine/counter/counter.js'
@@ -10,9 +13,7 @@ import { semaphoresMax } from '../../machine/semaphore/limits.js'
 import { settingsOf } from '../../machine/state.js'
 import { storeBytesMax, storeKeysMax } from '../../machine/store/limits.js'
 import { compareStrings } from '../../shared/codec.js'
-import type { HostMetrics } from '../page/records.js'
 import { listItems, listWaits, type WholeItem } from './items.js'
-import type { Inventory, InventoryQuery, Item, KeyRecord, LimitUse, Listing } from './records.js'
 
 /** The most holders or waiters listed for one item, and the most waits of the page: what fits a table's cell. */
 const claimsShown = 8

@@ -1,4 +1,6 @@
 /** Lists what peers hold and wait for, in one shape for all primitives. */
+
+import type { Claim, Item, OwnWait } from '../../contract/inspection.js'
 import { ballot } from '../../machine/ballot/ballot.js'
 import { barrier } from '../../machine/barrier/barrier.js'
 import { awaited, distinct } from '../../machine/barrier/seats.js'
@@ -13,7 +15,6 @@ import { viewQueue } from '../../machine/queue/view.js'
 import { waitsOutside } from '../../machine/registry.js'
 import { freeOf } from '../../machine/semaphore/queue.js'
 import type { WaitingPermits } from '../../machine/semaphore/state.js'
-import type { Claim, Item, OwnWait } from './records.js'
 
 /** An item with all its claims. */
 export interface WholeItem extends Omit<Item, 'holders' | 'waiters'> {

@@ -1,3 +1,4 @@
+import type { Tie } from '../../contract/merges.js'
 import type { Instruction } from '../../machine/command.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import type { Applied } from '../../machine/outcome.js'
@@ -6,7 +7,6 @@ import { machineVersion, NewerMachineError } from '../../machine/version.js'
 import { type Configuration, type Entry, emptyConfiguration } from '../../raft/entry.js'
 import type { Snapshot } from '../../raft/message.js'
 import { tieOf } from '../carry/ended-store.js'
-import type { Tie } from '../carry/records.js'
 import { Deletions } from './deletions.js'
 
 export interface SnapshotSizes {

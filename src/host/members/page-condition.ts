@@ -3,7 +3,7 @@
  * next leader knows it too.
  */
 
-import type { PageCondition } from '../../bridge/messages.js'
+import type { PageCondition } from '../../contract/messages.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'

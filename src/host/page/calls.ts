@@ -3,7 +3,18 @@
  * page shows of the room.
  */
 
-import type { Answers, Call, Founding, HostMetrics, LockHandle, Notice, Reply, WatchId } from '../../bridge/messages.js'
+import type { InventoryQuery } from '../../contract/inspection.js'
+import type { MergeRecords } from '../../contract/merges.js'
+import type {
+  Answers,
+  Call,
+  Founding,
+  HostMetrics,
+  LockHandle,
+  Notice,
+  Reply,
+  WatchId,
+} from '../../contract/messages.js'
 import type { SessionId } from '../../machine/command.js'
 import { observeLock, queryLocks } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -22,11 +33,9 @@ import type { Failure } from '../../shared/failure.js'
 import type { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
 import { LateCarrier } from '../carry/late-carrier.js'
-import type { MergeRecords } from '../carry/records.js'
 import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import type { EventLog } from '../inspection/event-log.js'
-import type { InventoryQuery } from '../inspection/records.js'
 import type { LateCode } from '../late-code.js'
 import type { Item } from '../wire/frame.js'
 import { EndedSessions } from './ended-sessions.js'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { HostEvent } from '../../bridge/messages.js'
+import type { HostEvent } from '../../contract/messages.js'
 import { decode } from '../../shared/codec.js'
 import { TestContext } from '../test-context.js'
 import type { Item } from '../wire/frame.js'

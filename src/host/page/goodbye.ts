@@ -4,7 +4,7 @@
  * the page has destroyed it, it cannot be used any more.
  */
 
-import type { Goodbye } from '../../bridge/messages.js'
+import type { Goodbye } from '../../contract/messages.js'
 import type { Link } from '../../network/link.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'

@@ -1,4 +1,4 @@
-import type { LockEventRecord } from '../../bridge/messages.js'
+import type { LockEventRecord } from '../../contract/messages.js'
 import { heldUnder } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { LockEvent, LockView } from '../../machine/outcome.js'

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { HostEvent } from '../../bridge/messages.js'
+import type { HostEvent } from '../../contract/messages.js'
 import type { Applied } from '../../machine/outcome.js'
 import type { SemaphoreCommand } from '../../machine/semaphore/command.js'
 import { acquire as acquireLock, lock, permits, put } from '../../machine/test-script.js'

@@ -3,7 +3,7 @@
  * has been told about it.
  */
 
-import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../bridge/messages.js'
+import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
 import type { Command } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'

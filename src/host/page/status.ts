@@ -1,6 +1,6 @@
 /** Tells the page about the room: its status, members and settings. */
 
-import type { HostStatus, MemberRecord } from '../../bridge/messages.js'
+import type { HostStatus, MemberRecord } from '../../contract/messages.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import { listSessions } from '../../machine/session/view.js'
 import { isVoter, votersOf } from '../../raft/configuration.js'

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { ChangesRecord, WatchPosition } from '../../bridge/messages.js'
+import type { ChangesRecord, WatchPosition } from '../../contract/messages.js'
 import { decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { transaction } from '../../machine/test-script.js'
 import { TestContext } from '../test-context.js'

@@ -12,7 +12,7 @@ import type {
   StoreRecord,
   WatchId,
   WatchPosition,
-} from '../../bridge/messages.js'
+} from '../../contract/messages.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import { storeKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'

@@ -1,4 +1,4 @@
-import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from '../../bridge/messages.js'
+import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from '../../contract/messages.js'
 import { observeLock } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'

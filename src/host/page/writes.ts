@@ -3,7 +3,8 @@
  * applied it, and then answers it or sends it again. It also outlives this host, since the page keeps
  * a *trace* of each write that takes long, and gives that to its next host.
  */
-import type { Call, Reply } from '../../bridge/messages.js'
+import type { Call, Reply } from '../../contract/messages.js'
+import type { WriteTrace } from '../../contract/records.js'
 import type { Command, SessionId } from '../../machine/command.js'
 import type { Outcome } from '../../machine/outcome.js'
 import type { Failure } from '../../shared/failure.js'
@@ -11,7 +12,6 @@ import type { Late } from '../../shared/late.js'
 import type { HostContext } from '../context.js'
 import type { EndedSession, EndedSessions } from './ended-sessions.js'
 import type { Inquiry } from './inquiry.js'
-import type { WriteTrace } from './records.js'
 import { type Gate, type OwnSession, unknownOutcome } from './session.js'
 
 export interface WritesParts {

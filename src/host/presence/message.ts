@@ -3,7 +3,7 @@
  * are messages of variables (`replica/message.ts`).
  */
 
-import type { Declaration } from '../../bridge/messages.js'
+import type { Declaration } from '../../contract/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import {
   assertEnd,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Declaration } from '../../bridge/messages.js'
+import type { Declaration } from '../../contract/messages.js'
 import { decodeMessage, encodeMessage } from '../../replica/message.js'
 import { Mesh, Node, type Row, row } from '../test-presence.js'
 import { isOfPresence } from './codes.js'

@@ -6,7 +6,7 @@
  * passed on a second time.
  */
 
-import type { Declaration, HostEvent } from '../../bridge/messages.js'
+import type { Declaration, HostEvent } from '../../contract/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'

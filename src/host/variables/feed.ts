@@ -1,6 +1,6 @@
+import type { ShownVersion, VariablesEvent, VariablesWatch } from '../../contract/variables.js'
 import type { Author, Dot } from '../../replica/batch.js'
 import type { Replica } from '../../replica/replica.js'
-import type { ShownVersion, VariablesEvent, VariablesWatch } from './messages.js'
 
 /** Finds out what has changed since the last event of the page. */
 export class VariablesFeed {

@@ -3,6 +3,8 @@
  * what has changed. It needs no quorum and no leader, and works before this peer has found its
  * room. `disk.ts` does the same with the browser's disk.
  */
+
+import type { Baton, VariablesNews, VariablesNotice } from '../../contract/variables.js'
 import type { Lane } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Author, type Batch, lastNumberOf } from '../../replica/batch.js'
@@ -16,7 +18,6 @@ import type { VariableStorage } from '../../storage/variables.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'
 import { type Exchange, VariablesDisk } from './disk.js'
 import { VariablesFeed } from './feed.js'
-import type { Baton, VariablesNews, VariablesNotice } from './messages.js'
 import { type Receipt, Receipts } from './receipts.js'
 import { Sync } from './sync.js'
 import { SyncTurns } from './sync-turns.js'

@@ -3,7 +3,7 @@
  * heartbeats, votes and leases, overtake them.
  */
 import type { Lane } from '../../network/link.js'
-import { entryBytes } from '../../raft/entry-bytes.js'
+import { entryBytes } from '../../raft/log/entry-bytes.js'
 import type { Item } from './frame.js'
 
 /** The position of a flow is its code on the wire. */

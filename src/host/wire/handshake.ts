@@ -2,13 +2,13 @@
  * The greetings of a host: what it says in its own, and which ones of other peers it accepts (F1,
  * F2, F5).
  */
+import type { RefusalReason } from '../../contract/messages.js'
 import type { Configuration, Incarnation, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { Abilities } from './abilities.js'
 import { type Frame, sameIncarnation, sameLineage } from './frame.js'
 import type { HelloItem } from './greeting.js'
 import type { Peer, Self } from './peer.js'
-import type { RefusalReason } from './refusals.js'
 import { agreedVersion, describeRange, rangeOf, type VersionRange } from './versions.js'
 
 /**

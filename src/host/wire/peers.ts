@@ -2,6 +2,7 @@
  * The other peers, as a host sees them through its links. It meets them by their greetings, drops
  * frames that are not meant for this life of this host (F1), and sends the frames of each turn.
  */
+import type { DropReason } from '../../contract/messages.js'
 import type { DownReason, Lane, Link } from '../../network/link.js'
 import type { Configuration, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -26,7 +27,7 @@ import { Handshake, type Problem } from './handshake.js'
 import { FrameOutbox } from './outbox.js'
 import { endOf } from './part-sender.js'
 import type { Peer, Self, Stranger } from './peer.js'
-import type { DropReason, Refusal } from './refusals.js'
+import type { Refusal } from './refusals.js'
 import { ReplicaLinks } from './replica-links.js'
 import { agreedVersion } from './versions.js'
 

@@ -3,31 +3,10 @@
  * peer tries again and again, and the page gets an error only now and then. Joining fails if this
  * host meets a member that it cannot speak with, and no other one.
  */
+import type { DropReason, RefusalReason } from '../../contract/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtLeast, type Instant } from '../../shared/instant.js'
-
-/** Why a peer is refused. */
-export type RefusalReason = 'version' | 'incarnation'
-
-/** Why a frame, or a part of one, was ignored. */
-export type DropReason =
-  | RefusalReason
-  /** The bytes are not a frame. */
-  | 'malformed'
-  /** The sender or the receiver is not at an end of this link. */
-  | 'misaddressed'
-  /**
-   * The frame is of another life, another room or another version than agreed, or its sender has
-   * not sent a greeting (F1).
-   */
-  | 'stale'
-  /**
-   * An instruction that is malformed, that only a leader may give, or that speaks for another peer.
-   */
-  | 'instruction'
-  /** A report that a peer has left, though it is this peer or has come back in a later life. */
-  | 'departure'
 
 export interface Refusal {
   readonly peerId: PeerId

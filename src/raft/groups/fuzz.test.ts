@@ -6,7 +6,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Entry, PeerId } from '../entry.js'
-import type { Restored } from '../log.js'
+import type { Restored } from '../log/log.js'
 import type { Message, Snapshot } from '../message.js'
 import type { RaftTiming } from '../options.js'
 import { Raft } from '../raft.js'

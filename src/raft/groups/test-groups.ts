@@ -4,7 +4,7 @@
  */
 
 import type { Entry, PeerId } from '../entry.js'
-import type { Restored } from '../log.js'
+import type { Restored } from '../log/log.js'
 import type { Message, Snapshot } from '../message.js'
 import type { RaftOptions } from '../options.js'
 import type { ReadState, Write } from '../ready.js'

@@ -215,7 +215,7 @@ export class LogChecker {
   /**
    * An applied entry has to be durable at a majority of some host's configuration, since the
    * leader's was one of them. The configuration before the entry counts too: a follower may commit
-   * by it (`raft/pair.ts`) and append the next one in the same turn. A log with a later
+   * by it (`raft/replication/pair.ts`) and append the next one in the same turn. A log with a later
    * configuration has the entry.
    */
   #checkDurable(record: HostRecord, { index, term }: Entry, hosts: readonly HostRecord[]): void {

@@ -1,5 +1,5 @@
 import type { JoinOptions } from '../../client/options.js'
-import type { Merges } from '../../host/carry/records.js'
+import type { Merges } from '../../contract/merges.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'

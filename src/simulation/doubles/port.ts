@@ -1,6 +1,6 @@
-import type { HostEvent, Reply } from '../../bridge/messages.js'
-import type { HostPort, WorkerMessage } from '../../bridge/protocol.js'
 import type { PeerPort } from '../../client/page/platform.js'
+import type { HostEvent, Reply } from '../../contract/messages.js'
+import type { HostPort, WorkerMessage } from '../../contract/protocol.js'
 import type { Failure } from '../../shared/failure.js'
 import type { SimBrowser } from './browser.js'
 import { copyOf } from './copy.js'

@@ -1,7 +1,7 @@
 /** What the pages and workers of one room run on. `Simulation` adds checkers to it; `comity/testing` has none. */
 
-import type { HostPort } from '../../bridge/protocol.js'
 import type { PagePeer } from '../../client/page/peer.js'
+import type { HostPort } from '../../contract/protocol.js'
 import type { LateCode } from '../../host/late-code.js'
 import type { SnapshotSizes } from '../../host/log/state-machine.js'
 import type { Abilities } from '../../host/wire/abilities.js'

@@ -1,4 +1,4 @@
-import type { ClaimRequest, WorkerMessage } from '../../bridge/protocol.js'
+import type { ClaimRequest, WorkerMessage } from '../../contract/protocol.js'
 import { Host } from '../../host/host.js'
 import { lateCode } from '../../host/late-code.js'
 import { Variables } from '../../host/variables/variables.js'

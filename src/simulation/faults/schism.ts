@@ -9,8 +9,8 @@
  * fall.
  */
 
-import type { Reset } from '../../bridge/messages.js'
 import { ComityError } from '../../client/errors.js'
+import type { Reset } from '../../contract/messages.js'
 import type { SimBrowser } from '../doubles/browser.js'
 import type { Prng } from '../doubles/prng.js'
 import { historyKey } from '../history-key.js'

@@ -1,0 +1,100 @@
+/** What a browser keeps of histories that have ended (N4, N5). These shapes are stored as they are. */
+import type { Command } from '../machine/command.js'
+import type { CarriedChange } from '../machine/store/command.js'
+import type { Dot, DotClock, Dots } from '../shared/dots.js'
+import type { Lineage } from '../storage/storage.js'
+
+/**
+ * The whole store of a history that has ended. It is not cut to the changes since the parting,
+ * because the peer may never reach the history that it has left for.
+ */
+export interface EndedStore {
+  /** Equal for peers with the same store. */
+  readonly id: string
+  readonly lineage: Lineage
+  /** All writes of its own log. */
+  readonly clock: DotClock
+  /** Its lasting keys and remembered deletions, the oldest first. */
+  readonly changes: readonly CarriedChange[]
+  /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
+  readonly forgotten?: DotClock
+  readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]
+  /** The ties that the browser knew, also those of other logs. Absent if release 0.4.0 has saved the store. */
+  readonly ties?: readonly Tie[]
+  /** Absent if release 0.4.0 has saved the store. */
+  readonly calls?: Calls | undefined
+}
+
+/** What an ended history knew of `resize` and `retry`, whose results are no keys. */
+export interface Calls {
+  /** Those calls in its log, the oldest first. */
+  readonly logged: readonly LoggedCall[]
+  /** The first index of its log. */
+  readonly firstIndex: number
+  /** The first index that it is not known to share with its successor. */
+  readonly partsAt: number
+  /** The semaphores that were in use or resized. */
+  readonly semaphores: readonly { readonly name: string; readonly size: number; readonly declared: number }[]
+  /** The keys of the tasks that were tried since their last write or `retry`. */
+  readonly tasks: readonly string[]
+}
+
+/** A command of a page, and its entry. */
+export interface LoggedCall {
+  readonly index: number
+  readonly term: number
+  readonly command: Command
+}
+
+/** The lasting keys that one entry changed together. The store shows that only until one of them is written again. */
+export interface Tie {
+  readonly dot: Dot
+  readonly keys: readonly string[]
+}
+
+/** The lasting keys at the point where a fork left its history. */
+export interface ForkBase {
+  /** The last change before the fork. */
+  readonly dot: Dot
+  readonly keys: readonly string[]
+}
+
+export type UnmergedReason = 'changed' | 'conditional' | 'limit' | 'pending'
+
+/** A write that was not carried. */
+export interface UnmergedRecord {
+  readonly id: string
+  readonly kind: 'key' | 'deletion' | 'counter'
+  readonly key: string
+  /** Encoded. Null for a deletion, and once the record is dismissed. */
+  readonly value: Uint8Array | null
+  /** A dismissed record stays for a while, so that an older log of this browser does not bring it back. */
+  readonly reason: UnmergedReason | 'dismissed'
+  readonly dots: Dots
+  /** The id of its `EndedStore`. */
+  readonly from: string
+}
+
+export interface Merges {
+  /** The stores that are not carried completely yet. */
+  readonly ended: readonly EndedStore[]
+  readonly unmerged: readonly UnmergedRecord[]
+  /** The browser's identities that have left their histories, the latest last (N2). */
+  readonly archived?: readonly string[]
+  /** Of the last forks that the browser's peers have applied. */
+  readonly bases?: readonly ForkBase[]
+  /** Of the entries that snapshots have replaced in the browser's logs, the latest last. */
+  readonly ties?: readonly Tie[]
+}
+
+/** The browser's merges, as a host uses them. */
+export interface MergeRecords {
+  readonly current: Merges
+  dismiss(ids: readonly string[]): Promise<void>
+  /** Stops the host, because the disk has failed in work for which no caller waits. */
+  failed(error: unknown): void
+  /** Stores the base of a fork. Never rejects: without it a merge lists more, and loses nothing. */
+  forked(base: ForkBase): Promise<void>
+  /** Changes the record in one transaction. The fields that `change` does not return stay as they are. */
+  update(change: (merges: Merges) => Partial<Merges>): Promise<void>
+}
