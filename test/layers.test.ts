@@ -13,9 +13,9 @@ describe('the layer table', () => {
   })
 
   it.each([
-    ['raft/log/log.ts', "import { assert } from '../shared/assert.js'"],
-    ['raft/log/log.ts', "import type { Command } from '../machine/command.js'"],
-    ['raft/log/log.ts', "import { encode } from 'cborg'"],
+    ['raft/state.ts', "import { assert } from '../shared/assert.js'"],
+    ['raft/state.ts', "import type { Command } from '../machine/command.js'"],
+    ['raft/state.ts', "import { encode } from 'cborg'"],
     ['machine/machine.ts', "import { noEntry } from '../raft/entry.js'"],
     ['machine/machine.ts', "import { type Entry } from '../raft/entry.js'"],
     ['machine/machine.ts', "import type { Host } from '../host/host.js'"],
