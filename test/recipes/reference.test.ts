@@ -183,10 +183,11 @@ it('has every key of metrics()', async () => {
   expect(namesOf('Refusals')).toEqual(Object.keys(metrics.refused).sort())
 })
 
-it('has every field of a member', async () => {
+it('leaves the fields of a member to docs/room.md, which has every one', async () => {
   const [tab] = (await new RecipeStory('members').open(1)) as [SimTab]
   const fields = new Set([...Object.keys(tab.page.room.members.current[0] ?? {}), 'keeper', 'state'])
-  expect(namesOf('Members')).toEqual([...fields].sort())
+  const listed = tableOf('docs/room.md', 'Show who is here').flatMap(([cell]) => codeIn(cell))
+  expect(listed.sort()).toEqual([...fields].sort())
 })
 
 it('has a fence that refuses a former holder, also after a restart', async () => {
