@@ -39,6 +39,7 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
   const dice = new Map<string, number | undefined>()
   const heard: string[][] = []
   const errors: unknown[] = []
+  const dropped = new Set<string>()
   let lives = 0
 
   function open(user: string): void {
@@ -48,6 +49,11 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
       seat.room = room
       room.unmerged.subscribe(() => {})
       seat.game = replicate(room, 'account', { ...rules, onError: (error) => errors.push(error) })
+      const { game } = seat
+      // An app shows the list. It gets the refused actions that a closed page had left pending.
+      game.subscribe(() => {
+        for (const { action } of game.dropped) dropped.add(action.id)
+      })
       const own: string[] = []
       heard.push(own)
       seat.game.onAction(({ action }) => own.push(action.id))
@@ -108,10 +114,9 @@ it.each(cases)('seed %i, with partition: %s', { timeout: 300_000 }, async (seed,
   expect(balance).toBe(model)
 
   const found = new Set(ids)
-  for (const { room, game } of seats.values()) {
-    expect(room?.unmerged.current).toEqual([])
-    expect(game?.dropped.filter(({ action }) => outcomes.get(action.id) === 'confirmed')).toEqual([])
-  }
+  for (const { room } of seats.values()) expect(room?.unmerged.current).toEqual([])
+  const wronglyDropped = [...dropped].filter((id) => found.has(id) || outcomes.get(id) === 'confirmed')
+  expect(wronglyDropped, 'a dropped action is neither applied nor confirmed').toEqual([])
   const lost = [...outcomes].filter(([id, outcome]) => outcome === 'confirmed' && !found.has(id))
   expect(lost, 'each confirmed action is applied').toEqual([])
   if (partition === 'continue') return
