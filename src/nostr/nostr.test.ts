@@ -55,9 +55,10 @@ it.each([
   ['events', refusing, 'blocked: pay first'],
   ['subscriptions', () => ['CLOSED', 'comity', 'auth-required: members only'], 'auth-required: members only'],
 ])('join rejects with the text of a relay that refuses %s', async (_what, answer, text) => {
-  const { url } = await relay(answer)
+  const { url, counts } = await relay(answer)
   const refusal = { name: 'SignalingError', message: expect.stringContaining(`${url} says "${text}"`) }
   await expect(visit({ relays: [url] })).rejects.toMatchObject(refusal)
+  expect([counts.sockets, counts.events <= 1]).toEqual([1, true])
 })
 
 it('refuses a room without a secret, and wrong options', async () => {

@@ -1,111 +1,199 @@
-/** One topic at one Nostr relay (NIP-01): a socket that is dialed again until it is closed. */
+/** One topic at one Nostr relay (NIP-01): a socket that is dialed again after a failure, until it is closed or the relay is dropped. */
 import { backOffMs } from '../signaling/client/dial-times.js'
 import type { WebSocketLike } from '../signaling/client/platform.js'
-import { eventKind, type NostrEvent } from './event.js'
+import { eventKind, type ReceivedEvent, readEvent } from './event.js'
+import { answerWithin, Outbox, type Publication } from './outbox.js'
+import { type Refusal, readRefusal } from './refusal.js'
+import type { Standing } from './standing.js'
 
 export interface RelayListener {
-  /** The relay has confirmed the subscription, or a try has failed. */
+  /** The relay has confirmed the subscription or refused something, or a try has failed. */
   changed(): void
-  event(id: string, content: string): void
-  /** The relay's answer to a published event. */
-  answered(id: string, isAccepted: boolean): void
-  refused(text: string): void
+  /** A live event, never a stored one. */
+  event(event: ReceivedEvent): void
 }
 
 /** The longest frame that is read, characters: an event with the longest message, each character escaped. */
 const frameMax = 70_000
-/** The longest text of a relay that is passed on, characters: a sentence or two. */
-const textMax = 200
-/** A try that is not confirmed within this time has failed, ms. A socket on a dead network stays silent for minutes. */
-const confirmWithin = 10_000
 
 export class Relay {
-  readonly url: string
-  /** `failed` lasts until a later try is confirmed. */
-  state: 'dialing' | 'up' | 'failed' = 'dialing'
-  /** The last refusal or failure, as the end of a sentence. */
-  trouble = 'has not answered'
+  readonly standing: Standing
+  /** `failed` lasts until a later try is confirmed. `subscribing` includes the wait for the end of a pause. */
+  state: 'subscribing' | 'up' | 'failed' = 'subscribing'
   readonly #topic: string
   readonly #createSocket: (url: string) => WebSocketLike
   readonly #listener: RelayListener
+  readonly #outbox: Outbox
   #socket: WebSocketLike | null = null
   #timer: ReturnType<typeof setTimeout> | undefined
+  /** Failed tries since the relay last took an event. */
   #failures = 0
-  readonly #waiting: NostrEvent[] = []
+  /** Why the state is `failed`, as the end of a sentence. */
+  #failure = ''
+  /** An unknown `NOTICE` since the last frame that was sent. It is a refusal if no other answer follows. */
+  #notice: Refusal | null = null
 
-  constructor(url: string, topic: string, createSocket: (url: string) => WebSocketLike, listener: RelayListener) {
-    this.url = url
+  constructor(
+    standing: Standing,
+    topic: string,
+    createSocket: (url: string) => WebSocketLike,
+    listener: RelayListener,
+  ) {
+    this.standing = standing
     this.#topic = topic
     this.#createSocket = createSocket
     this.#listener = listener
-    this.#dial()
+    this.#outbox = new Outbox(standing, { send: (event) => this.#send(['EVENT', event]), silent: () => this.#silent() })
+    standing.watchers.add(this.#obey)
+    this.#subscribe()
   }
 
-  /** The relay has not failed. While it is dialed, the event waits. */
-  publish(event: NostrEvent): void {
-    if (this.state === 'up') this.#socket?.send(JSON.stringify(['EVENT', event]))
-    else this.#waiting.push(event)
+  /** False if the relay has failed, is paused or is dropped. */
+  get isUsable(): boolean {
+    return this.state !== 'failed' && this.standing.wait === 0
   }
 
-  /** Dials again after a pause. */
-  fail(trouble: string): void {
-    this.close()
-    this.trouble = trouble
-    for (const { id } of this.#waiting.splice(0)) this.#listener.answered(id, false)
-    this.#timer = setTimeout(() => this.#dial(), backOffMs(3 + this.#failures++, Math.random()))
-    this.#listener.changed()
+  /** A sentence that says why the relay has taken no event. */
+  get trouble(): string {
+    const { url, refusal, wait } = this.standing
+    const hasFailed = this.state === 'failed' && wait === 0
+    return `the Nostr relay ${url} ${hasFailed ? this.#failure : (refusal ?? 'has not answered')}`
+  }
+
+  /** The relay is usable. Until it is up, the event waits. */
+  publish(publication: Publication): void {
+    this.#outbox.add(publication)
   }
 
   close(): void {
-    clearTimeout(this.#timer)
-    const socket = this.#socket
-    this.#socket = null
-    this.state = 'failed'
-    socket?.close()
+    this.#outbox.end()
+    this.#hangUp()
+    this.standing.watchers.delete(this.#obey)
+  }
+
+  readonly #obey = (): void => {
+    if (this.standing.wait === Number.POSITIVE_INFINITY) this.#fail('')
+    this.#outbox.review()
+    this.#listener.changed()
+  }
+
+  /** Asks for the topic once no pause forbids it, on the open socket if there is one. */
+  #subscribe(): void {
+    const { wait } = this.standing
+    this.#arm(wait || answerWithin, () => (wait > 0 ? this.#subscribe() : this.#silent()))
+    if (wait > 0) return
+    if (this.#socket) this.#request()
+    else this.#dial()
   }
 
   #dial(): void {
-    this.#timer = setTimeout(() => this.fail(`did not answer within ${confirmWithin} ms`), confirmWithin)
     let socket: WebSocketLike
     try {
-      socket = this.#createSocket(this.url)
+      socket = this.#createSocket(this.standing.url)
     } catch (error) {
-      this.trouble = `cannot be dialed: ${error}`
+      this.#arm(0, () => this.#fail(`cannot be dialed: ${error}`))
       return
     }
     this.#socket = socket
-    const request = ['REQ', 'comity', { kinds: [eventKind], '#t': [this.#topic] }]
-    socket.addEventListener('open', () => socket.send(JSON.stringify(request)))
+    socket.addEventListener('open', () => socket === this.#socket && this.#request())
     socket.addEventListener('message', ({ data }) => socket === this.#socket && this.#receive(data))
-    socket.addEventListener('close', () => socket === this.#socket && this.fail('cannot be reached'))
+    socket.addEventListener('close', ({ reason }) => socket === this.#socket && this.#closed(readRefusal(reason)))
     // `close` follows. The package `ws` throws without a listener.
     socket.addEventListener('error', () => {})
   }
 
-  #receive(data: unknown): void {
-    const [type, first, second, third] = frameOf(data)
-    const { id, content } = (second ?? {}) as Record<string, unknown>
-    if (type === 'EVENT' && typeof id === 'string' && typeof content === 'string')
-      this.#listener.event(id.slice(0, 64), content)
-    else if (type === 'EOSE') {
-      clearTimeout(this.#timer)
-      this.state = 'up'
-      this.#failures = 0
-      for (const event of this.#waiting.splice(0)) this.publish(event)
-      this.#listener.changed()
-    } else if (type === 'OK') {
-      if (second !== true) this.#refused(third)
-      this.#listener.answered(String(first), second === true)
-    } else if (type === 'NOTICE') this.#refused(first)
-    else if (type === 'CLOSED') {
-      this.#refused(second)
-      this.fail(this.trouble)
-    }
+  /** With `limit: 0` some relays send no `EOSE`, and a wrong clock would make `since` hide live events. */
+  #request(): void {
+    this.#send(['REQ', 'comity', { kinds: [eventKind], '#t': [this.#topic], limit: 1 }])
   }
 
-  #refused(text: unknown): void {
-    this.trouble = `says ${JSON.stringify(typeof text === 'string' ? text.slice(0, textMax) : '')}`
-    this.#listener.refused(`the Nostr relay ${this.url} ${this.trouble}`)
+  #send(frame: readonly unknown[]): void {
+    this.#notice = null
+    this.#socket?.send(JSON.stringify(frame))
+  }
+
+  #receive(data: unknown): void {
+    const [type, first, second, third] = frameOf(data)
+    if (type === 'EVENT') this.#event(readEvent(second))
+    else if (type === 'EOSE') this.#confirmed()
+    else if (type === 'OK' && second === true) this.#taken(String(first))
+    else if (type === 'OK') this.#outbox.refused(String(first), readRefusal(third))
+    else if (type === 'CLOSED') this.#unsubscribed(readRefusal(second))
+    else if (type === 'NOTICE') this.#noticed(readRefusal(first))
+  }
+
+  /** Events before `EOSE` are stored ones. A page would answer them, and their senders may be long gone. */
+  #event(event: ReceivedEvent | null): void {
+    if (!event) return
+    const isLive = this.state === 'up'
+    this.#taken(event.id)
+    if (event.pubkey !== this.standing.pubkey) this.standing.clock.hear(event.created_at, !isLive)
+    if (isLive) this.#listener.event(event)
+  }
+
+  #taken(id: string): void {
+    if (this.#outbox.taken(id)) this.#failures = 0
+  }
+
+  #confirmed(): void {
+    clearTimeout(this.#timer)
+    this.state = 'up'
+    this.#outbox.open()
+    this.#listener.changed()
+  }
+
+  #noticed(notice: Refusal): void {
+    if (notice.kind === 'unknown') {
+      this.#notice = notice
+      this.standing.tell(notice)
+    } else if (this.state === 'up') this.#outbox.refused(null, notice)
+    else this.#unsubscribed(notice)
+  }
+
+  /** The relay has refused or ended the subscription. An open socket stays. */
+  #unsubscribed(refusal: Refusal | null): void {
+    this.state = 'subscribing'
+    this.#arm(0, () => this.#subscribe())
+    if (refusal) this.standing.obey(refusal)
+    this.#outbox.shut()
+    this.#listener.changed()
+  }
+
+  #silent(): void {
+    const notice = this.#notice
+    if (!notice) this.#fail(`did not answer within ${answerWithin} ms`)
+    else if (this.state === 'up') this.#outbox.refused(null, notice)
+    else this.#unsubscribed(notice)
+  }
+
+  #closed(reason: Refusal): void {
+    this.#hangUp()
+    if (reason.kind !== 'unknown') this.#unsubscribed(reason)
+    else if (this.standing.wait > 0) this.#unsubscribed(null)
+    else this.#fail('cannot be reached')
+  }
+
+  /** Dials again after a back-off. */
+  #fail(failure: string): void {
+    this.#hangUp()
+    this.state = 'failed'
+    this.#failure = failure
+    this.#outbox.shut()
+    this.#arm(Math.max(this.standing.wait, backOffMs(3 + this.#failures++, Math.random())), () => this.#subscribe())
+    this.#listener.changed()
+  }
+
+  #hangUp(): void {
+    clearTimeout(this.#timer)
+    const socket = this.#socket
+    this.#socket = null
+    this.#notice = null
+    socket?.close()
+  }
+
+  #arm(ms: number, run: () => void): void {
+    clearTimeout(this.#timer)
+    if (Number.isFinite(ms)) this.#timer = setTimeout(run, ms)
   }
 }
 

@@ -2,91 +2,79 @@
 import type { WebSocketLike } from '../signaling/client/platform.js'
 import type { NostrEvent } from './event.js'
 import { Relay } from './relay.js'
+import type { Standing } from './standing.js'
 
 export interface TopicOptions {
-  readonly urls: readonly string[]
+  readonly standings: readonly Standing[]
   createSocket(url: string): WebSocketLike
-  onRefusal(text: string): void
 }
 
-interface Publication {
-  /** The relays that have not answered. */
-  readonly waiting: Set<Relay>
-  settle(isAccepted: boolean): void
-}
-
-/** A relay that neither answers nor echoes an event within this time is dialed again, ms. Nostr has no ping that a page can see. */
-const answerWithin = 10_000
-/** The ids that are remembered, so that an event counts once: those of some seconds in a full room. */
+/** The messages that are remembered, so that each counts once: those of some seconds in a full room. */
 const seenMax = 1_024
+/** When a relay that has failed without a refusal may be back, ms: about its first back-off. Asking earlier sends nothing. */
+const backAfter = 1_000
 
 export class Topic {
-  /** Resolves with the first relay that confirms. Rejects when each one has failed. */
+  /** Resolves with the first relay that confirms. Rejects when each one has failed or refused, and the topic goes on. */
   readonly subscribed: Promise<void>
   readonly #relays: readonly Relay[]
-  readonly #publications = new Map<string, Publication>()
-  readonly #timers = new Set<ReturnType<typeof setTimeout>>()
   readonly #seen = new Set<string>()
 
-  constructor(topic: string, receive: (message: string) => void, { urls, createSocket, onRefusal }: TopicOptions) {
+  constructor(topic: string, receive: (message: string) => void, { standings, createSocket }: TopicOptions) {
     let changed = (): void => {}
     this.subscribed = new Promise((resolve, reject) => {
       changed = () => {
         if (this.#relays.some(({ state }) => state === 'up')) resolve()
-        else if (this.#relays.every(({ state }) => state === 'failed')) reject(this.#error())
+        else if (!this.#relays.some(({ isUsable }) => isUsable)) reject(this.#error())
       }
     })
-    this.#relays = urls.map((url) => {
-      const relay: Relay = new Relay(url, topic, createSocket, {
-        changed,
-        refused: onRefusal,
-        answered: (id, isAccepted) => this.#answered(relay, id, isAccepted),
-        event: (id, content) => {
-          this.#answered(relay, id, true)
-          if (this.#isNew(id)) receive(content)
-        },
-      })
-      return relay
-    })
+    this.#relays = standings.map(
+      (standing) =>
+        new Relay(standing, topic, createSocket, {
+          changed,
+          event: ({ key, content }) => this.#isNew(key) && receive(content),
+        }),
+    )
+    changed()
   }
 
-  /** Resolves when one relay has taken the event. Rejects with the texts of all. */
-  publish(event: NostrEvent): Promise<void> {
+  /** The present state of each relay. */
+  get trouble(): string {
+    return this.#relays.map(({ trouble }) => trouble).join(', and ')
+  }
+
+  /**
+   * Resolves when one relay has taken the event. Rejects with the texts of all. If a refusal is among them,
+   * the error has `retryAfter`: the ms until a relay may take an event again, or `Infinity` if all are dropped.
+   */
+  publish(sign: (seconds: number) => NostrEvent): Promise<void> {
     return new Promise((resolve, reject) => {
-      const waiting = new Set(this.#relays.filter(({ state }) => state !== 'failed'))
-      const settle = (isAccepted: boolean): void => (isAccepted ? resolve() : reject(this.#error()))
-      if (waiting.size === 0) return settle(false)
-      const timer = setTimeout(() => {
-        this.#timers.delete(timer)
-        this.#publications.delete(event.id)
-        for (const relay of waiting) if (relay.state === 'up') relay.fail(`did not answer within ${answerWithin} ms`)
-        settle(false)
-      }, answerWithin)
-      this.#timers.add(timer)
-      this.#publications.set(event.id, { waiting, settle })
-      for (const relay of waiting) relay.publish(event)
+      const relays = this.#relays.filter(({ isUsable }) => isUsable)
+      let open = relays.length
+      const settle = (isTaken: boolean): void => {
+        if (isTaken) resolve()
+        else if (--open === 0) reject(this.#error())
+      }
+      if (open === 0) reject(this.#error())
+      for (const relay of relays) relay.publish({ sign, settle })
     })
   }
 
   close(): void {
-    for (const timer of this.#timers) clearTimeout(timer)
     for (const relay of this.#relays) relay.close()
   }
 
-  #answered(relay: Relay, id: string, isAccepted: boolean): void {
-    const publication = this.#publications.get(id)
-    if (publication?.waiting.delete(relay) && (isAccepted || publication.waiting.size === 0))
-      publication.settle(isAccepted)
-  }
-
-  #isNew(id: string): boolean {
-    if (this.#seen.has(id)) return false
+  #isNew(key: string): boolean {
+    if (this.#seen.has(key)) return false
     const [oldest = ''] = this.#seen
-    if (this.#seen.add(id).size > seenMax) this.#seen.delete(oldest)
+    if (this.#seen.add(key).size > seenMax) this.#seen.delete(oldest)
     return true
   }
 
   #error(): Error {
-    return new Error(this.#relays.map(({ url, trouble }) => `the Nostr relay ${url} ${trouble}`).join(', and '))
+    const error = new Error(this.trouble)
+    const standings = this.#relays.map(({ standing }) => standing)
+    if (standings.every(({ refusal }) => refusal === null)) return error
+    return Object.assign(error, { retryAfter: Math.min(...standings.map(({ wait }) => wait || backAfter)) })
   }
 }

@@ -1,0 +1,330 @@
+/** The transport against relays in memory, on a fake clock. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import type { NostrEvent } from './event.js'
+import { nostr } from './index.js'
+import { khatru, membersOnly, noteguard, open, type Policy, proofOfWork, strfry } from './test-policies.js'
+
+beforeEach(() => void vi.useFakeTimers({ now: 1_800_000_000_000 }))
+afterEach(() => void vi.useRealTimers())
+
+const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms)
+const [minute, hour] = [60_000, 3_600_000]
+const saying = (text: string): Policy => ({ ...open, event: () => text })
+
+class FakeRelay {
+  static readonly all = new Map<string, FakeRelay>()
+  readonly url = `ws://127.0.0.1:${FakeRelay.all.size + 1}`
+  readonly sockets = new Set<FakeSocket>()
+  readonly stored: Partial<NostrEvent>[] = []
+  readonly counts = { events: 0, requests: 0, sockets: 0 }
+  /** How far the relay's clock is ahead of the page's, ms. */
+  ahead = 0
+  isSilent = false
+  /** How it refuses an event. */
+  refusesBy: 'OK' | 'NOTICE' | 'CLOSED' | 'closing' = 'OK'
+  policy: Policy
+
+  constructor(policy: Policy = open) {
+    this.policy = policy
+    FakeRelay.all.set(this.url, this)
+  }
+
+  /** Another page, whose clock is right, publishes. */
+  publish(content: string): void {
+    const created_at = Math.floor((Date.now() + this.ahead) / 1_000)
+    this.#take({ id: content, pubkey: 'other', created_at, tags: [['t', 'a']], content })
+  }
+
+  receive(socket: FakeSocket, [type, first]: [string, NostrEvent]): void {
+    if (this.isSilent) return
+    const now = Date.now() + this.ahead
+    if (type === 'REQ') {
+      this.counts.requests++
+      const refusal = this.policy.request('hall', now)
+      if (!refusal) for (const event of this.stored) socket.deliver(['EVENT', first, event])
+      socket.deliver(refusal ? ['CLOSED', first, refusal] : ['EOSE', first])
+      return
+    }
+    this.counts.events++
+    const refusal = this.policy.event('hall', now, first.created_at)
+    if (!refusal || this.refusesBy === 'OK') socket.deliver(['OK', first.id, !refusal, refusal ?? ''])
+    else if (this.refusesBy === 'closing') socket.close(1008, refusal)
+    else socket.deliver(this.refusesBy === 'NOTICE' ? ['NOTICE', refusal] : ['CLOSED', 'comity', refusal])
+    if (!refusal) this.#take(first)
+  }
+
+  #take(event: Partial<NostrEvent>): void {
+    if (this.policy.storesFor > 0) this.stored.push(event)
+    for (const socket of this.sockets) socket.deliver(['EVENT', 'comity', event])
+  }
+}
+
+/** Each way takes 10 ms. */
+class FakeSocket extends EventTarget {
+  readonly #relay: FakeRelay
+
+  constructor(url: string) {
+    super()
+    const relay = FakeRelay.all.get(url)
+    if (!relay) throw new Error('this page may not open it')
+    this.#relay = relay
+    relay.counts.sockets++
+    relay.sockets.add(this)
+    this.#later('open', {})
+  }
+
+  send(text: string): void {
+    setTimeout(() => this.#relay.receive(this, JSON.parse(text)), 10)
+  }
+
+  close(code = 1000, reason = ''): void {
+    if (this.#relay.sockets.delete(this)) this.#later('close', { code, reason })
+  }
+
+  deliver(frame: unknown[]): void {
+    this.#later('message', { data: JSON.stringify(frame) })
+  }
+
+  #later(type: string, fields: object): void {
+    setTimeout(() => this.dispatchEvent(Object.assign(new Event(type), fields)), 10)
+  }
+}
+
+type Outcome = 'pending' | 'done' | { message: string; retryAfter?: number }
+
+/** What has become of a call after `ms`. */
+async function outcomeOf(call: void | Promise<void>, ms: number): Promise<Outcome> {
+  let outcome: Outcome = 'pending'
+  Promise.resolve(call).then(
+    () => (outcome = 'done'),
+    ({ message, retryAfter }) => (outcome = { message, retryAfter }),
+  )
+  await pass(ms)
+  return outcome
+}
+
+function pageAt(...relays: { url: string }[]) {
+  const [heard, told]: [string[], string[]] = [[], []]
+  const transport = nostr({
+    relays: relays.map(({ url }) => url),
+    WebSocket: FakeSocket,
+    onRefusal: (text) => told.push(text),
+  })
+  const subscribe = (topic = 'a', { signal } = new AbortController()) =>
+    outcomeOf(
+      transport.subscribe(topic, (message) => heard.push(message), { signal }),
+      100,
+    )
+  const publish = (message = 'hello', ms = 500, topic = 'a') => outcomeOf(transport.publish(topic, message), ms)
+  const trouble = (): string => Reflect.get(transport, Symbol.for('comity.trouble'))('a')
+  return { transport, heard, told, subscribe, publish, trouble }
+}
+
+const quote = ({ url }: FakeRelay, text: string): string => `the Nostr relay ${url} says "${text}"`
+const about = (ms: number) => expect.toSatisfy((given: number) => given > ms - 1_000 && given <= ms)
+const ways = ['OK', 'NOTICE', 'CLOSED', 'closing'] as const
+
+describe.each(ways)('a refusal by %s', (refusesBy) => {
+  it.each(['rate-limited: slow', 'banned: wait'])('pauses after "%s", and longer if it repeats', async (text) => {
+    const relay = Object.assign(new FakeRelay(saying(text)), { refusesBy })
+    const page = pageAt(relay)
+    await page.subscribe()
+    for (const [i, pause] of [minute, 2 * minute, 4 * minute].entries()) {
+      expect(await page.publish()).toEqual({ message: quote(relay, text), retryAfter: about(pause) })
+      await pass(pause - 2_000)
+      expect(await page.publish('early', 0)).toEqual({ message: quote(relay, text), retryAfter: about(2_000) })
+      expect(relay.counts).toMatchObject({ events: i + 1, sockets: refusesBy === 'closing' ? i + 1 : 1 })
+      await pass(1_600)
+    }
+    relay.policy = open
+    expect(await page.publish()).toBe('done')
+    relay.policy = saying(text)
+    expect(await page.publish()).toMatchObject({ retryAfter: about(minute) })
+  })
+
+  it.each(['pow: 28', 'blocked: no', 'restricted: pay', 'ERROR: auth-required: log in'])(
+    'drops the relay for all rooms after "%s"',
+    async (text) => {
+      const relay = Object.assign(new FakeRelay(saying(text)), { refusesBy })
+      const page = pageAt(relay)
+      await page.subscribe('b')
+      await page.subscribe()
+      const refusal = { message: quote(relay, text), retryAfter: Number.POSITIVE_INFINITY }
+      expect(await page.publish()).toEqual(refusal)
+      await pass(hour)
+      expect([await page.publish('hello', 0, 'b'), await page.subscribe('c')]).toEqual([refusal, refusal])
+      expect([relay.counts, relay.sockets.size]).toEqual([{ events: 1, requests: 2, sockets: 2 }, 0])
+      expect([page.told, vi.getTimerCount()]).toEqual([[refusal.message], 0])
+    },
+  )
+})
+
+it('a paused relay still delivers, and the other relay takes the events', async () => {
+  const [strict, sound] = [new FakeRelay(saying('rate-limited: slow')), new FakeRelay()]
+  const page = pageAt(strict, sound)
+  await page.subscribe()
+  expect([await page.publish('one'), await page.publish('two')]).toEqual(['done', 'done'])
+  strict.publish('three')
+  await pass(100)
+  expect([page.heard, strict.counts]).toEqual([['one', 'two', 'three'], { events: 1, requests: 1, sockets: 1 }])
+})
+
+it('a pause outlives its subscription', async () => {
+  const relay = new FakeRelay(saying('rate-limited: slow'))
+  const [page, first] = [pageAt(relay), new AbortController()]
+  await page.subscribe('a', first)
+  await page.publish()
+  first.abort()
+  expect([await page.subscribe(), relay.counts.sockets]).toMatchObject([{ retryAfter: about(minute) }, 1])
+  relay.policy = open
+  await pass(minute)
+  expect(await page.publish()).toBe('done')
+})
+
+it('a subscription that was refused for its rate is asked for again on the same socket', async () => {
+  const relay = new FakeRelay({ ...open, request: () => 'rate-limited: slow' })
+  const page = pageAt(relay)
+  expect(await page.subscribe()).toMatchObject({ retryAfter: about(minute) })
+  relay.policy = open
+  await pass(minute)
+  expect([await page.publish(), page.heard]).toEqual(['done', ['hello']])
+  expect(relay.counts).toEqual({ events: 1, requests: 2, sockets: 1 })
+})
+
+it.each(['OK', 'NOTICE', 'CLOSED'] as const)('an unknown refusal by %s costs few events and no socket', async (way) => {
+  const relay = Object.assign(new FakeRelay(saying('error: the disk is full')), { refusesBy: way })
+  const page = pageAt(relay)
+  await page.subscribe()
+  for (let i = 0; i < 20; i++)
+    expect(await page.publish('hello', 11_000)).toEqual({
+      message: quote(relay, 'error: the disk is full'),
+      retryAfter: expect.any(Number),
+    })
+  expect(relay.counts.events).toBeLessThan(10)
+  expect(relay.counts.sockets).toBe(1)
+})
+
+it.each([
+  ['noteguard', noteguard],
+  ['khatru', khatru],
+])('five pages behind one address that publish in bursts are not banned by %s', async (_name, make) => {
+  const relay = new FakeRelay(make())
+  const pages = Array.from({ length: 5 }, () => pageAt(relay))
+  for (const page of pages) await page.subscribe()
+  for (let round = 0; round < 20; round++) {
+    for (const { transport } of pages) for (const message of 'abcd') transport.publish('a', message)?.catch(() => {})
+    await pass(10_000)
+  }
+  expect([relay.policy.bans, relay.counts.sockets]).toEqual([0, 5])
+  expect(relay.counts.events).toBeLessThan(60)
+})
+
+it('quotes each relay, also while one is silent', async () => {
+  const [paid, closed, silent] = [new FakeRelay(proofOfWork), new FakeRelay(membersOnly), new FakeRelay()]
+  silent.isSilent = true
+  const page = pageAt(paid, closed, silent, { url: 'ws://127.0.0.1:0' })
+  await page.subscribe()
+  const texts = (silence: string): string =>
+    [
+      quote(paid, 'pow: 28 bits are needed'),
+      quote(closed, 'auth-required: members only'),
+      `the Nostr relay ${silent.url} ${silence}`,
+      'the Nostr relay ws://127.0.0.1:0 cannot be dialed: Error: this page may not open it',
+    ].join(', and ')
+  expect([await page.publish('one', 4_000), page.trouble()]).toEqual(['pending', texts('has not answered')])
+  expect(await page.publish('two', 6_000)).toEqual({
+    message: texts('did not answer within 10000 ms'),
+    retryAfter: expect.toSatisfy(Number.isFinite),
+  })
+})
+
+it('sends the last events of a subscription that ends', async () => {
+  const relay = new FakeRelay()
+  const [ann, bob, leaving] = [pageAt(relay), pageAt(relay), new AbortController()]
+  await bob.subscribe()
+  await ann.subscribe('a', leaving)
+  for (const message of ['data', 'bye']) void ann.transport.publish('a', message)
+  leaving.abort()
+  await pass(100)
+  expect([bob.heard, vi.getTimerCount()]).toEqual([['data', 'bye'], 0])
+})
+
+it('a replay is not delivered, also after a new dial', async () => {
+  const relay = new FakeRelay(strfry())
+  relay.publish('before')
+  const page = pageAt(relay)
+  await page.subscribe()
+  for (const socket of relay.sockets) socket.close()
+  relay.publish('meanwhile')
+  await pass(2_000)
+  relay.publish('live')
+  await pass(100)
+  expect([page.heard, relay.counts.sockets]).toEqual([['live'], 2])
+})
+
+describe('a wrong clock', () => {
+  const strfryAhead = (ahead: number): FakeRelay => Object.assign(new FakeRelay(strfry(noteguard())), { ahead })
+
+  it.each([
+    [90_000, 1],
+    [hour, 2],
+    [-hour, 2],
+    [-16 * minute, 1],
+    ...[-300, -171, -44, 12, 29, 133, 300].map((minutes) => [minutes * minute, 7]),
+  ] as [number, number][])('that is %i ms slow is corrected after at most %i refusals', async (ahead, refusals) => {
+    const relay = strfryAhead(ahead)
+    const page = pageAt(relay)
+    await page.subscribe()
+    void page.transport.publish('a', 'one')?.catch(() => {})
+    expect(await page.publish('two')).toBe('done')
+    expect([page.heard, page.told]).toEqual([['one', 'two'], []])
+    expect(relay.counts.events).toBeLessThanOrEqual(refusals + 2)
+  })
+
+  it.each(['stored', 'live'])('that is a year off is corrected by the time of a %s event', async (kind) => {
+    const relay = strfryAhead(-9_000 * hour)
+    const page = pageAt(relay)
+    if (kind === 'stored') relay.publish('other')
+    await pass(290_000)
+    await page.subscribe()
+    if (kind === 'live') relay.publish('other')
+    expect([await page.publish(), relay.counts.events]).toEqual(['done', 2])
+  })
+
+  it.each([
+    ['slow', 9_000 * hour, 'invalid: ephemeral event expired'],
+    ['fast', -9_000 * hour, 'invalid: created_at too late'],
+  ])('that is a year %s is named, and works once it is set', async (word, ahead, text) => {
+    const relay = strfryAhead(ahead)
+    const page = pageAt(relay)
+    await page.subscribe()
+    const message = `${quote(relay, text)}: this device's clock seems to be ${word}, so check its date, time and time zone`
+    expect(await page.publish()).toEqual({ message, retryAfter: about(minute) })
+    expect([page.told, relay.counts.events]).toEqual([[message], 8])
+    await pass(minute)
+    expect([await page.publish(), relay.counts.events]).toMatchObject([{ message }, 9])
+    relay.ahead = 0
+    await pass(2 * minute)
+    expect(await page.publish()).toBe('done')
+  })
+
+  it('that is set after its correction costs one more event', async () => {
+    const relay = strfryAhead(hour)
+    const page = pageAt(relay)
+    await page.subscribe()
+    await page.publish()
+    vi.setSystemTime(Date.now() + hour)
+    relay.ahead = 0
+    expect([await page.publish(), relay.counts.events]).toEqual(['done', 5])
+  })
+
+  it('does not make a message count twice, or drop a relay that says "blocked:"', async () => {
+    const event: Policy['event'] = (_, now, at = 0) => (now / 1_000 - at > 60 ? 'blocked: event too old' : null)
+    const [strict, lax] = [Object.assign(new FakeRelay({ ...open, event }), { ahead: 90_000 }), new FakeRelay()]
+    const page = pageAt(strict, lax)
+    await page.subscribe()
+    await page.publish()
+    await page.publish()
+    expect([page.heard, page.told, strict.counts.events]).toEqual([['hello', 'hello'], [], 3])
+  })
+})
