@@ -185,6 +185,8 @@ export interface HostStatus {
   readonly missing: readonly PeerId[]
   /** The peer has just started or woken up, and looks for the others (N6). */
   readonly isLooking?: true
+  /** This peer has no copy of the room, and is linked only to peers that have none either (N1). */
+  readonly isAmongNewcomers?: true
 }
 
 /** How far a download from other peers has come, in bytes. `total` grows if the room does. */

@@ -82,11 +82,18 @@ function whyNotReady({ room, peer }: RoomReader, { reason, missing, message }: W
     case 'no-member':
       return {
         cause: ['This browser has no copy of the room, and has found no member that has one.'],
-        remedy: peer.hasSignaling
-          ? 'Check that the signaling server answers, and that a member has the room open.'
-          : 'Open the room in a tab that may create it, or pass the option signaling to join() to reach other browsers.',
+        remedy:
+          message ??
+          (peer.hasSignaling
+            ? 'Check that the signaling server answers, and that a member has the room open. If the server lists the room, no page may found it until about a minute after its last member was seen.'
+            : 'Open the room in a tab that may create it, or pass the option signaling to join() to reach other browsers.'),
       }
     case 'no-quorum': {
+      if (room.members.current.every(({ peerId }) => peerId === room.peerId))
+        return {
+          cause: ['This browser has no copy of the room, and no leader has let it in.'],
+          remedy: 'Open the room in the browsers of its other members: a leader needs a majority of the voters.',
+        }
       if (missing.length === 0)
         return { cause: ['No leader is known.'], remedy: 'Wait: the voters in reach are electing one.' }
       const voters = count(room.members.current.filter(({ role }) => role === 'voter').length, 'voter')

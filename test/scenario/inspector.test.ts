@@ -71,6 +71,33 @@ it('names the peers that each wait is behind, also without a quorum, and reports
   expect(causesOf(reader)).toEqual([expect.stringContaining(`Out of reach: ${idOf(b)}`), ...waits])
 })
 
+it('[N6] tells pages that have only each other that no member has the room which the server lists', async () => {
+  const story = new Story('only listed', abroad)
+  const founder = await ready(story, visit(story))
+  founder.crash()
+  const heard: string[] = []
+  const listening = visit(story, { onWaiting: ({ reason }) => heard.push(reason) })
+  const deaf = visit(story)
+  const reader = open(deaf)
+  for (let second = 3; second < 30; second++) {
+    await story.pass(second === 3 ? 3_000 : 1_000)
+    expect(causesOf(reader)[0]).toContain('has found no member')
+  }
+  expect([heard, deaf.page.warnings]).toEqual([['no-member'], [expect.stringContaining('(no-member)')]])
+  await allInOne(story, [listening, deaf, visit(story, {}, founder)])
+})
+
+it('[N6] blames neither a disk nor an election when a newcomer finds only a member without a majority', async () => {
+  const story = new Story('no admission', abroad)
+  const [leader] = [await ready(story, visit(story)), await ready(story, visit(story))]
+  await story.pass(3_000)
+  leader.crash()
+  const newcomer = visit(story)
+  await story.pass(15_000)
+  expect(newcomer.page.warnings).toEqual([expect.stringContaining('too few of its members are online')])
+  expect(findingsOf(open(newcomer))[0]?.remedy).toContain('Open the room in the browsers of its other members')
+})
+
 it('lists a bounded part of a large store, finds the rest by the filter, and gets each value once', async () => {
   const story = new Story('large')
   const [a] = (await story.open(1)) as [SimTab]

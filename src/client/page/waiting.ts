@@ -230,8 +230,8 @@ export class WaitWatch {
     const helps = (id: string): boolean => others.some(({ peerId, role }) => peerId === id && role === 'voter')
     if (connecting.some((id) => others.length === 0 || helps(id))) return { reason: 'loading', missing: [] }
     if (others.length === 0 && silent.length > 0) return { reason: 'no-quorum', missing: silent }
-    // A keeper is shown also for a room that it does not have.
-    const pagesShown = shown.length - keepers.length
+    // A keeper is shown also for a room that it does not have, and so is a page that waits like this one.
+    const pagesShown = status?.isAmongNewcomers ? 0 : shown.length - keepers.length
     const isAdmitting = status?.phase === 'joining' && others.length === 0 && pagesShown > 0
     if (isAdmitting) return { reason: 'loading', missing: [] }
     if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
@@ -267,6 +267,9 @@ export class WaitWatch {
   /** Warns a page that does not listen. */
   #warnOnce(wait: Wait, { reason, message }: Waiting): void {
     const { connection, leaseIfContinuing, continueAfter, warn } = this.#options
+    const { status } = connection
+    // A worker that looks for a leader is not slow. Its status soon tells what the room lacks.
+    if (reason === 'loading' && status?.phase === 'joining' && !status.raftLeader) return
     const now = connection.clock.now().monotonic
     const goesOnSoon = leaseIfContinuing() !== null && (wait.isAlone || continueAfter)
     const endsByItself = reason === 'loading' || (reason === 'unreachable' && !message) || goesOnSoon

@@ -101,6 +101,7 @@ export class RoomStatus {
     const phase = this.#phase()
     const { leader, term, role } = raft
     const missing = phase === 'no-quorum' ? this.#missing() : []
+    const isAmongNewcomers = this.#isAmongNewcomers() || undefined
     const before = this.#status
     if (
       before &&
@@ -109,13 +110,29 @@ export class RoomStatus {
       before.term === term &&
       before.role === role &&
       before.isLooking === isLooking &&
+      before.isAmongNewcomers === isAmongNewcomers &&
       before.missing.join() === missing.join()
     ) {
       return
     }
-    this.#status = { phase, raftLeader: leader, term, role, missing, ...(isLooking && { isLooking }) }
+    this.#status = {
+      phase,
+      raftLeader: leader,
+      term,
+      role,
+      missing,
+      ...(isLooking && { isLooking }),
+      ...(isAmongNewcomers && { isAmongNewcomers }),
+    }
     if (this.#context.continueAfter) this.#membersDirty = true
     this.#context.emit({ type: 'status', status: this.#status })
+  }
+
+  #isAmongNewcomers(): boolean {
+    const { raft, peers } = this.#context
+    if (raft.configuration.voters.length > 0) return false
+    const linked = peers.all()
+    return linked.length > 0 && !linked.some(({ founded }) => founded)
   }
 
   #phase(): HostStatus['phase'] {
