@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import {
   chmodSync,
   existsSync,
@@ -11,7 +12,8 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { Bench } from '../signaling/test-kit.js'
+import { WebSocket } from 'ws'
+import { Bench, enterMessage } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 
 const bench = new Bench()
@@ -19,7 +21,7 @@ let program: Program
 let place: { port: string; temporary: string; released: string; folder: string; file: string }
 beforeAll(async () => {
   program = await buildProgram()
-})
+}, 60_000)
 beforeEach(async () => {
   const free = await bench.server()
   await free.close()
@@ -46,6 +48,28 @@ async function runOnce(): Promise<{ roomId: string | null; stderr: string }> {
   return { roomId, stderr: cli.output.stderr }
 }
 
+/** Runs a command while a page is in the room, which it founds as `roomId` if given. Resolves with the id that the server had listed. */
+async function listedBy(command: 'signal' | 'serve', roomId?: string): Promise<string | null> {
+  const app = join(place.temporary, 'app')
+  mkdirSync(app, { recursive: true })
+  const environment = { PORT: place.port, HOST: '127.0.0.1', TMPDIR: place.temporary, XDG_STATE_HOME: program.folder }
+  const cli = program.run(command === 'serve' ? [command, app] : [command], environment)
+  await cli.firstLine()
+  const options = command === 'serve' ? { ca: readFileSync(join(program.folder, 'comity/certificate.pem')) } : {}
+  const socket = new WebSocket(`${command === 'serve' ? 'wss' : 'ws'}://127.0.0.1:${place.port}/signal`, options)
+  const ask = async (message: object): Promise<{ roomId: string | null }> => {
+    socket.send(JSON.stringify(message))
+    return JSON.parse(String(await once(socket, 'message').then(([data]) => data)))
+  }
+  await once(socket, 'open')
+  const entered = await ask(enterMessage('room', 'alice'))
+  if (roomId) await ask({ type: 'register', roomId, existing: true })
+  cli.child.kill('SIGTERM')
+  expect(await cli.exited()).toBe(0)
+  expect(cli.output.stderr).not.toContain('state file')
+  return entered.roomId
+}
+
 // Windows has a temporary folder for each user, and neither modes nor signals.
 describe.skipIf(process.platform === 'win32')('the default state file', () => {
   it('[N1] is in a private folder, and begins with the ids that 0.2.0 has left', async () => {
@@ -55,6 +79,22 @@ describe.skipIf(process.platform === 'win32')('the default state file', () => {
     writeFileSync(place.released, stateWith('outdated'))
     expect(await runOnce()).toEqual({ roomId: 'old', stderr: '' })
   })
+
+  it('[N1] is not shared by comity signal and comity serve, and each keeps its own rooms', async () => {
+    await listedBy('signal', 'plain')
+    expect(await listedBy('serve', 'secure')).toBeNull()
+    expect([await listedBy('signal'), await listedBy('serve')]).toEqual(['plain', 'secure'])
+  }, 60_000)
+
+  it.each(['signal', 'serve'] as const)(
+    '[N1] of 0.4.0 gives its rooms to both commands, if comity %s starts first',
+    async (first) => {
+      mkdirSync(place.folder, { mode: 0o700 })
+      writeFileSync(place.file, stateWith('old'))
+      expect([await listedBy(first), await listedBy(first === 'serve' ? 'signal' : 'serve')]).toEqual(['old', 'old'])
+    },
+    60_000,
+  )
 
   it('ignores junk in the place of 0.2.0, and leaves it there', async () => {
     writeFileSync(place.released, 'junk')

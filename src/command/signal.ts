@@ -14,7 +14,7 @@ import {
 } from '../signaling/server/server.js'
 import type { Site } from '../signaling/server/site.js'
 import { requireToken } from '../signaling/server/token.js'
-import { prepareDefaultState } from './default-state.js'
+import { prepareDefaultState, type ServerCommand } from './default-state.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
 import { readFlags, UsageError } from './mistake.js'
@@ -97,16 +97,20 @@ export async function signal(args: readonly string[]): Promise<void> {
     return
   }
   const warn = warnAs('signal')
-  const server = await runServer(await readServerOptions(given, warn), null)
+  const server = await runServer(await readServerOptions(given, warn, 'signal'), null)
   process.stdout.write(`${server.url}\n`)
 }
 
 /** The server's options from the flags and the environment. Throws `UsageError`. */
-export async function readServerOptions(given: Given, warn: Warn): Promise<SignalingServerOptions> {
+export async function readServerOptions(
+  given: Given,
+  warn: Warn,
+  command: ServerCommand,
+): Promise<SignalingServerOptions> {
   // The server outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
   const { stateFile: namedFile, ...options } = readOptions(given, process.env, warn)
-  const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(options.port, warn)))
+  const stateFile = options.redis ? '' : (namedFile ?? (await prepareDefaultState(command, options.port, warn)))
   return {
     ...options,
     ...(await readKeep(given, options, warn)),

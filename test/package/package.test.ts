@@ -263,7 +263,7 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
   }
 })
 
-it('the tutorial leads from an empty folder to two tabs and two browsers', () => followTutorial(tarball, browser), busy)
+it('the tutorial leads from an empty folder through its steps in order', () => followTutorial(tarball, browser), busy)
 
 describe('in Node', () => {
   it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing', 'comity/node'])(

@@ -1,6 +1,10 @@
-/** Follows docs/tutorial.md with its own files and commands. Only ports differ, and Vite is this repository's. */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+/** Follows docs/tutorial.md with its own files and commands. Servers listen on free ports of loopback, and Vite is this repository's. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import process from 'node:process'
+import { createInterface } from 'node:readline'
 import { type Browser, type BrowserContext, expect as eager, type Page } from '@playwright/test'
 import { onTestFinished } from 'vitest'
 import { freePort } from '../../scripts/port.js'
@@ -10,6 +14,8 @@ import { ours, Project } from '../tools/project.js'
 
 /** The time-out, ms, allows for Vite's first start on a busy machine. */
 const expect = eager.configure({ timeout: 60_000 })
+/** A server waits this long for the members of a listed room, ms: so long that such a wait fails the test. */
+const roomIdleMs = 3_600_000
 
 export async function followTutorial(tarball: string, browser: Browser): Promise<void> {
   const text = readFileSync(join(root, 'docs/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
@@ -23,11 +29,10 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
     config = '',
     newJoin = '',
     build,
-    serve,
+    serve = '',
     nostrJoin = '',
     ...more
   ] = blocks
-  // `serve.test.ts` runs that command.
   expect([install, dev, build, serve, more]).toEqual([
     'npm init -y\nnpm install ../comity/comity-*.tgz\nnpm install --save-dev vite',
     'npx vite',
@@ -37,7 +42,8 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   ])
 
   const project = new Project()
-  const [first, second] = [await browser.newContext(), await browser.newContext()]
+  const accepting = { ignoreHTTPSErrors: true }
+  const [first, second] = [await browser.newContext(accepting), await browser.newContext(accepting)]
   onTestFinished(async () => {
     await Promise.all([first.close(), second.close()])
     await project.remove()
@@ -50,12 +56,17 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   await inTwoTabs(first, await project.viteDev(ours('vite')))
 
   const port = String(await freePort())
-  const [program = '', ...flags] = signal.replace('npx --no ', '').replace('4444', port).split(' ')
-  const state = ['--state', join(project.folder, 'rooms.json')]
-  await project.start(project.own(program), [...flags, ...state], `http://127.0.0.1:${port}/healthz`)
+  const signaling = await startComity(project, signal.replace('4444', port), port)
   project.write('vite.config.mjs', config.replace('4444', port))
   project.write('main.js', main.replace(/^const room = .*$/m, newJoin))
   await inTwoBrowsers(first, second, await project.viteDev(ours('vite')))
+
+  // The pages of step 4 stay open, so the server stops while it lists their room.
+  await project.run(ours('vite'), 'build')
+  await signaling.stop()
+  const [packages = '', command = ''] = serve.split('\n')
+  await project.install(...packages.split(' ').slice(2))
+  await inTwoBrowsers(first, second, (await startComity(project, command, port)).url)
   await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
 
   const relay = await startRelay()
@@ -68,6 +79,27 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   )
   await project.run(ours('vite'), 'build')
   await inTwoBrowsers(first, second, await project.serve('dist'))
+}
+
+/** Runs a line `npx --no comity …` until `stop` or the end of the test. All runs share their temporary folder, as on one machine. */
+async function startComity(
+  project: Project,
+  line: string,
+  port: string,
+): Promise<{ url: string; stop(): Promise<void> }> {
+  const state = join(project.folder, '.state')
+  mkdirSync(state, { recursive: true })
+  const env = { ...process.env, HOST: '127.0.0.1', PORT: port, TMPDIR: state, TEMP: state, XDG_STATE_HOME: state }
+  const args = [project.own('comity'), ...line.split(' ').slice(3), '--limit', `roomIdleMs=${roomIdleMs}`]
+  const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const exited = once(child, 'exit')
+  const stop = async (): Promise<void> => {
+    child.kill('SIGINT')
+    await exited
+  }
+  onTestFinished(stop)
+  for await (const url of createInterface(child.stdout)) return { url, stop }
+  throw new Error(`${line} has printed no address`)
 }
 
 async function inTwoTabs(context: BrowserContext, url: string): Promise<void> {

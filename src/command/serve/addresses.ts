@@ -23,18 +23,28 @@ export function addressesOf(host: string | undefined, interfaces: Interfaces = n
   return [ipv4, ipv6].find((list) => list.length > 0) ?? ['localhost']
 }
 
+/** Whether only this machine reaches that name or address. */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|::1|127(\.\d+){3})$/.test(host)
+}
+
+/** The https origin of a name or an address. */
+export function originOf(host: string, port: number): string {
+  return `https://${isIPv6(host) ? `[${host}]` : host}:${port}`
+}
+
 /** Lines for the terminal: the URL of the first address, its QR code, and the URLs of the others. */
 export async function describeAddresses(
   addresses: readonly string[],
   port: number,
   hasColors: boolean,
 ): Promise<string> {
-  const [first = '', ...others] = addresses.map((one) => `https://${isIPv6(one) ? `[${one}]` : one}:${port}/`)
+  const [first = '', ...others] = addresses.map((one) => `${originOf(one, port)}/`)
   const { encodeQR } = await loadPackage('qr')
   const rows = encodeQR(first, 'ascii', { border: 4 }).split('\n').filter(Boolean)
   // The blocks are the light modules. White on black keeps them so in a terminal with a light theme.
   const code = hasColors ? rows.map((row) => `\x1b[97;40m${row}\x1b[0m`) : rows
-  const notes = /^https:\/\/(localhost|\[::1\]|127(\.\d+){3}):/.test(first)
+  const notes = isLoopback(addresses[0] ?? '')
     ? ['Only this machine can open that address.']
     : ['Open it on devices in the same network.', ...others.map((url) => `This machine is also ${url}`)]
   return [first, '', ...code, '', ...notes, ''].join('\n')

@@ -43,6 +43,14 @@ export async function readCertificate(certFile: string, keyFile: string): Promis
   return { cert, key }
 }
 
+/** Warns if the certificate of `--cert` has expired, or is not valid yet. */
+export function warnOfDates({ validFrom, validTo }: X509Certificate, warn: (line: string) => void): void {
+  const effect = 'so each device shows a warning'
+  if (Date.parse(validTo) < Date.now()) warn(`--cert: the certificate has expired (${validTo}), ${effect}: renew it`)
+  else if (Date.now() < Date.parse(validFrom))
+    warn(`--cert: the certificate is not valid before ${validFrom}, ${effect}: check the clock`)
+}
+
 /** The file with the self-signed certificate and its key. All projects of a user share it. */
 export function keptCertificateFile(): string {
   return join(process.env['XDG_STATE_HOME'] || join(homedir(), '.local', 'state'), 'comity', 'certificate.pem')

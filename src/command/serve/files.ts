@@ -1,10 +1,14 @@
 /** Serves the files of one directory: nothing outside it, no link that leads out of it, and no dot files. */
+import type { Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { loadPackage } from './packages.js'
 
-/** A path that ends with `/` means its `index.html`. Everything that is not served is a 404. */
+/**
+ * A path that ends with `/` means its `index.html`. A navigation to a path without a file gets the directory's own
+ * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404.
+ */
 export async function serveFiles(directory: string): Promise<RequestListener> {
   const { default: send } = await loadPackage('send')
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -12,12 +16,15 @@ export async function serveFiles(directory: string): Promise<RequestListener> {
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
     const names = namesOf(path.endsWith('/') ? `${path}index.html` : path)
     if (names === null) return end(response, 404)
-    const file = await realpath(join(directory, ...names)).catch(() => null)
-    const stats = file !== null && (await isServed(directory, file)) ? await stat(file).catch(() => null) : null
-    const encoded = `/${names.map(encodeURIComponent).join('/')}`
-    if (stats?.isDirectory() && !path.endsWith('/')) return end(response, 302, { location: `${encoded}/${query}` })
+    const found = await find(directory, names)
+    const isRoute = found === 'missing' && isNavigation(request)
+    const stats = isRoute ? await find(directory, ['index.html']) : found
+    if (typeof stats === 'string') return end(response, 404)
+    const encoded = isRoute ? '/index.html' : `/${names.map(encodeURIComponent).join('/')}`
+    if (stats.isDirectory() && !isRoute && !path.endsWith('/'))
+      return end(response, 302, { location: `${encoded}/${query}` })
     // Reading a pipe or a device might never end.
-    if (!stats?.isFile()) return end(response, 404)
+    if (!stats.isFile()) return end(response, 404)
     // A browser asks each time whether its copy is current, so that a reload shows a new build.
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
     send(request, encoded, { root: directory, index: false }).pipe(response)
@@ -26,6 +33,17 @@ export async function serveFiles(directory: string): Promise<RequestListener> {
     request.resume()
     answer(request, response).catch(() => response.destroy())
   }
+}
+
+/** A path behind a link that leads out is `refused` even without a file, so that no answer tells what exists there. */
+async function find(directory: string, names: readonly string[]): Promise<Stats | 'missing' | 'refused'> {
+  const path = join(directory, ...names)
+  return (await isServed(directory, path)) ? stat(path).catch(() => 'missing' as const) : 'refused'
+}
+
+/** Only a navigation and a `fetch` ask for HTML, and a `fetch` has the mode `cors` or `no-cors`. */
+function isNavigation({ headers }: IncomingMessage): boolean {
+  return Boolean(headers.accept?.includes('text/html')) && !headers['sec-fetch-mode']?.endsWith('cors')
 }
 
 /** Whether `path`, with all links followed, is `directory` or lies in it, and not below a name with a dot. Neither has to exist. */

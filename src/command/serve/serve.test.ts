@@ -3,16 +3,20 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { type RequestOptions, request } from 'node:https'
-import { connect } from 'node:net'
+import { type AddressInfo, connect, isIP } from 'node:net'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { decodeQR } from 'qr/decode.js'
+import { generate } from 'selfsigned'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { pendingMs } from '../../signaling/server/pending-sockets.js'
 import { isFromThisMachine } from '../../signaling/server/site.js'
 import { buildProgram, type Program } from '../test-program.js'
 import { addressesOf } from './addresses.js'
 import { keptCertificate } from './certificate.js'
+import { namesToPrint } from './certificate-names.js'
+import { createHttps } from './https.js'
 
 let program: Program
 const at = (path: string): string => join(program.folder, path)
@@ -33,10 +37,37 @@ async function start(args: readonly string[] = [], ca: () => string = kept) {
   return { ...running, url, get }
 }
 
+/** What a browser sends when it opens an address. */
+const navigation = { headers: { accept: 'text/html,application/xhtml+xml,*/*;q=0.8', 'sec-fetch-mode': 'navigate' } }
+
+/** Sends a request without TLS to a port of loopback. Resolves with the whole answer once the server has closed. */
+function askPlain(port: string | number, target: string, host: string): Promise<string> {
+  const socket = connect(Number(port), '127.0.0.1')
+  socket.write(`GET ${target} HTTP/1.1\r\nHost: ${host}\r\n\r\n`)
+  return text(socket)
+}
+
+const locationIn = (answer: string): string | undefined => /^HTTP\/1.1 307 .*^location: (\S+)/ims.exec(answer)?.[1]
+
+/** A certificate with its key. `days`: its first and last day, counted from today. */
+async function pemFor(names: readonly string[], days: readonly [number, number] = [-1, 30]): Promise<string> {
+  const [notBeforeDate, notAfterDate] = days.map((day) => new Date(Date.now() + day * 86_400_000)) as [Date, Date]
+  const altNames = names.map((name) =>
+    isIP(name) ? { type: 7 as const, ip: name } : { type: 2 as const, value: name },
+  )
+  const made = await generate([{ name: 'commonName', value: 'subject.example' }], {
+    ...{ keyType: 'ec', algorithm: 'sha256', notBeforeDate, notAfterDate },
+    extensions: [{ name: 'subjectAltName', altNames }],
+  })
+  return `${made.cert}\n${made.private}`
+}
+
 let server: Awaited<ReturnType<typeof start>>
 beforeAll(async () => {
   program = await buildProgram()
-  const shown = ['index.html', 'main.js', 'sub/index.html', 'ä 100%.txt', 'bare/file'].map((file) => `app/${file}`)
+  const shown = ['index.html', 'main.js', 'sub/index.html', 'ä 100%.txt', 'bare/file', 'assets/file'].map(
+    (file) => `app/${file}`,
+  )
   const hidden = ['outside.txt', 'app-private/file', 'app/.env', 'app/.git/config', 'app/sub/.env']
   for (const file of [...shown, ...hidden]) {
     mkdirSync(dirname(at(file)), { recursive: true })
@@ -79,12 +110,80 @@ describe('comity serve', () => {
   })
 
   it.each([
-    ...['/../outside.txt', '/sub/../../outside.txt', '/%2e%2e/outside.txt', '/%252e%252e/outside.txt'],
-    ...['/sub%2f..%2f..%2foutside.txt', '/sub\\..\\..\\outside.txt', '/main.js%00', '/%', '/missing'],
+    ...['/../outside.txt', '/sub/../../outside.txt', '/%2e%2e/outside.txt'],
+    ...['/sub%2f..%2f..%2foutside.txt', '/sub\\..\\..\\outside.txt', '/main.js%00', '/%'],
     ...['/.env', '/%2eenv', '/.git/config', '/sub/.env'],
-    ...['/out', '/up', '/up/outside.txt', '/beside/file', '/env', '/loop', '/bare/'],
+    ...['/out', '/up', '/up/outside.txt', '/beside/file', '/env', '/bare/', '/up/missing'],
   ])('does not serve %s', async (path) => {
+    for (const options of [{}, navigation])
+      expect(await server.get(path, options)).toMatchObject({ status: 404, body: 'Not Found\n' })
+  })
+
+  it.each(['/missing', '/loop', '/%252e%252e/outside.txt'])('has no file %s', async (path) => {
     expect(await server.get(path)).toMatchObject({ status: 404, body: 'Not Found\n' })
+  })
+
+  it.each(['/game/7', '/game/7/?seat=1', '/user/ann.lee', '/main.js/more', '/assets/'])(
+    'answers a navigation to %s with index.html',
+    async (path) => {
+      expect(await server.get(path, navigation)).toMatchObject({
+        status: 200,
+        body: 'app/index.html',
+        headers: { 'content-type': 'text/html; charset=utf-8', 'cache-control': 'no-cache' },
+      })
+    },
+  )
+
+  it.each([
+    { accept: '*/*', 'sec-fetch-mode': 'no-cors' },
+    { accept: '*/*' },
+    { accept: 'text/html', 'sec-fetch-mode': 'cors' },
+  ])('has no page for a script or a fetch with %j', async (headers) => {
+    expect((await server.get('/game/missing.js', { headers })).status).toBe(404)
+  })
+
+  it('has no page for a navigation if index.html leads out of the directory', async () => {
+    const bare = run(at('app/bare'))
+    await bare.firstLine()
+    const { port } = new URL(bare.output.stdout.split('\n')[0] ?? '')
+    expect((await server.get('/game/7', { ...navigation, port })).status).toBe(404)
+  })
+
+  it.each([
+    ['/game/7?a=1', 'localhost:1', 'localhost', '/game/7?a=1'],
+    ['/', '[::1]', '[::1]', '/'],
+    ['/', 'made-up.example', '127.0.0.1', '/'],
+    ['/', 'localhost@made-up.example', '127.0.0.1', '/'],
+    ['/', '[', '127.0.0.1', '/'],
+    ['//made-up.example/', '127.0.0.1', '127.0.0.1', '//made-up.example/'],
+    ['http://made-up.example/', '127.0.0.1', '127.0.0.1', '/'],
+  ])('redirects plain http for %s at %s to its own https address', async (target, host, ownHost, path) => {
+    const { port } = new URL(server.url)
+    expect(locationIn(await askPlain(port, target, host))).toBe(`https://${ownHost}:${port}${path}`)
+  })
+
+  it('prints the name of its certificate, and redirects to no name that only a wildcard covers', async () => {
+    writeFileSync(at('named.pem'), await pemFor(['*.example.org', 'laptop.example.org']))
+    const named = await start(['--cert', at('named.pem'), '--key', at('named.pem')])
+    const { port } = new URL(named.url)
+    expect(named.url).toBe(`https://laptop.example.org:${port}/`)
+    expect(named.output.stdout).toContain('laptop.example.org has to lead to 127.0.0.1')
+    for (const host of ['127.0.0.1', 'made-up.example.org', '.example.org', '*.example.org'])
+      expect(locationIn(await askPlain(port, '/', host))).toBe(named.url)
+    expect(named.output.stderr).toBe('')
+  })
+
+  it.each([
+    ['--cert: the certificate has expired', ['127.0.0.1'], [-30, -1]],
+    ['--cert: the certificate is not valid before', ['127.0.0.1'], [1, 30]],
+    ['--cert: the certificate covers 192.0.2.1 and not 127.0.0.1', ['192.0.2.1'], [-1, 30]],
+  ] as const)('starts with a warning: %s', async (warning, names, days) => {
+    writeFileSync(at('faulty.pem'), await pemFor(names, days))
+    const faulty = await start(['--cert', at('faulty.pem'), '--key', at('faulty.pem')])
+    faulty.child.kill('SIGTERM')
+    await faulty.exited()
+    expect(faulty.url).toContain('https://127.0.0.1:')
+    expect(faulty.output.stderr.split('\n')).toEqual([expect.stringContaining(warning), ''])
   })
 
   it('takes no uploads', async () => {
@@ -146,6 +245,46 @@ describe('comity serve', () => {
     expect(output.stderr).toMatch(/^comity serve: .*\n$/)
     expect(output.stderr).toContain(message)
   })
+})
+
+it('cuts a socket that is silent or never ends its plain request, and outlives one that is reset', async () => {
+  const pem = await pemFor(['127.0.0.1'])
+  const https = createHttps({ cert: pem, key: pem }).listen(0, '127.0.0.1')
+  await once(https, 'listening')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => {
+    vi.useRealTimers()
+    https.close()
+  })
+  const { port } = https.address() as AddressInfo
+  const open = async () => {
+    const socket = connect(port, '127.0.0.1').on('error', () => {})
+    await Promise.all([once(https, 'connection'), once(socket, 'connect')])
+    return socket.resume()
+  }
+  const [silent, slow, reset] = [await open(), await open(), await open()]
+  slow.write('GET / HTTP/1.1\r\n')
+  reset.resetAndDestroy()
+  expect(locationIn(await askPlain(port, '/', 'made-up.example'))).toBe(`https://127.0.0.1:${port}/`)
+  vi.advanceTimersByTime(pendingMs)
+  await Promise.all([silent, slow].map((socket) => new Promise((resolve) => socket.once('close', resolve))))
+})
+
+it.each([
+  [['192.0.2.1', 'app.example', 'localhost'], ['198.51.100.1', '192.0.2.1'], ['192.0.2.1', 'app.example'], null],
+  [['2001:db8::1'], ['2001:db8:0::1'], ['2001:db8:0::1'], null],
+  [['app.example', 'localhost'], ['127.0.0.1'], ['localhost'], null],
+  [['*.example.org'], ['app.example.org'], ['app.example.org'], null],
+  [['*.home.example', 'home.example'], ['192.0.2.1'], ['laptop.home.example', 'home.example'], null],
+  [['*.example.org'], ['192.0.2.1'], ['192.0.2.1'], 'pass --host'],
+  [['localhost', '127.0.0.1'], ['192.0.2.1'], ['192.0.2.1'], 'covers localhost, 127.0.0.1 and not 192.0.2.1'],
+  [['192.0.2.1'], ['subject.example'], ['subject.example'], 'and not subject.example'],
+  [['192.0.2.1'], ['fe80::1%eth0'], ['fe80::1%eth0'], 'and not fe80::1%eth0'],
+])('with a certificate for %j, a server at %j prints %j', async (names, addresses, printed, warning) => {
+  const warnings: string[] = []
+  const certificate = new X509Certificate(await pemFor(names))
+  expect(namesToPrint(certificate, addresses, (line) => warnings.push(line), 'laptop.home.example')).toEqual(printed)
+  expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : [])
 })
 
 describe('the kept certificate', () => {

@@ -1,11 +1,19 @@
 /** The command `comity serve`: `comity signal`, an app's files and TLS on one port. Its first line on stdout is the app's URL. */
+import { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
 import { flagsHelp, readServerOptions, runServer, flags as signalFlags, warnAs } from '../signal.js'
-import { addressesOf, describeAddresses } from './addresses.js'
-import { keptCertificate, keptCertificateFile, ownCertificateNotice, readCertificate } from './certificate.js'
+import { addressesOf, describeAddresses, isLoopback } from './addresses.js'
+import {
+  keptCertificate,
+  keptCertificateFile,
+  ownCertificateNotice,
+  readCertificate,
+  warnOfDates,
+} from './certificate.js'
+import { namesToPrint } from './certificate-names.js'
 import { isServed, serveFiles } from './files.js'
 import { createHttps } from './https.js'
 import { requirePackages } from './packages.js'
@@ -15,6 +23,7 @@ const flags = { cert: { type: 'string' }, key: { type: 'string' }, ...signalFlag
 const help = `comity serve DIRECTORY [options]
 
 Serves the files of DIRECTORY and a signaling server at /signal, over https on one port.
+A navigation to a path without a file gets index.html, and plain http is redirected.
 Prints the address and its QR code. Needs the packages send, selfsigned and qr.
 GET /healthz tells that it runs. GET /metrics answers only on loopback.
 
@@ -35,7 +44,7 @@ export async function serve(args: readonly string[]): Promise<void> {
   const named = given.cert === undefined ? null : await readCertificate(given.cert, given.key ?? '')
   await requirePackages(named ? ['send', 'qr'] : ['send', 'selfsigned', 'qr'])
   const warn = warnAs('serve')
-  const options = await readServerOptions(given, warn)
+  const options = await readServerOptions(given, warn, 'serve')
   await refuseToPublish(directory, {
     'the private key': given.key ?? keptCertificateFile(),
     'the state file': options.stateFile,
@@ -45,12 +54,21 @@ export async function serve(args: readonly string[]): Promise<void> {
     'the TURN secret': given['turn-secret-file'] ?? process.env['TURN_SECRET_FILE'],
   })
   const addresses = addressesOf(options.host)
-  const https = createHttps(named ?? (await keptCertificate(keptCertificateFile(), addresses, warn)))
+  const leaf = named && new X509Certificate(named.cert)
+  if (leaf) warnOfDates(leaf, warn)
+  const names = leaf ? namesToPrint(leaf, addresses, warn) : addresses
+  const https = createHttps(named ?? (await keptCertificate(keptCertificateFile(), addresses, warn)), names)
   const server = await runServer(options, { https, onRequest: await serveFiles(directory) })
   const port = Number(new URL(server.url).port || 443)
   if (!existsSync(join(directory, 'index.html'))) warn(`${directory} has no index.html, so the address shows no page`)
-  const description = await describeAddresses(addresses, port, process.stdout.isTTY)
-  process.stdout.write(named ? description : description + ownCertificateNotice)
+  const description = await describeAddresses(names, port, process.stdout.isTTY)
+  process.stdout.write(description + (named ? dnsNotice(names, addresses) : ownCertificateNotice))
+}
+
+/** A line for the terminal if the first name comes from the certificate alone, since it may be another machine's. */
+function dnsNotice([name = '']: readonly string[], addresses: readonly string[]): string {
+  if (addresses.includes(name) || isLoopback(name)) return ''
+  return `In the network's DNS, ${name} has to lead to ${addresses.join(' or ')}.\n`
 }
 
 /** The absolute path of the one argument. */
