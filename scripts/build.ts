@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
+import { writeCopies } from './copies.js'
 import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
@@ -35,6 +36,7 @@ interface Size {
 rmSync(dist, { recursive: true, force: true })
 compile()
 writeModules(dist)
+writeCopies(dist)
 referToDisposables()
 writeBytesForOlderCompilers()
 const worker = await writeWorker()

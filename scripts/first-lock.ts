@@ -22,6 +22,7 @@ export interface FirstLockBytes {
   readonly 'with signaling': number
 }
 
+/** Rejects if Vite makes a chunk of modules that other chunks share. */
 export async function firstLockBytes(): Promise<FirstLockBytes> {
   const { output } = (await build({
     root,
@@ -37,10 +38,20 @@ export async function firstLockBytes(): Promise<FirstLockBytes> {
     build: { write: false, rolldownOptions: { input: 'one-lock' } },
   })) as Rolldown.RolldownOutput
   const chunks = output.filter((file) => file.type === 'chunk')
+  refuseShared(chunks)
   return {
     'among tabs': weigh(loaded(chunks, [...notAwaited, network])),
     'with signaling': weigh(loaded(chunks, notAwaited)),
   }
+}
+
+/** Only the loader of chunks may be shared: it comes with the entry, in one chunk with Vite's own helper. */
+function refuseShared(chunks: readonly Rolldown.OutputChunk[]): void {
+  const imported = chunks.flatMap(({ imports }) => imports)
+  const shared = chunks
+    .filter(({ fileName }) => imported.includes(fileName))
+    .flatMap(({ moduleIds }) => moduleIds.filter((id) => !/\/dist\/bridge\/chunk\.js$|^\0/.test(id)))
+  if (shared.length > 0) throw new Error(`two chunks import ${shared.join(', ')}: see scripts/copies.ts`)
 }
 
 /** The entry and all chunks that it reaches without an `import()` of one of the `skipped` modules. */

@@ -1,14 +1,15 @@
 /** Loads a chunk of the page's code, also after an attempt that has failed. */
 
-/** Chromium's error, which is the only place where a page learns the address of a bundler's chunk. */
-const failedFetch = /^Failed to fetch dynamically imported module: (https?:\S+)$/
+/** The end of Chromium's and Firefox's error, which is the only place where a page learns the address of a bundler's chunk. */
+const failedFetch = /dynamically imported module: (https?:\S+)$/
 
 /**
  * Returns a function that loads the module by `load`, which is an `import()` of it. `name` is one of its
  * exports. The function rejects with an error whose message begins with `what` and says what to do.
  *
- * Chromium remembers a failed `import()` until the page is reloaded. So a later attempt asks for the
- * same file under another address. That cannot mend a failed chunk that this chunk imports.
+ * Chromium and Firefox remember a failed `import()` until the page is reloaded. So a later attempt asks
+ * for the same file under another address. That cannot mend a failed chunk that this chunk imports
+ * (see `scripts/copies.ts`). WebKit names no address, and fetches the file again by itself.
  */
 export function chunk<T extends object>(what: string, name: keyof T, load: () => Promise<T>): () => Promise<T> {
   let loading: Promise<T> | null = null

@@ -3,6 +3,7 @@ import { FirefoxTab, launchFirefox } from './firefox.js'
 import { test as base, expect, type Meadow, onlyInAll, until } from './kit.js'
 import type { MixedTab } from './kit-tab.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
+import { outliveOutage } from './outage.js'
 
 const firefox = findFirefox()
 
@@ -159,6 +160,12 @@ test('in Firefox the worker takes its second script while it holds a lock', asyn
   expect((await tab.acquire('paragraph')).ok).toBe(true)
   await tab.evaluate(async () => void (await window.kit.room.variable('title').set('saved')))
   expect(await tab.lockState('paragraph')).toBe('held')
+})
+
+test('in Firefox each chunk that has failed to load is loaded once the server is back', async ({ baseURL }) => {
+  launched ??= launchFirefox(firefox?.path ?? '')
+  const browser = await launched
+  await outliveOutage(`${baseURL}/test/browser/pages/room.html`, (url) => FirefoxTab.open(browser, url))
 })
 
 test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, openFirefox }) => {

@@ -2,6 +2,7 @@
 import { findWebKit } from '../../scripts/webkit.js'
 import { test as base, expect, onlyInAll, until } from './kit.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
+import { outliveOutage } from './outage.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
 import { prepareStall, stall } from './webkit-stall.js'
 
@@ -12,7 +13,7 @@ let launched: Promise<WebKitBrowser> | null = null
 
 interface Fixtures {
   /** Opens a tab of the one browser of this file. */
-  open: () => Promise<WebKitTab>
+  open: (url?: string) => Promise<WebKitTab>
 }
 
 const test = base.extend<Fixtures>({
@@ -20,7 +21,7 @@ const test = base.extend<Fixtures>({
     if (!webkit) throw new Error('without WebKit these tests are skipped')
     launched ??= WebKitBrowser.launch(webkit)
     const browser = await launched
-    await use(() => browser.open(`${baseURL}/test/browser/pages/room.html`))
+    await use((url = `${baseURL}/test/browser/pages/room.html`) => browser.open(url))
   },
 })
 
@@ -76,6 +77,9 @@ test('the worker takes its second script while it holds a lock', async ({ open }
   expect(await tab.lockState('paragraph')).toBe('held')
   await tab.close()
 })
+
+test('each chunk that has failed to load is loaded once the server is back', ({ baseURL, open }) =>
+  outliveOutage(`${baseURL}/test/browser/pages/room.html`, open))
 
 test('`await using` gives a lock back, though the browser has no symbol for it', async ({ open }) => {
   const tab = await open()

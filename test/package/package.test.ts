@@ -10,6 +10,7 @@ import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
+import { outliveOutage } from '../browser/outage.js'
 import { shareLock } from '../tools/main-job.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
@@ -124,8 +125,8 @@ describe('the tarball', () => {
     const bundled = /^dist\/worker\.js$|worker-source\.js$|\/simple-peer\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
-      const source = readFileSync(join(root, file.replace(/^dist(.*)js$/, 'src$1ts')), 'utf8')
-      const built = consumer.read(`node_modules/comity/${file}`)
+      const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy)?\.js$/, 'src$1.ts')), 'utf8')
+      const built = consumer.read(`node_modules/comity/${file}`).replaceAll(".copy.js'", ".js'")
       // Where a type was, a semicolon or a moved bracket may keep the statement's meaning.
       return (
         built.length !== source.length || built.split('').some((one, i) => one !== source[i] && /[^\s;()]/.test(one))
@@ -246,6 +247,24 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
     await consumer.run(ours('vite'), 'build', 'bundled', '--outDir', '../bundled-out')
     await takesLock(await consumer.serve('bundled-out'))
   })
+
+  it.each([
+    ['the newest Vite', () => ours('vite')],
+    ['Vite 5', () => consumer.own('vite')],
+  ])(
+    'loads each chunk that has failed once the server is back, in a build of %s',
+    async (_, vite) => {
+      consumer.write('outage/main.js', `import { join } from 'comity'\nwindow.kit = { comity: { join } }\n`)
+      consumer.write('outage/index.html', consumer.read('index.html'))
+      await consumer.run(vite(), 'build', 'outage')
+      await outliveOutage(await consumer.serve('outage/dist'), async (url) => {
+        const page = await browser.newPage()
+        await page.goto(url)
+        return page
+      })
+    },
+    busy,
+  )
 
   async function takesLock(url: string): Promise<void> {
     const context = await browser.newContext()

@@ -13,7 +13,6 @@ import type { Failure } from '../../shared/failure.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client/client.js'
 import type { TransportChannel } from '../../signaling/transport/channel.js'
-import { ComityError } from '../comity-error.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
 import { IceServers } from './ice-servers.js'
@@ -151,21 +150,21 @@ export class PageNetwork {
   }
 
   /**
-   * Rejects with the code `conflict` if a member answers through signaling and no link reaches it:
-   * a new history would give each lock a second holder (N3). Takes up to 2 s, or half of `continueAfter`.
+   * Why the room must not be recovered, or null. If a member answers through signaling and no link reaches
+   * it, a new history would give each lock a second holder (N3). Takes up to 2 s, or half of `continueAfter`.
    */
-  async refuseFork(): Promise<void> {
+  async reasonAgainstFork(): Promise<string | null> {
     const { continueAfter } = this.#joining
     const dialed = this.#dialed()
     // The worker misses its quorum a moment before it knows which peers are silent.
     if (dialed.length > 0 && this.#connection.status?.phase === 'ready')
-      throw new ComityError('conflict', 'the room has its quorum: there is nothing to recover')
+      return 'the room has its quorum: there is nothing to recover'
     const isTried = (id: string): boolean => !this.#mesh.isSound(id) || this.#mesh.isAnswering(id)
     const unheard = dialed.filter((id) => !this.#isHeard(id) && isTried(id))
     const peerId = await this.#unreached.findMember(unheard, continueAfter && continueAfter / 2)
-    if (peerId === null) return
+    if (peerId === null) return null
     const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
-    throw new ComityError('conflict', `the member ${peerId} is online, so the room is not recovered; ${why}`)
+    return `the member ${peerId} is online, so the room is not recovered; ${why}`
   }
 
   /** Uses the token and the ICE servers of a later `join` from the next connection on. */

@@ -267,7 +267,8 @@ export class PagePeer implements SharedRoom {
 
   async recover(founds: Founding = 'after-search'): Promise<void> {
     const life = this.#life
-    await life?.links?.refuseFork()
+    const refusal = await life?.links?.reasonAgainstFork()
+    if (refusal) throw new ComityError('conflict', refusal)
     if (life !== this.#life) throw this.connection.ended ?? new ComityError('conflict', 'this peer has started again')
     if (founds === 'at-once') life?.registrar?.skipAll()
     await this.connection.call({ type: 'recover', founds: this.#joining.create ? founds : 'never' })

@@ -147,7 +147,7 @@ export class SimPlatform implements PagePlatform {
       updateOptions: () => {},
       beginAgain: () => {},
       // Simulated pages send no signals, so a peer without a link never answers.
-      refuseFork: async () => {},
+      reasonAgainstFork: async () => null,
       kick: () => {},
       setMembers: (members) => seat?.setMembers(members),
       close: () => seat?.close(),

@@ -1,0 +1,38 @@
+/**
+ * Gives the chunks of `dist/` their own copies of the small modules that they share. A bundler would put those into a
+ * further chunk, which costs a request. Chromium and Firefox also remember a failed load of it until a reload, since
+ * `bridge/chunk.ts` can change only the address of a chunk that it loads itself.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+
+/** A copied module must have no state, and no class that is compared across its two copies. */
+export function writeCopies(dist: string): void {
+  const transport = readdirSync(join(dist, 'signaling/transport'))
+    .filter((name) => name.endsWith('.js'))
+    .map((name) => `signaling/transport/${name}`)
+  // The page's entry has these too.
+  copy(dist, ['client/page/network.js'], ['client/page/unkept.js', 'shared/keeper.js'])
+  // The network chunk has these too.
+  copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
+  copy(dist, transport, [
+    'shared/shape.js',
+    'signaling/bucket.js',
+    'signaling/client/dial-times.js',
+    'signaling/protocol.js',
+  ])
+}
+
+/** Writes `NAME.copy.js` beside each of the modules, and lets the importers and the copies import those. */
+function copy(dist: string, importers: readonly string[], modules: readonly string[]): void {
+  for (const file of [...importers, ...modules]) {
+    const text = readFileSync(join(dist, file), 'utf8').replace(/(?<=from ')\.[^']+/g, (path) =>
+      modules.includes(posix.join(posix.dirname(file), path)) ? copyOf(path) : path,
+    )
+    writeFileSync(join(dist, modules.includes(file) ? copyOf(file) : file), text)
+  }
+}
+
+function copyOf(path: string): string {
+  return path.replace(/\.js$/, '.copy.js')
+}
