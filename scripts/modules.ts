@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import swc from '@swc/wasm-typescript'
+import { withoutInvariants } from './invariants.js'
 import { root } from './tree.js'
 
 /** Writes a module beside each declaration that the compiler has written to `dist`. */
@@ -14,6 +15,6 @@ export function writeModules(dist: string): void {
     const name = file.slice(0, -'.d.ts'.length)
     const filename = join(root, 'src', `${name}.ts`)
     const { code } = swc.transformSync(readFileSync(filename, 'utf8'), { mode: 'strip-only', module: true, filename })
-    writeFileSync(join(dist, `${name}.js`), code)
+    writeFileSync(join(dist, `${name}.js`), withoutInvariants(`${name}.js`, code))
   }
 }

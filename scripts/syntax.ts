@@ -5,6 +5,7 @@ import { parseSync } from 'vite'
 export interface Node {
   readonly type: string
   readonly start: number
+  readonly end: number
   readonly arguments?: unknown
   readonly async?: unknown
   readonly await?: unknown
@@ -16,6 +17,7 @@ export interface Node {
   readonly importKind?: unknown
   readonly init?: unknown
   readonly key?: unknown
+  readonly label?: unknown
   readonly left?: unknown
   readonly name?: unknown
   readonly object?: unknown

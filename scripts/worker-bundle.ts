@@ -9,6 +9,7 @@ import { encodedMap, FlattenMap } from '@jridgewell/trace-mapping'
 import { type BuildOptions, type Plugin as BundlePlugin, build } from 'esbuild'
 import { minify_sync } from 'terser'
 import { minifySync, normalizePath, type Plugin } from 'vite'
+import { invariantLabel } from './invariants.js'
 import { root } from './tree.js'
 import { type Script, splitWorker, workerEntries } from './worker-split.js'
 
@@ -46,6 +47,7 @@ export async function bundleWorker({
     target,
     sourcemap: ships && 'external',
     legalComments: 'none',
+    dropLabels: [invariantLabel],
     logLevel: 'error',
     plugins,
   }
@@ -65,6 +67,8 @@ async function bundleReadably(options: BuildOptions): ReturnType<typeof splitWor
   const { outputFiles, metafile } = await build({
     ...options,
     stdin: { contents: workerEntries.map((entry) => `import './${entry}'`).join('\n'), resolveDir: root },
+    // By `sideEffects` of package.json, esbuild would drop both imports.
+    ignoreAnnotations: true,
     outfile: 'dist/worker.js',
     format: 'iife',
     sourcemap: 'inline',

@@ -3,6 +3,8 @@
  * seen the same updates are equal, in whatever order and by whatever way these came. A deletion
  * leaves no record, and a replica that was away needs no history: replicas compare their clocks.
  */
+
+import { assert } from '../shared/assert.js'
 import { type Author, authorOf, type Batch, type Dot, dotOf, lastNumberOf, numberOf } from './batch.js'
 
 /** A value that no update has replaced. If a variable has two versions, these are in conflict. */
@@ -66,6 +68,10 @@ export function fits({ clock }: Replica<unknown>, { author, number, after }: Bat
 /** Applies a batch for which `fits` is true. */
 export function apply(replica: Replica<Version | null>, { author, number, after, updates }: Batch): void {
   const { clock, tips, versions } = replica
+  invariant: assert(
+    !hasSeenBatch(replica, { author, number, after, updates }),
+    'a batch is applied once, or replaced values would return (V1)',
+  )
   for (const dot of after) tips.delete(dot)
   tips.delete(dotOf(author, number - 1))
   let last = number - 1

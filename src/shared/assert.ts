@@ -6,7 +6,10 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** Checks an invariant. Also active in production: a peer with a wrong state must not go on. */
+/**
+ * Checks an invariant. Also active in production: a peer with a wrong state must not go on.
+ * The build drops a call that has the label `invariant:`, so that only tests and the simulator run it.
+ */
 export function assert(condition: unknown, sentence: string): asserts condition {
   if (!condition) throw new InvariantError(sentence)
 }

@@ -5,6 +5,7 @@ import type { Instruction, RoomSettings } from '../machine/command.js'
 import { encodeInstruction } from '../machine/instruction.js'
 import { baseAt } from '../machine/token-base.js'
 import type { Entry, PeerId } from '../raft/entry.js'
+import { assert } from '../shared/assert.js'
 import type { Clock } from '../shared/instant.js'
 import {
   foundingLockName,
@@ -296,6 +297,10 @@ async function foundUnlessCarried(claim: Claim, options: SettleOptions): Promise
  */
 async function found(claim: Claim, options: SettleOptions): Promise<Settled> {
   const { registrar, identities, randomText } = options
+  invariant: assert(
+    !claim.storage.stored.lineage || hasOnlyLineage(claim.storage.stored),
+    'a room is founded only on a disk without a log (N1)',
+  )
   const roomId = randomText()
   const lineage = { roomId, epoch: 0, forkId: '' }
   const group = foundingGroup(claim, roomId, options)
@@ -310,6 +315,11 @@ async function giveUp(claim: Claim, winner: string): Promise<Settled> {
 }
 
 async function forget({ storage }: Claim): Promise<StoredState> {
+  invariant: assert(
+    (storage.stored.groups.get(0)?.entries ?? []).every(({ term }) => term === foundingTerm) &&
+      !storage.stored.groups.get(0)?.snapshot,
+    'a log is erased only if no leader has added to it (N1)',
+  )
   await storage.write({ reset: true, groups: [] })
   return { lineage: null, groups: new Map() }
 }

@@ -1,4 +1,5 @@
 import type { HardState, Ready, Write } from '../../raft/ready.js'
+import { assert } from '../../shared/assert.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { GroupId, GroupWrite, Lineage, Storage } from '../../storage/storage.js'
 
@@ -161,6 +162,7 @@ export class WriteQueue {
   }
 
   #write(): void {
+    invariant: assert(!this.#busy, 'one write ends before the next begins, so that the disk keeps their order')
     this.#lingering?.cancel()
     this.#lingering = null
     this.#committing?.cancel()

@@ -8,6 +8,7 @@ import type { Goodbye } from '../../contract/messages.js'
 import type { Link } from '../../network/link.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
+import { assert } from '../../shared/assert.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
 
@@ -54,6 +55,7 @@ export class Testament {
   withdrawVote(): boolean {
     if (this.#withdrawal !== null) return false
     if (this.#voteAtPage === null) {
+      invariant: assert(this.#voteSent === null, 'a promise ends only when the page has no vote to send (M2)')
       this.#context.raft.revokePromise()
       return true
     }
@@ -65,6 +67,7 @@ export class Testament {
   /** The page has the testament of that number, and has destroyed all earlier ones. */
   confirmed(number: number): void {
     if (number !== this.#withdrawal) return
+    invariant: assert(this.#voteSent === null, 'the testament that withdraws a vote has none (M2)')
     this.#withdrawal = null
     this.#voteAtPage = null
     this.#context.raft.revokePromise()

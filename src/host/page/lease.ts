@@ -5,6 +5,7 @@
  */
 import type { SessionId } from '../../machine/command.js'
 import { isHolding } from '../../machine/session/view.js'
+import { assert } from '../../shared/assert.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 
@@ -145,6 +146,7 @@ export class OwnLease {
     const known = this.#echoes.filter((echo) => echo.commitIndex <= appliedIndex)
     const newest = known.at(-1)
     if (!newest) return
+    invariant: assert(newest.session === this.#session(), 'only an echo of the present session renews a lease (S8)')
     this.#echoes = this.#echoes.filter((echo) => echo.commitIndex > appliedIndex)
     this.#heardSession = newest.session
     this.#context.emit({

@@ -11,6 +11,7 @@ import { type SessionView, storedAnswer } from '../../machine/session/view.js'
 import { floorFor } from '../../machine/token-base.js'
 import { baseVersion, versionAsked } from '../../machine/version.js'
 import { votersOf } from '../../raft/configuration.js'
+import { assert } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
@@ -372,6 +373,7 @@ export class OwnSession {
   #answer(number: number, outcome: Outcome): void {
     const first = this.#sent[0]
     if (first?.number !== number) return
+    invariant: assert(number === this.#answered + 1, 'the commands of a session are answered in order, each once (S2)')
     this.#sent.shift()
     this.#unsent = Math.max(0, this.#unsent - 1)
     this.#answered = number

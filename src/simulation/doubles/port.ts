@@ -120,6 +120,8 @@ export class SimPort implements PeerPort {
       this.#post(label, message, (request) => {
         answer(request).then(
           (reply) => {
+            if (!reply.ok && reply.failure.message.includes('InvariantError'))
+              this.#stage.world.convict('invariant', reply.failure.message)
             const copy = copyOf(reply)
             this.#toPage.post(`answer ${label}`, () => resolve(copy))
           },
