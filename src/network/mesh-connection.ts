@@ -42,6 +42,8 @@ const flushMs = 250
 export interface ConnectionEvents {
   onChannels(control: RTCDataChannel, bulk: RTCDataChannel): void
   onSignal(signal: Signal): void
+  /** No further candidate follows. */
+  onGathered(): void
   onData(bytes: Uint8Array): void
   /** `state` has changed, to any value except `closed`. */
   onState(): void
@@ -59,6 +61,8 @@ export interface ConnectionOptions {
   readonly rtc?: RtcClasses | undefined
   readonly connectionId: string
   readonly isInitiator: boolean
+  /** True for an offer that any peer may answer. */
+  readonly isOpen?: boolean
   readonly iceServers: IceServerSource
   readonly findings: IceFindings
   readonly timers: Timers
@@ -67,7 +71,7 @@ export interface ConnectionOptions {
 
 export class MeshConnection {
   readonly connectionId: string
-  readonly #options: ConnectionOptions
+  readonly options: ConnectionOptions
   readonly #pending: Signal[] = []
   #state: 'connecting' | 'connected' | 'suspect' | 'closed' = 'connecting'
   #peer: WebRtcPeer | undefined
@@ -79,7 +83,7 @@ export class MeshConnection {
   #isIceUp = false
 
   constructor(options: ConnectionOptions) {
-    this.#options = options
+    this.options = options
     this.connectionId = options.connectionId
     this.#timer = this.#waitForProgress()
     this.#freshTimer = this.#startFreshTime()
@@ -108,10 +112,10 @@ export class MeshConnection {
     if (signal.type !== 'candidate') {
       // Accepts one description of the right kind. A second one would make simple-peer destroy a
       // good connection.
-      if (this.#hasDescription || signal.type !== (this.#options.isInitiator ? 'answer' : 'offer')) return
+      if (this.#hasDescription || signal.type !== (this.options.isInitiator ? 'answer' : 'offer')) return
       this.#hasDescription = true
     }
-    this.#options.findings.noteSignal('remote', signal)
+    this.options.findings.noteSignal('remote', signal)
     this.#restartTimeout()
     if (this.#peer) this.#peer.signal(signal)
     else if (this.#pending.length < pendingMax) this.#pending.push(signal)
@@ -126,7 +130,7 @@ export class MeshConnection {
     if (this.#state !== 'connected') return
     this.#state = 'suspect'
     this.#stableTimer?.cancel()
-    this.#options.events.onState()
+    this.options.events.onState()
   }
 
   /** The other peer is heard again. That ends a doubt, unless ICE shares it. */
@@ -145,7 +149,7 @@ export class MeshConnection {
   retire(reason: DownReason, gone: () => void): void {
     if (this.#state === 'closed') return
     this.#end(reason)
-    this.#timer = this.#options.timers.after(flushMs, () => {
+    this.#timer = this.options.timers.after(flushMs, () => {
       this.#peer?.close()
       gone()
     })
@@ -160,13 +164,14 @@ export class MeshConnection {
 
   #open(given: RTCIceServer[]): void {
     if (this.#state === 'closed') return
-    const { isInitiator, findings, events } = this.#options
-    const iceServers = this.#options.rtc?.usable?.(given) ?? given
+    const { isInitiator, isOpen, findings, events } = this.options
+    const iceServers = this.options.rtc?.usable?.(given) ?? given
     findings.noteServers(iceServers)
     try {
       this.#peer = new WebRtcPeer({
-        rtc: this.#options.rtc,
+        rtc: this.options.rtc,
         isInitiator,
+        isOpen,
         iceServers,
         onChannels: (control, bulk) => events.onChannels(control, bulk),
         onSignal: (signal) => {
@@ -176,7 +181,10 @@ export class MeshConnection {
           events.onSignal(signal)
         },
         onIceError: (url, code) => findings.noteError(url, code),
-        onGathered: () => findings.noteGathered(),
+        onGathered: () => {
+          findings.noteGathered()
+          events.onGathered()
+        },
         onUnusable: (cause) => this.#giveUp(cause),
         onState: (state) => this.#onState(state),
         onData: (bytes) => {
@@ -199,7 +207,7 @@ export class MeshConnection {
   }
 
   #waitForProgress(steps = connectSteps): { cancel(): void } {
-    return this.#options.timers.after(connectTimeoutMs / connectSteps, () => {
+    return this.options.timers.after(connectTimeoutMs / connectSteps, () => {
       if (steps > 1) this.#timer = this.#waitForProgress(steps - 1)
       else this.close('lost')
     })
@@ -207,7 +215,7 @@ export class MeshConnection {
 
   #giveUp(cause: unknown): void {
     if (this.#state === 'closed') return
-    this.#options.events.onUnusable(cause)
+    this.options.events.onUnusable(cause)
     this.close('lost')
   }
 
@@ -225,8 +233,8 @@ export class MeshConnection {
     if (this.#state === 'connecting') this.#freshTimer = this.#startFreshTime()
     this.#state = 'connected'
     this.#stableTimer?.cancel()
-    this.#stableTimer = this.#options.timers.after(stableMs, () => this.#options.events.onStable())
-    this.#options.events.onState()
+    this.#stableTimer = this.options.timers.after(stableMs, () => this.options.events.onStable())
+    this.options.events.onState()
   }
 
   #onFailed(): void {
@@ -237,14 +245,14 @@ export class MeshConnection {
     this.#state = 'suspect'
     this.#stableTimer?.cancel()
     this.#timer.cancel()
-    this.#timer = this.#options.timers.after(suspectMs, () => this.close('lost'))
-    this.#options.events.onState()
+    this.#timer = this.options.timers.after(suspectMs, () => this.close('lost'))
+    this.options.events.onState()
   }
 
   #startFreshTime(): { cancel(): void } {
     this.#freshTimer?.cancel()
     this.#isFresh = true
-    return this.#options.timers.after(freshMs, () => {
+    return this.options.timers.after(freshMs, () => {
       this.#isFresh = false
     })
   }
@@ -252,7 +260,7 @@ export class MeshConnection {
   #end(reason: DownReason): void {
     this.#state = 'closed'
     this.#cancelTimers()
-    this.#options.events.onClosed(reason)
+    this.options.events.onClosed(reason)
   }
 
   #cancelTimers(): void {

@@ -1,12 +1,12 @@
 /**
  * Keeps a page connected with one other page: decides which side dials, when it dials again, and
  * which connection counts. The peer with the smaller id dials. The other one answers, and asks for
- * a dial while it has no connection.
+ * a dial while it has no connection. Only an open offer may come from either side.
  */
 
 import { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
-import { type IceServerSource, MeshConnection } from './mesh-connection.js'
+import { type ConnectionEvents, type IceServerSource, MeshConnection } from './mesh-connection.js'
 import { type MeshMessage, newConnectionId, type Signal, signalText, wantText } from './mesh-signal.js'
 import type { Timers } from './timers.js'
 import type { RtcClasses } from './webrtc.js'
@@ -28,6 +28,7 @@ export type RemoteState = 'connecting' | 'connected' | 'closed'
 
 export interface RemoteEvents {
   sendSignal(text: string): void
+  onGathered(): void
   onConnection(connectionId: string, control: RTCDataChannel, bulk: RTCDataChannel): void
   onClosed(connectionId: string, reason: DownReason): void
   onState(state: RemoteState): void
@@ -143,6 +144,16 @@ export class MeshRemote {
     else this.#onSignal(message.connectionId, message.signal)
   }
 
+  /** Makes an offer of `MeshManager.offer`, which this peer has answered, the present attempt. */
+  adopt(connection: MeshConnection): void {
+    const replaced = this.#all('connecting')
+    this.#connections.set(connection.connectionId, connection)
+    for (const other of replaced) other.close('lost')
+    this.findings = connection.options.findings
+    Object.assign(connection.options.events, this.#eventsOf(connection.connectionId))
+    this.ensure()
+  }
+
   /** False if no channel of the page is open. */
   sendPageFrame(bytes: Uint8Array): boolean {
     let isSent = false
@@ -205,12 +216,14 @@ export class MeshRemote {
   #dial(): void {
     this.#timer?.cancel()
     this.#timer = undefined
-    this.#connect(newConnectionId())
+    this.#connect(newConnectionId(), true)
   }
 
   #onWant(): void {
     if (!this.#options.isDialer) return
     for (const connection of [...this.#all('connecting'), ...this.#all('connected')]) {
+      // The peer has given its open offer to another member.
+      if (connection.state === 'connecting' && !connection.options.isInitiator) continue
       // The peer sent this request before the present attempt, or its answer, arrived.
       if (connection.isFresh) return
       if (connection.state === 'connecting' && connection.isAnswered) return
@@ -222,44 +235,43 @@ export class MeshRemote {
   #onSignal(connectionId: string, signal: Signal): void {
     const known = this.#connections.get(connectionId)
     if (known) known.signal(signal)
-    else if (signal.type === 'offer' && !this.#options.isDialer) this.#onOffer(connectionId, signal)
+    else if (signal.type === 'offer') this.#onOffer(connectionId, signal)
     // Otherwise the signal belongs to an attempt that has ended.
   }
 
   #onOffer(connectionId: string, signal: Signal): void {
     // The other side has given its earlier attempt up, or has forgotten it.
     for (const connection of this.#all('connecting')) connection.close('lost')
-    this.#connect(connectionId).signal(signal)
+    this.#connect(connectionId, false).signal(signal)
   }
 
-  #connect(connectionId: string): MeshConnection {
-    const { isDialer, iceServers, timers, events } = this.#options
-    const connection = new MeshConnection({
-      rtc: this.#options.rtc,
-      connectionId,
-      isInitiator: isDialer,
-      iceServers,
-      findings: this.findings,
-      timers,
-      events: {
-        onChannels: (control, bulk) => events.onConnection(connectionId, control, bulk),
-        onSignal: (signal) => events.sendSignal(signalText(connectionId, signal)),
-        onData: (bytes) => events.onPageFrame(bytes),
-        onState: () => this.#onConnectionState(connection),
-        onUnusable: (cause) => events.onUnusable(cause),
-        onStable: () => {
-          this.#tries = 0
-        },
-        onClosed: (reason) => {
-          this.#connections.delete(connectionId)
-          events.onClosed(connectionId, reason)
-          this.ensure()
-        },
-      },
-    })
+  #connect(connectionId: string, isInitiator: boolean): MeshConnection {
+    const { rtc, iceServers, timers } = this.#options
+    const [{ findings }, events] = [this, this.#eventsOf(connectionId)]
+    const connection = new MeshConnection({ rtc, connectionId, isInitiator, iceServers, findings, timers, events })
     this.#connections.set(connectionId, connection)
     this.ensure()
     return connection
+  }
+
+  #eventsOf(connectionId: string): ConnectionEvents {
+    const { events } = this.#options
+    return {
+      onChannels: (control, bulk) => events.onConnection(connectionId, control, bulk),
+      onSignal: (signal) => events.sendSignal(signalText(connectionId, signal)),
+      onGathered: events.onGathered,
+      onData: (bytes) => events.onPageFrame(bytes),
+      onState: () => this.#onConnectionState(this.#connections.get(connectionId) as MeshConnection),
+      onUnusable: (cause) => events.onUnusable(cause),
+      onStable: () => {
+        this.#tries = 0
+      },
+      onClosed: (reason) => {
+        this.#connections.delete(connectionId)
+        events.onClosed(connectionId, reason)
+        this.ensure()
+      },
+    }
   }
 
   #onConnectionState(connection: MeshConnection): void {

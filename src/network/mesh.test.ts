@@ -225,11 +225,20 @@ describe('mesh', () => {
     ])
   })
 
+  it('answers an open offer although it is the dialer, and dials if the other page then asks for that', async () => {
+    const world = await dialed()
+    world.mesh.receiveSignal('b', signalText(newConnectionId(), offer))
+    await vi.advanceTimersByTimeAsync(0)
+    expect([peer(0).isDestroyed, peer(1).initiator, peer(1).signals]).toEqual([true, false, [offer]])
+    world.mesh.receiveSignal('b', wantText())
+    await vi.advanceTimersByTimeAsync(0)
+    expect([peer(1).isDestroyed, peer(2).initiator]).toEqual([true, true])
+  })
+
   it('drops signals of another attempt, of the wrong kind, and a second description', async () => {
     const world = await dialed()
     const id = connectionIdOf(world)
     world.mesh.receiveSignal('b', signalText(newConnectionId(), answer))
-    world.mesh.receiveSignal('b', signalText(newConnectionId(), offer))
     world.mesh.receiveSignal('b', signalText(id, offer))
     world.mesh.receiveSignal('c', signalText(id, answer))
     expect([peer(0).signals, count()]).toEqual([[], 1])

@@ -7,11 +7,11 @@
 
 import type { Failure } from '../shared/failure.js'
 import { neighboursMax } from '../shared/room-size.js'
-import type { IceFindings } from './ice-findings.js'
+import { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
-import type { IceServerSource } from './mesh-connection.js'
+import { type ConnectionEvents, type IceServerSource, MeshConnection } from './mesh-connection.js'
 import { MeshRemote, type RemoteState } from './mesh-remote.js'
-import { foreignVersion, parseMeshMessage } from './mesh-signal.js'
+import { foreignVersion, newConnectionId, parseMeshMessage } from './mesh-signal.js'
 import { patientTimers, type Timers } from './timers.js'
 import type { RtcClasses } from './webrtc.js'
 
@@ -35,6 +35,8 @@ export interface MeshEvents {
    * recover.
    */
   onState?(peerId: string, state: RemoteState): void
+  /** The present attempt has sent its last candidate. */
+  onGathered?(peerId: string): void
   /** A connection may have died, and the path of the signals with it. */
   onSuspect?(): void
   /** The bytes that the other page sent with `sendPageFrame`. They are not validated. */
@@ -111,6 +113,7 @@ export class MeshManager {
       random,
       events: {
         sendSignal: (text) => sendSignal(peerId, text),
+        onGathered: () => events.onGathered?.(peerId),
         onConnection: (connectionId, control, bulk) => events.onConnection({ peerId, connectionId, control, bulk }),
         onClosed: (connectionId, reason) => events.onClosed({ peerId, connectionId, reason }),
         onState: (state) => events.onState?.(peerId, state),
@@ -122,6 +125,20 @@ export class MeshManager {
     this.#remotes.set(peerId, remote)
     remote.setPassive(isPassive)
     remote.ensure()
+  }
+
+  /** Begins an attempt whose peer is not known yet. The caller closes it, or gives it to `adopt`, which replaces `events`. */
+  offer(events: ConnectionEvents): MeshConnection {
+    const { rtc, iceServers = () => [], timers = patientTimers } = this.#options
+    const [connectionId, findings] = [newConnectionId(), new IceFindings()]
+    const options = { connectionId, isInitiator: true, isOpen: true, iceServers, findings, timers, events }
+    return new MeshConnection({ rtc: rtc ?? undefined, ...options })
+  }
+
+  /** Call it before the answer to an `offer` is passed on. False if that peer is not wanted. */
+  adopt(peerId: string, connection: MeshConnection): boolean {
+    this.#remotes.get(peerId)?.adopt(connection)
+    return this.#remotes.has(peerId)
   }
 
   /**

@@ -38,6 +38,8 @@ export interface RtcClasses {
   readonly RTCPeerConnection: typeof RTCPeerConnection
   readonly RTCSessionDescription: typeof RTCSessionDescription
   readonly RTCIceCandidate: typeof RTCIceCandidate
+  /** True if an offer gets its candidates only with the answer. */
+  readonly holdsCandidates?: boolean
   /** The servers that it can use, if that is not all. Must not throw. */
   readonly usable?: (servers: RTCIceServer[]) => RTCIceServer[]
 }
@@ -46,6 +48,8 @@ export interface WebRtcPeerOptions {
   /** Default: the browser's. */
   readonly rtc?: RtcClasses | undefined
   readonly isInitiator: boolean
+  /** True if the other peer is known only with its answer. The link's channels are created then. */
+  readonly isOpen?: boolean | undefined
   readonly iceServers: RTCIceServer[]
   /** Called in the task that creates the channels, since browsers cannot transfer them later. */
   readonly onChannels: (control: RTCDataChannel, bulk: RTCDataChannel) => void
@@ -86,6 +90,7 @@ export class WebRtcPeer {
       config: { iceServers: options.iceServers },
       wrtc: {
         RTCPeerConnection: tapped(rtc, {
+          isOpen: options.isOpen,
           onChannels: options.onChannels,
           onCreated: (connection) => {
             this.#connection = connection
@@ -162,6 +167,7 @@ export class WebRtcPeer {
 }
 
 interface Tap {
+  readonly isOpen: boolean | undefined
   onChannels(control: RTCDataChannel, bulk: RTCDataChannel): void
   onCreated(connection: RTCPeerConnection): void
   onState(state: RTCPeerConnectionState): void
@@ -185,6 +191,11 @@ function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
       super(configuration)
       tap.onCreated(this)
       this.addEventListener('connectionstatechange', () => tap.onState(super.connectionState))
+      if (!tap.isOpen) this.#createChannels()
+    }
+
+    /** The offer has simple-peer's own channel already, so these need no further negotiation. */
+    #createChannels(): void {
       const open = (label: string, id: number) => this.createDataChannel(label, { negotiated: true, id, ordered: true })
       const control = open('comity-control', channelIds.control)
       tap.onChannels(control, open('comity-bulk', channelIds.bulk))
@@ -204,6 +215,7 @@ function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
     }
 
     override setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
+      if (tap.isOpen) this.#createChannels()
       this.#remote = new rtc.RTCSessionDescription(description)
       const isSet = super.setRemoteDescription(description)
       if (description.type === 'offer') {

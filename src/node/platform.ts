@@ -5,6 +5,7 @@ import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
 import { type Joining, localNameOf, warnOnce } from '../client/options.js'
 import type { NoteStore } from '../client/page/goodbye-note.js'
+import { Meeting } from '../client/page/meeting.js'
 import { PageNetwork } from '../client/page/network.js'
 import type { NetworkPlatform } from '../client/page/network-platform.js'
 import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
@@ -17,7 +18,6 @@ import type { Clock } from '../shared/instant.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
 import { SocketPool } from '../signaling/client/socket-pool.js'
-import { TransportChannel } from '../signaling/transport/channel.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
 import { installWebRtc, leaveThread, loadWebRtc, webRtcFault } from './webrtc.js'
@@ -90,7 +90,7 @@ export class NodePlatform implements PagePlatform {
     this.#worker = port
     if (!hasSignaling) return { port, links: null }
     const seal = joining.keys && new SignalSeal(joining.keys.signalKey)
-    const Transports = joining.transports.length > 0 ? TransportChannel : null
+    const Transports = joining.transports.length > 0 ? Meeting : null
     const open: OpenLinks = (present, claimed, connection, events) =>
       new PageNetwork(
         present,

@@ -143,5 +143,11 @@ function adapt(native: Native, polyfill: Polyfill): RtcClasses {
       return channel
     }
   }
-  return { RTCPeerConnection: Connection, RTCSessionDescription, RTCIceCandidate, usable: usableIceServers }
+  return {
+    RTCPeerConnection: Connection,
+    RTCSessionDescription,
+    RTCIceCandidate,
+    usable: usableIceServers,
+    holdsCandidates: true,
+  }
 }

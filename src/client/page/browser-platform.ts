@@ -22,11 +22,7 @@ import { storedNotes } from './stored-notes.js'
 const linking = 'the script that connects browsers'
 const loadNetwork = /* @__PURE__ */ chunk(linking, 'PageNetwork', () => import('./network.js'))
 const loadSeal = /* @__PURE__ */ chunk(linking, 'SignalSeal', () => import('../../network/signal-seal.js'))
-const loadTransports = /* @__PURE__ */ chunk(
-  linking,
-  'TransportChannel',
-  () => import('../../signaling/transport/channel.js'),
-)
+const loadTransports = /* @__PURE__ */ chunk(linking, 'Meeting', () => import('./meeting.js'))
 
 const peers = new Set<PagePeer>()
 
@@ -70,7 +66,7 @@ export const browserPlatform: PagePlatform = {
         return (joining, claimed, connection, events) =>
           new PageNetwork(joining, claimed, port, connection, events, {
             seal,
-            Transports: met?.TransportChannel ?? null,
+            Transports: met?.Meeting ?? null,
           })
       },
       ({ message }: Error) => {

@@ -12,10 +12,10 @@ import { handOver } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { SignalingClient, type SignalingEvent, SignalingFailure } from '../../signaling/client/client.js'
-import type { TransportChannel } from '../../signaling/transport/channel.js'
 import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
 import { IceServers } from './ice-servers.js'
+import type { Meeting } from './meeting.js'
 import { browserNetwork, type LinksPort, type NetworkPlatform, prepareSocket } from './network-platform.js'
 import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
@@ -41,7 +41,7 @@ export interface PageNetworkEvents {
 /** The parts that only some rooms load: a private one, and one with transports. */
 export interface NetworkExtras {
   readonly seal: SignalSeal | null
-  readonly Transports: typeof TransportChannel | null
+  readonly Transports: typeof Meeting | null
 }
 
 /** The pages whose last life has ended while transports stood in for the servers. The next life does not wait for those again. */
@@ -62,6 +62,7 @@ export class PageNetwork {
   /** Null in an open room. */
   readonly #seal: SignalSeal | null
   readonly #signaling: SignalingClient | null
+  #meeting: Meeting | undefined
   readonly #serverRelay: PageServerRelay
   readonly #tabs: TabSignaling | null
   readonly #mesh: MeshManager
@@ -106,7 +107,10 @@ export class PageNetwork {
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
     this.#unlisten = connection.listen({
       signal: (from, text) => this.#receiveSignal(from, text),
-      status: (status) => this.#silence.setStatus(status),
+      status: (status) => {
+        this.#silence.setStatus(status)
+        this.#tellMeeting()
+      },
       refused: (peerId, { message }) => {
         if (isKeeperId(this.#visible.get(peerId))) this.#unkept.hear(message)
       },
@@ -187,6 +191,7 @@ export class PageNetwork {
     this.#members = members
     this.#linked = linked
     this.#silence.setMembers(members)
+    this.#tellMeeting()
     this.#updateConnections()
     this.#unkept.setMembers(members)
   }
@@ -232,6 +237,11 @@ export class PageNetwork {
     return this.#dialed().filter((peerId) => !this.#isHeard(peerId) && !this.#mesh.isSound(peerId))
   }
 
+  #tellMeeting(): void {
+    const heard = this.#linked.filter((peerId) => this.#isHeard(peerId))
+    this.#meeting?.setMembers(this.#members, heard, this.#connection.status?.raftLeader ?? null)
+  }
+
   #pingSignaling(): void {
     this.#signaling?.probe()
   }
@@ -259,6 +269,7 @@ export class PageNetwork {
       events: {
         onConnection: (connection) => this.#passOn(connection),
         onClosed: ({ connectionId, reason }) => this.#port.disconnect(connectionId, reason),
+        onGathered: (peerId) => this.#meeting?.gathered(peerId),
         onSuspect: () => this.#pingSignaling(),
         onPageFrame: (from, bytes) => this.#connection.pageFrame(from, bytes),
         onForeign: (from, version) => this.#connection.foreign(from, version),
@@ -275,9 +286,17 @@ export class PageNetwork {
   #createSignaling(Transports: NetworkExtras['Transports']): SignalingClient {
     const { urls, transports, room, keys, token } = this.#joining
     const { peerId, browserId, incarnation } = this.#claimed
+    const page = {
+      mesh: this.#mesh,
+      hasServers: urls.length > 0,
+      holdsCandidates: this.#platform.rtc?.holdsCandidates,
+      receive: (from: string, text: string) => this.#useSignal(from, text),
+    }
     return new SignalingClient({
       urls,
-      transports: Transports ? (settings) => new Transports(transports, this.#seal, settings) : undefined,
+      transports: Transports
+        ? (settings) => (this.#meeting = new Transports(transports, this.#seal, settings, page))
+        : undefined,
       room: keys?.address ?? room,
       peerId,
       browserId,
@@ -363,10 +382,11 @@ export class PageNetwork {
 
   #receiveSignal(from: string, text: string): void {
     const data = this.#seal ? this.#seal.open(from, this.#claimed.peerId, text) : text
-    if (data === null) {
-      this.#connection.unsealedSignals += 1
-      return
-    }
+    if (data === null) this.#connection.unsealedSignals += 1
+    else this.#useSignal(from, data)
+  }
+
+  #useSignal(from: string, data: string): void {
     const goodbye = parseGoodbye(data)
     if (goodbye) this.#connection.pageFrame(from, goodbye)
     if (goodbye || this.#unreached.receive(from, data) || !this.#mesh.receiveSignal(from, data)) return
@@ -388,6 +408,7 @@ export class PageNetwork {
     const visible = new Set(
       [...this.#visible].filter(([, browserId]) => usesWebRtc(browserId)).map(([peerId]) => peerId),
     )
+    for (const { peerId } of members) if (this.#meeting?.newMembers.includes(peerId)) visible.add(peerId)
     // Without a server, signaling cannot show absent peers later.
     const seesAll = this.#signaling === null || this.#isSignalingUp
     const { peers, againIn } = this.#topology.wanted({ self, members, visible, seesAll }, performance.now())

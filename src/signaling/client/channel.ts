@@ -44,6 +44,7 @@ export interface ChannelIdentity {
 export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'> &
   Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'>> & {
     readonly remedy?: string | undefined
+    readonly isClaiming?: boolean
     /** Ends this peer's claim to the room, which another founder has won. */
     withdraw?(): void
   }

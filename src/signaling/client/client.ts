@@ -199,9 +199,9 @@ export class SignalingClient {
     return this.#channels.flatMap((channel) => channel.iceServers)
   }
 
-  /** True while this peer waits for the claims of other founders, which ends by itself (N7). */
+  /** True while this peer waits for the first answer on a transport, or for the claims of other founders, which ends by itself (N7). */
   get isClaiming(): boolean {
-    return this.#channels.some((channel) => !(channel instanceof Channel) && channel.registering)
+    return this.#channels.some(({ isClaiming }) => isClaiming)
   }
 
   /** Why a server does not let this peer found the room, if one has said so. */

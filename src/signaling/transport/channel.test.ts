@@ -15,28 +15,34 @@ const seal = new SignalSeal(new Uint8Array(32).fill(7))
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-function busOf(seed: string, loss = 0): Bus {
+function busOf(seed: string, loss = 0, delay = 0): Bus {
   const prng = new Prng(seed)
-  return new Bus({ loss, random: () => prng.between(0, 1) })
+  return new Bus({ loss, delay, random: () => prng.between(0, 1) })
 }
 
 interface Options {
   isPrivate?: boolean
   urls?: string[]
   incarnation?: number
+  /** The id of the room that the peer has. */
+  has?: string
 }
 
 function enter(peerId: string, transports: SignalingTransport | SignalingTransport[], options: Options = {}) {
-  const { isPrivate, urls = [], incarnation = 1 } = options
+  const { isPrivate, urls = [], incarnation = 1, has } = options
   const events: SignalingEvent[] = []
   const shown = new Set<string>()
+  let channel: TransportChannel | undefined
   const client = new SignalingClient({
     urls,
     room: 'minutes',
     peerId,
     browserId: `of ${peerId}`,
     incarnation,
-    transports: (settings) => new TransportChannel([transports].flat(), isPrivate ? seal : null, settings),
+    transports: (settings) => {
+      channel = new TransportChannel([transports].flat(), isPrivate ? seal : null, settings)
+      return channel
+    },
     createSocket: () => {
       throw new Error('no route')
     },
@@ -50,9 +56,33 @@ function enter(peerId: string, transports: SignalingTransport | SignalingTranspo
     },
   })
   client.connect()
+  if (has) client.register(has, true).catch(() => {})
   onTestFinished(() => client.close())
   const signals = () => events.flatMap((event) => (event.type === 'signal' ? event.data : []))
-  return { client, events, shown, signals }
+  return { peerId, client, events, shown, signals, channel: channel as TransportChannel }
+}
+
+type Peer = ReturnType<typeof enter>
+
+/** Tells the peers that they are linked with each other, as their workers would. The first one leads. */
+function link(peers: Peer[], missing: string[] = []): void {
+  const ids = peers.map(({ peerId }) => peerId)
+  for (const { peerId, channel } of peers)
+    channel.setLinks({ linked: ids.filter((id) => id !== peerId), leader: ids[0] ?? null, missing })
+}
+
+/** Founds the room or learns its id, as a worker does. */
+async function arrive({ peerId, client }: Peer): Promise<string> {
+  const roomId = (await client.lookUp()) ?? (await client.register(`room of ${peerId}`, false))
+  client.register(roomId, true).catch(() => {})
+  return roomId
+}
+
+/** The senders of the messages that are published within that time. */
+async function sendersWithin(bus: Bus, ms: number): Promise<string[]> {
+  const before = bus.published.length
+  await pass(ms)
+  return bus.published.slice(before).map(({ message }) => JSON.parse(message).from)
 }
 
 async function found(peer: ReturnType<typeof enter>, roomId: string): Promise<string> {
@@ -66,8 +96,8 @@ describe('[N7] transports', () => {
     'carry signals once and in order, although a fifth is lost; private: %s',
     async (isPrivate) => {
       const bus = busOf(`signals ${isPrivate}`, 0.2)
-      const [ann, bob] = [enter('ann', bus, { isPrivate }), enter('bob', bus, { isPrivate })]
-      await pass(5_000)
+      const [ann, bob] = [enter('ann', bus, { isPrivate, has: 'room' }), enter('bob', bus, { isPrivate })]
+      await pass(10_000)
       const large = ['"'.repeat(dataBytesMax), '\u0000'.repeat(dataBytesMax), 'ü\n'.repeat(dataBytesMax / 4)]
       const sent = [...large, ...Array.from({ length: 200 }, (_, i) => `signal ${i}`)]
       for (const text of sent) {
@@ -108,11 +138,11 @@ describe('[N7] transports', () => {
       publish: (topic: string, text: string) => void (isCut || bus.publish(topic, text)),
     }
     const [ann, bob] = [enter('ann', cut), enter('bob', bus)]
-    await pass(1_000)
+    await pass(2_500)
     ann.client.register('a', false).catch(() => {})
     expect([ann.client.isClaiming, bob.client.isClaiming]).toEqual([true, false])
     const winner = bob.client.register('b', false)
-    await pass(1_000)
+    await pass(300)
     isCut = true
     await pass(5_000)
     expect(await winner).toBe('b')
@@ -121,7 +151,7 @@ describe('[N7] transports', () => {
   it('show the later life of a reloaded peer, and carry its signals', async () => {
     const bus = busOf('reload')
     const mute = { subscribe: bus.subscribe.bind(bus), publish: vi.fn(bus.publish.bind(bus)) }
-    const [ann, before] = [enter('ann', bus), enter('bob', mute)]
+    const [ann, before] = [enter('ann', bus, { has: 'room' }), enter('bob', mute)]
     await pass(1_000)
     mute.publish.mockImplementation(() => {})
     before.client.close()
@@ -133,28 +163,143 @@ describe('[N7] transports', () => {
     expect([ann.signals(), bob.signals()]).toEqual([['back'], ['there']])
   })
 
-  it('publish at most two messages a minute for each idle peer, and for a join no more than in step with the peers', async () => {
-    const bus = busOf('counts')
-    const costs: number[] = []
-    const peers = []
-    for (let i = 0; i < 20; i++) {
-      const before = bus.published.length
-      peers.push(enter(`peer ${i}`, bus))
-      await pass(3_000)
-      costs.push(bus.published.length - before)
-      await pass(100_000)
-    }
-    expect(costs[19]).toBeLessThan(19 * (costs[1] as number))
-    const before = bus.published.length
-    await pass(600_000)
-    expect(bus.published.length - before).toBeLessThanOrEqual(20 * 2 * 10)
-    expect(peers.map(({ shown }) => shown.size)).toEqual(Array(20).fill(19))
+  it('publish two messages for a founding, and three in the ten minutes alone after it', async () => {
+    const bus = busOf('alone')
+    const founded = arrive(enter('ann', bus))
+    expect(await sendersWithin(bus, 4_000)).toHaveLength(2)
+    expect(await founded).toBe('room of ann')
+    expect(await sendersWithin(bus, 600_000)).toHaveLength(3)
+    expect(await sendersWithin(bus, 600_000)).toHaveLength(1)
   })
 
-  it.each([false, true])('take junk and replays for no peer; private: %s', async (isPrivate) => {
+  it('let the leader alone answer a newcomer, and speak once in ten minutes for a room that is linked', async () => {
+    const bus = busOf('counts')
+    const peers = [enter('peer 9', bus, { has: 'room' })]
+    await pass(3_000)
+    for (let i = 10; i < 29; i++) {
+      peers.push(enter(`peer ${i}`, bus))
+      void arrive(peers.at(-1) as Peer)
+      const senders = await sendersWithin(bus, 500)
+      link(peers)
+      expect([...senders, ...(await sendersWithin(bus, 20_000))]).toEqual([`peer ${i}`, 'peer 9'])
+    }
+    expect(await sendersWithin(bus, 600_000)).toEqual(['peer 9'])
+  })
+
+  it.each([1, 2])('let another member answer before the newcomer founds a room, if %i are asleep', async (asleep) => {
+    const bus = busOf(`asleep ${asleep}`)
+    const members = ['a', 'b', 'c', 'd'].slice(asleep).map((id) => enter(id, bus, { has: 'room' }))
+    for (const { peerId, channel } of members)
+      channel.setLinks({ linked: ['a', 'b', 'c', 'd'].filter((id) => id !== peerId), leader: 'a', missing: [] })
+    await pass(5_000)
+    const found = arrive(enter('new', bus))
+    await pass(3_000)
+    expect(await found).toBe('room')
+  })
+
+  it('let the next member answer a newcomer whose link with the leader does not come up', async () => {
+    const bus = busOf('no link')
+    const members = ['ann', 'bob', 'cat'].map((id) => enter(id, bus, { has: 'room' }))
+    link(members)
+    await pass(5_000)
+    const dan = enter('dan', bus)
+    await pass(5_000)
+    expect([...dan.shown]).toEqual(['ann'])
+    await pass(15_000)
+    expect([...dan.shown]).toEqual(['ann', 'bob'])
+  })
+
+  it('bring two groups together whose links have broken, and look for no member that has said goodbye', async () => {
+    const bus = busOf('split')
+    const peers = ['ann', 'bob', 'cat', 'dan', 'eve'].map((id) => enter(id, bus, { has: 'room' }))
+    link(peers)
+    await pass(5_000)
+    const [ann, bob, cat, dan, eve] = peers as [Peer, Peer, Peer, Peer, Peer]
+    link([ann, bob, cat, dan], ['eve'])
+    eve.client.close()
+    expect(await sendersWithin(bus, 100_000)).toEqual([])
+    link([ann, bob], ['cat', 'dan', 'eve'])
+    link([cat, dan], ['ann', 'bob', 'eve'])
+    await pass(2_000)
+    expect([[...ann.shown], [...cat.shown]]).toEqual([['cat'], ['ann']])
+  })
+
+  it.each([0, 30, 300, 700, 1_500])(
+    'found one room for five pages that open %i ms apart, in few messages',
+    async (gap) => {
+      const bus = busOf(`five ${gap}`)
+      const peers: Peer[] = []
+      const found: Promise<string>[] = []
+      const members: Peer[] = []
+      for (let i = 0; i < 5; i++) {
+        const peer = enter(`peer ${i}`, bus)
+        peers.push(peer)
+        found.push(arrive(peer).finally(() => members.push(peer) && link(members)))
+        await pass(gap)
+      }
+      await pass(8_000)
+      expect(new Set(await Promise.all(found)).size).toBe(1)
+      expect(bus.published.length).toBeLessThanOrEqual(gap >= 300 && gap <= 700 ? 8 : 10)
+    },
+  )
+
+  describe.each([
+    [1_500, true],
+    [3_000, true],
+    [1_500, false],
+  ])('that take %i ms; with an echo: %s', (delay, hasEcho) => {
+    const gaps = Array.from({ length: 40 }, (_, i) => (i * delay) / 4)
+
+    it('found one room, whenever the second page comes', async () => {
+      for (const [gap, ids] of gaps.flatMap((gap) => ['ab', 'ba'].map((ids) => [gap, ids] as const))) {
+        const bus = busOf(`slow ${gap} ${ids}`, 0, delay)
+        const found: Promise<string>[] = []
+        const peers: Peer[] = []
+        for (const id of ids) {
+          const subscribe: Bus['subscribe'] = (topic, receive, options) =>
+            bus.subscribe(topic, (text) => (hasEcho || JSON.parse(text).from !== id) && receive(text), options)
+          peers.push(enter(id, { subscribe, publish: bus.publish.bind(bus) }))
+          found.push(arrive(peers.at(-1) as Peer))
+          await pass(gap)
+        }
+        await pass(12 * delay)
+        expect(new Set(await Promise.all(found)).size, `${ids} after ${gap} ms`).toBe(1)
+        for (const { client } of peers) client.close()
+      }
+    })
+  })
+
+  it('publish nothing while a service pauses them, keep the subscription, and say why', async () => {
+    const bus = busOf('paused')
+    const refusal = Object.assign(new Error('rate-limited: slow down'), { retryAfter: 60_000 })
+    const limited = { subscribe: vi.fn(bus.subscribe.bind(bus)), publish: vi.fn(bus.publish.bind(bus)) }
+    const ann = enter('ann', limited, { has: 'room' })
+    await pass(5_000)
+    limited.publish.mockClear().mockRejectedValueOnce(refusal as never)
+    const bob = enter('bob', bus)
+    await pass(55_000)
+    ann.client.kick()
+    expect([limited.publish.mock.calls.length, ann.client.remedy]).toEqual([1, expect.stringContaining('slow down')])
+    await pass(10_000)
+    expect([[...bob.shown], limited.subscribe.mock.calls.length, ann.client.remedy]).toEqual([['ann'], 1, undefined])
+  })
+
+  it('report at once a service that refuses for good', async () => {
+    const refusal = Object.assign(new Error('pow: 28 bits'), { retryAfter: Number.POSITIVE_INFINITY })
+    const publish = vi.fn(() => Promise.reject(refusal))
+    const ann = enter('ann', { subscribe() {}, publish })
+    await pass(10)
+    expect(ann.events).toMatchObject([{ type: 'failed', failure: { message: expect.stringContaining('pow: 28') } }])
+    await pass(600_000)
+    expect(publish).toHaveBeenCalledOnce()
+  })
+
+  it.each([false, true])('take junk and replays for no room, and cost few messages; private: %s', async (isPrivate) => {
     const bus = busOf('junk')
     const [ann, bob] = [enter('ann', bus, { isPrivate }), enter('bob', bus, { isPrivate })]
     await found(ann, 'old')
+    ann.client.signal('bob', 'signal')
+    await pass(20_000)
     const recording = [...bus.published]
     for (const { client } of [ann, bob]) client.close()
     const cat = enter('cat', bus, { isPrivate })
@@ -163,15 +308,18 @@ describe('[N7] transports', () => {
       for (const message of [...junk, ...recording.map(({ message }) => message)])
         bus.publish(topicOf('minutes'), message)
     }, 200)
-    expect(await found(cat, 'new')).toBe('new')
+    const winner = cat.client.register('new', false)
+    await pass(30_000)
     clearInterval(replays)
-    expect(cat.events).toEqual([{ type: 'up', roomId: null, peers: [] }])
+    expect([await winner, cat.events[0], [...cat.shown]]).toEqual(['new', { type: 'up', roomId: null, peers: [] }, []])
+    const copies = new Set([...junk, ...recording.map(({ message }) => message)])
+    expect(bus.published.filter(({ message }) => !copies.has(message)).length).toBeLessThan(10)
   })
 
   it('answer a flood of hellos at a bounded rate, and keep their peers', async () => {
     // Fake timers are slow in such numbers.
     const bus = new Bus({ random: () => 0.5, after: (_ms, run) => Promise.resolve().then(run) })
-    const [ann, bob] = [enter('ann', bus), enter('bob', bus)]
+    const [ann, bob] = [enter('ann', bus, { has: 'room' }), enter('bob', bus)]
     await pass(1_000)
     const hello = JSON.parse(bus.published[0]?.message ?? '')
     const before = bus.published.length
@@ -180,7 +328,9 @@ describe('[N7] transports', () => {
     ann.client.signal('bob', 'goes on')
     await pass(1_000)
     expect(bus.published.length - before - 5_000).toBeLessThan(300)
-    expect([[...ann.shown], bob.signals()]).toEqual([['bob'], ['goes on']])
+    expect([ann.shown.has('bob'), ann.shown.size <= 33, bob.signals()]).toEqual([true, true, ['goes on']])
+    await pass(30_000)
+    expect([...ann.shown]).toEqual(['bob'])
   })
 
   it.each<[string, Partial<SignalingTransport>, string]>([
@@ -191,7 +341,7 @@ describe('[N7] transports', () => {
     const bus = busOf(title)
     const sound = { subscribe: bus.subscribe.bind(bus), publish: bus.publish.bind(bus) }
     const faulty = { ...sound, ...fault }
-    const [ann, bob] = [enter('ann', faulty), enter('bob', [{ ...faulty }, sound])]
+    const [ann, bob] = [enter('ann', faulty), enter('bob', [{ ...faulty }, sound], { has: 'room' })]
     await pass(16_000)
     expect(ann.events).toMatchObject([
       { type: 'failed', failure: { code: 'signaling', message: expect.stringContaining(text) } },

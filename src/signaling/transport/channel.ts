@@ -1,37 +1,63 @@
 /**
  * All transports of a room, as one channel of `SignalingClient` (N7). No server lists the peers or
- * holds the room's id, so peers announce themselves, and founders compare their claims. A page
- * believes another one only after an answer to its own message, so a replay shows no peer.
+ * holds the room's id, so peers announce themselves, and founders compare their claims. One member
+ * answers a hello, and the newcomer meets the others through that link. A page believes that a room
+ * exists only after an answer to its own message, so a replay names no room.
  */
 import { TokenBucket } from '../bucket.js'
 import type { ChannelSettings, SignalingChannel } from '../client/channel.js'
+import { Claim } from './claim.js'
 import { directOf } from './direct.js'
-import { type Body, type Message, readMessage, type Seal, topicOf, writeMessage } from './messages.js'
-import { Stream } from './stream.js'
+import { Hellos } from './hellos.js'
+import {
+  type Body,
+  type Hello,
+  listMax,
+  type Part,
+  partsMax,
+  readMessage,
+  type Seal,
+  topicOf,
+  writeMessage,
+} from './messages.js'
+import { type Page, Pages } from './pages.js'
+import { Stream, textMax } from './stream.js'
 import { Subscription } from './subscription.js'
 import type { SignalingTransport } from './transport.js'
+import { claimTime, type Links, lookTime, type Pace, turnOf } from './waits.js'
 
 interface Peer {
-  /** The newest message of that peer, and when it came, ms of the platform's clock. */
-  last: Message
-  heardAt: number
+  readonly page: Page
   readonly stream: Stream
+  /** False while this page has only answered its hello, which may be a replay. */
+  isProven: boolean
 }
 
-/** The first and the longest pause between two hellos, ms. The longest one keeps a linked room at two messages a minute for each peer. */
-const helloAfter = 300
-const helloAfterMax = 35_000
-/** A silent peer is gone after this long, ms: three hellos. */
+/** The page's connections, which can begin with the first hello. */
+export interface Offers {
+  /** Resolves when `own()` has an offer, or will have none. */
+  prepare(): Promise<void>
+  own(): string[] | undefined
+  /** Answers the offer of a peer that has just been shown. */
+  take(from: string, offer: readonly string[]): void
+}
+
+/** A silent chatty page is gone after this long, ms: three of its hellos. */
 const goneAfter = 110_000
-/** A page that finds no peer with the room says so after this long, ms: two hellos and their answers. */
-const lookFor = 700
-/** A founder repeats its claim so often, and waits so long for others, ms. Five hellos are rarely all lost. */
-const claimEvery = 400
-const claimFor = 2_000
-/** Another founder's claim counts for this long after its last message, ms, in case that page has crashed. */
-const claimLasts = 4_000
-/** The most peers, twice the members of a room; and the answers to strangers, for a full room that starts at once. */
+/** A lost member is looked for after this long, ms. Its goodbye may come later than the end of its link. */
+const missAfter = 500
+/** A hello is not answered after this long, ms: its offer ends after 30 s. */
+const answerWithin = 20_000
+/** An answer waits this long for the first signals of its connection, ms: twice the time that their gathering gets. */
+const signalsWithin = 1_000
+/** Time between two looks at what is due, ms: while a page founds or answers, and while an echo may be overdue. */
+const busyTick = 50
+const echoTick = 1_000
+/** An echo is overdue within this time after its message, ms, on the slowest service. */
+const echoesWithin = 16_000
+/** The most peers, twice the members of a room; the most that are not proven; and the answers, for a full room that starts at once. */
 const peersMax = 256
+const unprovenMax = 32
 const answers = { perSecond: 32, burst: 128 } as const
 
 export class TransportChannel implements SignalingChannel {
@@ -40,35 +66,47 @@ export class TransportChannel implements SignalingChannel {
   readonly lastRefusal = null
   readonly objection = undefined
   readonly iceServers = []
-  readonly remedy: string | undefined
+  protected offers: Offers | null = null
+  protected links: Links = { linked: [], leader: null, missing: [] }
   readonly #settings: ChannelSettings
   readonly #seal: Seal | null
   readonly #subscriptions: readonly Subscription[]
+  readonly #remedy: string | undefined
   readonly #life: string
+  readonly #chance: number
+  readonly #pages = new Pages()
   readonly #peers = new Map<string, Peer>()
   readonly #answers: TokenBucket
+  readonly #hellos: Hellos
   #state: 'down' | 'looking' | 'up' | 'closed' = 'down'
   #has: string | null = null
-  #claim: { readonly roomId: string; readonly until: number } | null = null
+  #claim: Claim | null = null
   /** What the listener last heard of `heldId`. */
   #told: string | null = null
   #number = 0
-  #helloPause = helloAfter
-  #helloAt = Number.NEGATIVE_INFINITY
-  #cancelHello = (): void => {}
-  #cancelLook = (): void => {}
+  #streams = 0
+  /** The data for the next message. */
+  #parts: Part[] = []
+  /** When the look began, and when this page last published, ms. */
+  #lookAt = 0
+  #publishedAt = Number.NEGATIVE_INFINITY
+  #cancelTick = (): void => {}
+  #cancelParts = (): void => {}
 
   constructor(transports: readonly SignalingTransport[], seal: Seal | null, settings: ChannelSettings) {
     const { platform, identity } = settings
     this.#settings = settings
     this.#seal = seal
-    this.remedy = transports.map(directOf).find(Boolean)?.remedy
+    this.#remedy = transports.map(directOf).find(Boolean)?.remedy
     this.#life = [platform.random(), platform.random()].map((part) => part.toString(36).slice(2)).join('') || '0'
+    this.#chance = platform.random()
     this.#answers = new TokenBucket({ ...answers, now: platform.now() })
+    this.#hellos = new Hellos(platform.now())
     const topic = topicOf(identity.room)
     const listener = {
       receive: (text: unknown) => this.#receive(text),
-      hello: () => this.#write({ type: 'hello' }),
+      prepare: () => (this.#has === null && this.#state === 'down' ? this.offers?.prepare() : undefined),
+      hello: () => this.#write(this.#hello()),
       changed: () => this.#subscriptionChanged(),
       reached: () => this.#greet(),
     }
@@ -87,8 +125,13 @@ export class TransportChannel implements SignalingChannel {
     return this.#subscriptions.map(({ lastFailure }) => lastFailure).join('; ')
   }
 
+  /** What a page that waits for members should know: why its transports fail, or that it has to pair. */
+  get remedy(): string | undefined {
+    return this.#state === 'down' && this.failures > 0 ? `the transport ${this.lastFailure}` : this.#remedy
+  }
+
   get peers(): ReadonlyMap<string, string> {
-    return new Map(this.up ? [...this.#peers].map(([peerId, { last }]) => [peerId, last.browserId]) : [])
+    return new Map(this.up ? [...this.#peers].map(([peerId, { page }]) => [peerId, page.last.browserId]) : [])
   }
 
   /** The id of the room that this peer has, or else another one. Two ids are two foundings, which merge (N2). */
@@ -100,16 +143,25 @@ export class TransportChannel implements SignalingChannel {
     return this.#claim !== null
   }
 
+  /** True while an answer to the first hello may still come, or the page founds the room. */
+  get isClaiming(): boolean {
+    return this.#state === 'looking' || this.registering
+  }
+
   canRegister(existing: boolean): boolean {
     return existing || (this.up && this.heldId === null && !this.#claim)
   }
 
   register(roomId: string, existing: boolean): void {
     if (existing && this.#has === roomId) return
+    const isJoining = existing && this.#theirs === roomId
     this.#has = existing ? roomId : null
-    this.#claim = existing ? null : { roomId, until: this.#settings.platform.now() + (this.#isAlone ? 0 : claimFor) }
-    this.#sayHello()
-    this.#review()
+    this.#claim = existing ? null : new Claim(roomId)
+    // The member that has answered this page answers the others too.
+    if (isJoining) for (const page of this.#pages.all) page.asks = null
+    // Pages that lack the room may be waiting for it.
+    if (existing && !isJoining) this.#greet()
+    else this.#tick()
   }
 
   withdraw(): void {
@@ -126,30 +178,58 @@ export class TransportChannel implements SignalingChannel {
     if (this.#state !== 'closed') for (const subscription of this.#subscriptions) subscription.connect()
   }
 
+  /** The page may have missed hellos. */
   kick(): void {
     this.connect()
-    if (!this.up || this.#settings.platform.now() - this.#helloAt < helloAfter) return
-    this.#greet()
+    if (this.#isComplete || this.#now - this.#hellos.at < lookTime(this.pace)) return
+    this.#hellos.want(this.#now)
+    this.#tick()
   }
 
+  /** A link is in doubt. If it is lost, `setLinks` tells. */
   probe(): void {
-    this.kick()
+    this.connect()
   }
 
   beginAgain(): void {
     this.kick()
   }
 
+  setLinks(links: Links): void {
+    const before = this.links
+    this.links = links
+    for (const peerId of links.linked) if (!before.linked.includes(peerId)) this.#peers.get(peerId)?.stream.settle()
+    // A peer that is shown is dialed, and one that has said goodbye is not looked for.
+    const isLost = (peerId: string): boolean => before.linked.includes(peerId) && !this.#peers.has(peerId)
+    if (this.#lacked.some(isLost)) this.#hellos.want(this.#now + missAfter + this.pace.delay)
+    if (links.linked.join() !== before.linked.join() || links.leader !== before.leader) this.#tick()
+  }
+
   close(): void {
     if (this.#state === 'closed') return
     for (const { stream } of this.#peers.values()) stream.flush()
-    this.#publish({ type: 'bye' })
+    // The goodbye spares the others their attempts to reach this page.
+    if (this.#pages.present.length > 0) this.#publish({ type: 'bye' })
     this.#stop('closed')
     for (const subscription of this.#subscriptions) subscription.close()
   }
 
+  protected get pace(): Pace {
+    const used = this.#subscriptions.filter(({ up }) => up)
+    return {
+      delay: Math.max(0, ...used.map(({ delay }) => delay ?? 0)),
+      isEager: this.#hasChatty || used.some(({ isLossy }) => isLossy),
+    }
+  }
+
+  get #now(): number {
+    return this.#settings.platform.now()
+  }
+
   get #theirs(): string | null {
-    return [...this.#peers.values()].flatMap(({ last }) => last.has ?? []).sort()[0] ?? null
+    return (
+      [...this.#peers.values()].flatMap(({ page, isProven }) => (isProven && page.last.has) || []).sort()[0] ?? null
+    )
   }
 
   /** No other page can answer, so a founder has nothing to wait for. */
@@ -157,24 +237,48 @@ export class TransportChannel implements SignalingChannel {
     return this.#subscriptions.every(({ isAlone }) => isAlone)
   }
 
+  get #isFree(): boolean {
+    return this.#subscriptions.every(({ isDirect }) => isDirect)
+  }
+
+  get #hasEcho(): boolean {
+    return this.#subscriptions.every(({ up, delay }) => !up || delay !== null)
+  }
+
+  get #hasChatty(): boolean {
+    return this.#isFree || [...this.#peers.values()].some(({ page }) => this.#isChatty(page))
+  }
+
+  /** The members that no link reaches, and that have not said goodbye. */
+  get #lacked(): string[] {
+    return this.links.missing.filter((peerId) => !this.#pages.hasLeft(peerId))
+  }
+
+  get #isComplete(): boolean {
+    return this.#has !== null && this.links.linked.length > 0 && this.#lacked.length === 0
+  }
+
+  /** Chatty pages all answer each other, and say hello twice a minute: those of release 0.4.0, and paired ones. */
+  #isChatty(page: Page): boolean {
+    return this.#isFree || isOld(page)
+  }
+
   #subscriptionChanged(): void {
-    const { platform, listener } = this.#settings
     if (!this.#subscriptions.some(({ up }) => up)) {
       const lostPeers = this.up ? [...this.#peers.keys()] : null
       this.#stop('down')
-      listener.down(lostPeers)
+      this.#settings.listener.down(lostPeers)
     } else if (this.#state === 'down') {
       this.#state = 'looking'
-      this.#helloPause = helloAfter
-      this.#helloLater()
-      this.#cancelLook = platform.setTimer(() => this.#comeUp(), this.#isAlone ? 0 : lookFor)
-      this.#review()
+      this.#lookAt = this.#now
+      this.#hellos.said(this.#now)
+      this.#hellos.restart()
+      this.#tick()
     }
   }
 
   #comeUp(): void {
     if (this.#state !== 'looking') return
-    this.#cancelLook()
     this.#state = 'up'
     this.#told = this.heldId
     this.#settings.listener.up(this)
@@ -183,54 +287,89 @@ export class TransportChannel implements SignalingChannel {
   #stop(state: 'down' | 'closed'): void {
     this.#state = state
     this.#claim = null
-    this.#cancelHello()
-    this.#cancelLook()
+    this.#parts = []
+    this.#cancelTick()
+    this.#cancelParts()
     for (const { stream } of this.#peers.values()) stream.close()
     this.#peers.clear()
   }
 
+  /** Does what is due. A listener may call it again from within. */
+  #tick(): void {
+    if (!this.#isActive()) return
+    const now = this.#now
+    for (const [peerId, { page }] of this.#peers)
+      if (this.#isChatty(page) && now - page.heardAt > goneAfter) this.#remove(peerId)
+    if (this.#isAlone || now >= this.#lookAt + lookTime(this.pace)) this.#comeUp()
+    this.#pursueClaim()
+    this.#review()
+    const isAsked = this.#answerHellos()
+    if (this.#now >= this.#helloDueAt()) this.#sayHello()
+    if (!this.#isActive()) return
+    const isBusy = isAsked || this.isClaiming
+    const within = isBusy ? busyTick : now - this.#publishedAt < echoesWithin ? echoTick : Number.POSITIVE_INFINITY
+    this.#cancelTick()
+    this.#cancelTick = this.#settings.platform.setTimer(() => this.#tick(), Math.min(within, this.#helloDueAt() - now))
+  }
+
+  #isActive(): boolean {
+    return this.#state === 'looking' || this.#state === 'up'
+  }
+
+  #helloDueAt(): number {
+    const { pace, links, heldId } = this
+    const isComplete = this.#isComplete && !this.#hasChatty
+    return this.#hellos.dueAt({
+      now: this.#now,
+      pace,
+      state: this.isClaiming ? 'founding' : heldId === null ? 'lacking' : isComplete ? 'complete' : 'incomplete',
+      hasEcho: this.#hasEcho,
+      turn: this.#hasChatty ? 0 : turnOf(this.#settings.identity.peerId, links, pace, this.#chance),
+    })
+  }
+
   /** Says hello now, and begins again with short pauses. */
   #greet(): void {
-    this.#helloPause = helloAfter
     this.#sayHello()
+    this.#hellos.restart()
+    this.#tick()
   }
 
   #sayHello(): void {
-    if (this.#state === 'down' || this.#state === 'closed') return
-    this.#helloLater()
-    this.#publish({ type: 'hello' })
+    this.#hellos.said(this.#now)
+    this.#publish(this.#hello())
   }
 
-  #helloLater(): void {
-    const { platform } = this.#settings
-    const pause = this.#claim ? this.#claimPause(this.#claim.until) : this.#helloPause
-    if (!this.#claim) this.#helloPause = Math.min(helloAfterMax, 2 * pause)
-    this.#helloAt = platform.now()
-    this.#cancelHello()
-    this.#cancelHello = platform.setTimer(() => {
-      for (const [peerId, { heardAt }] of this.#peers) if (platform.now() - heardAt > goneAfter) this.#remove(peerId)
-      this.#decideClaim()
-      this.#sayHello()
-      this.#review()
-    }, pause)
+  #hello(): Hello {
+    const { linked, leader } = this.links
+    const first = linked.filter((peerId) => peerId === leader)
+    const dialed = [...this.#peers].flatMap(([peerId, { isProven }]) =>
+      isProven && !linked.includes(peerId) ? peerId : [],
+    )
+    const offer = this.#has === null ? this.offers?.own() : undefined
+    return {
+      type: 'hello',
+      linked: [...new Set([...first, ...linked])].slice(0, listMax),
+      dialed: dialed.slice(-listMax),
+      ...(offer && { offer }),
+    }
   }
 
-  #claimPause(until: number): number {
-    const isDue = this.#isAlone && this.#peers.size === 0 && until <= this.#settings.platform.now()
-    return isDue ? 0 : claimEvery
-  }
-
-  /** The smallest claim wins. A loser goes on claiming until the winner has the room, or is gone. */
-  #decideClaim(): void {
+  #pursueClaim(): void {
     const claim = this.#claim
-    const now = this.#settings.platform.now()
-    if (!claim || now < claim.until) return
-    const beats = ({ last: { claims }, heardAt }: Peer): boolean =>
-      claims !== null && claims < claim.roomId && now - heardAt < claimLasts
-    if ([...this.#peers.values()].some(beats)) return
+    if (!claim || this.#theirs !== null) return
+    const { pace } = this
+    const step = claim.step({
+      ...{ now: this.#now, pace, life: this.#life, lookAt: this.#lookAt },
+      ...{ hasEcho: this.#hasEcho, isAlone: this.#isAlone, pages: this.#pages.present },
+    })
+    if (step === 'say') this.#sayHello()
+    if (step !== 'won') return
     this.#claim = null
     this.#has = claim.roomId
-    this.#helloPause = helloAfter
+    // Else the answers to the hellos of the other pages say it.
+    if (pace.isEager || this.#peers.size > 0) this.#sayHello()
+    this.#hellos.restart()
   }
 
   /** Tells the listener what has become of the room's id. */
@@ -242,60 +381,153 @@ export class TransportChannel implements SignalingChannel {
     this.#settings.listener.registration()
   }
 
-  #write(body: Body): string {
-    const { peerId: from, browserId, incarnation = 0 } = this.#settings.identity
-    const [life, number, has, claims] = [this.#life, ++this.#number, this.#has, this.#claim?.roomId ?? null]
-    return writeMessage({ comity: 1, from, browserId, incarnation, life, number, has, claims, body }, this.#seal)
+  /** Answers the hellos for which it is this member's turn. True if others still wait. */
+  #answerHellos(): boolean {
+    const [now, { pace }] = [this.#now, this]
+    // Pages that wait for a member share their variables meanwhile.
+    const isWaiting = this.heldId === null && !this.#claim && now >= this.#lookAt + lookTime(pace) + claimTime(pace)
+    let isAsked = false
+    for (const page of this.#pages.all) {
+      const { asks, last } = page
+      if (asks && now - asks.at > answerWithin) page.asks = null
+      if (!asks || !page.asks || (this.#has === null && !isWaiting) || !this.up) continue
+      const linked = this.links.linked.filter((peerId) => peerId !== last.from && !asks.hello.dialed?.includes(peerId))
+      const turn = turnOf(this.#settings.identity.peerId, { ...this.links, linked }, pace, this.#chance)
+      if (now < asks.at + turn) isAsked = true
+      else this.#answer(page, asks.hello)
+    }
+    return isAsked
   }
 
+  #answer(page: Page, { offer }: Hello): void {
+    const { from, life, incarnation } = page.last
+    page.asks = null
+    if (!this.#answers.take(this.#now)) return
+    const known = this.#peers.get(from)
+    if (known?.page === page) {
+      known.stream.introduce()
+      return
+    }
+    const unproven = [...this.#peers].filter(([id, { isProven }]) => !isProven && !this.links.linked.includes(id))
+    const isDoubted =
+      this.#has === null ||
+      this.#isChatty(page) ||
+      unproven.length >= unprovenMax ||
+      incarnation <= (known?.page.last.incarnation ?? -1)
+    const peer = isDoubted ? null : this.#add(page, false)
+    if (!peer) this.#publish({ type: 'here', to: life })
+    peer?.stream.introduce(this.offers ? signalsWithin : 0)
+    if (peer && offer) this.offers?.take(from, offer)
+  }
+
+  #write(body: Body, parts: Part[] = []): string {
+    const { peerId: from, browserId, incarnation = 0 } = this.#settings.identity
+    const [life, number, has] = [this.#life, ++this.#number, this.#has]
+    const claims = this.#claim?.isSaid ? this.#claim.roomId : null
+    this.#publishedAt = this.#now
+    return writeMessage({ comity: 1, from, browserId, incarnation, life, number, has, claims, body, parts }, this.#seal)
+  }
+
+  /** The data that waits travels along, except with a hello, which may be long. */
   #publish(body: Body): void {
-    const text = this.#write(body)
+    const text = this.#write(body, body.type === 'hello' ? [] : this.#parts.splice(0))
     for (const subscription of this.#subscriptions) subscription.publish(text)
+  }
+
+  /** Data for several peers shares a message. */
+  #post(page: Page, part: Part): void {
+    const length = [...this.#parts, part].reduce((sum, { text }) => sum + text.length, 0)
+    if (isOld(page) || length > textMax || this.#parts.length >= partsMax) this.#publishParts()
+    this.#parts.push(part)
+    this.#cancelParts()
+    if (isOld(page)) this.#publishParts()
+    else this.#cancelParts = this.#settings.platform.setTimer(() => this.#publishParts(), 1)
+  }
+
+  #publishParts(): void {
+    const first = this.#parts.shift()
+    if (first) this.#publish({ type: 'data', ...first })
   }
 
   #receive(text: unknown): void {
     const message = readMessage(text, this.#seal)
     if (!message || message.from === this.#settings.identity.peerId) return
     const { from, life, body } = message
+    const hadRoom = this.#pages.get(life)?.last.has
+    const page = this.#pages.note(message, this.#now)
+    const isNews = page.last === message
+    const parts = [...(body.type === 'data' ? [body] : []), ...(message.parts ?? [])]
+    const receivers = [...parts, ...(body.type === 'here' ? [body] : [])].map(({ to }) => to)
+    const isOwn = receivers.includes(this.#life)
+    // An answer may overtake the service's word that it has taken the hello.
+    if (isOwn && this.#state === 'down') for (const subscription of this.#subscriptions) subscription.confirm()
     const known = this.#peers.get(from)
-    const isOwn = 'to' in body && body.to === this.#life
-    const peer = known?.last.life === life ? known : isOwn ? this.#add(message, known) : null
-    if (!peer) {
-      const isAnswered = body.type === 'hello' && this.#answers.take(this.#settings.platform.now())
-      if (isAnswered) this.#publish({ type: 'here', to: life })
-      return
+    const peer = known?.page.last.life === life ? known : isOwn && body.type !== 'bye' ? this.#add(page, true) : null
+    if (peer && isOwn) {
+      peer.isProven = true
+      if (isNews) page.asks = null
+      this.#review()
+      for (const part of parts) if (part.to === this.#life && this.#peers.get(from) === peer) peer.stream.receive(part)
+      // The sender of `here` has kept nothing of this page.
+      if (body.type === 'here' && isNews)
+        peer.stream.introduce(this.offers && !this.#isChatty(page) ? signalsWithin : 0)
     }
-    if (message.number > peer.last.number) {
-      peer.last = message
-      peer.heardAt = this.#settings.platform.now()
+    if (!isNews) return
+    if (body.type === 'bye') {
+      page.asks = null
+      if (peer) this.#remove(from)
+      if (this.links.missing.includes(from) && this.#lacked.length === 0) this.#hellos.want(null)
     }
-    if (body.type === 'bye') this.#remove(from)
-    this.#review()
-    if (!isOwn || this.#peers.get(from) !== peer) return
-    // Before the first `publish` has resolved, the client would take no signal. The sender repeats it.
-    if (body.type === 'data' && this.#state === 'down') return
-    if (body.type === 'data') peer.stream.receive(body)
-    else if (peer.last === message) peer.stream.introduce()
+    const isOfGroup = this.links.linked.includes(from) || (peer?.isProven && message.has !== null)
+    if (isOfGroup) for (const to of receivers) this.#pages.answered(to, this.#now)
+    if (body.type === 'hello') this.#hear(page, body, peer !== null)
+    if (message.has !== null && !hadRoom && !isOwn && body.type !== 'bye') this.#askFor()
+    this.#tick()
   }
 
-  /** `known` is another life of the same peer. */
-  #add(message: Message, known: Peer | undefined): Peer | null {
+  #hear(page: Page, hello: Hello, isPeer: boolean): void {
+    const self = this.#settings.identity.peerId
+    if (this.#isChatty(page)) {
+      if (!isPeer) this.#answer(page, hello)
+    } else if (hello.linked?.some((peerId) => peerId === self || this.links.linked.includes(peerId))) {
+      page.asks = null
+      if (!this.#hasChatty) this.#hellos.said(this.#now)
+    } else if (hello.dialed?.includes(self)) page.asks = null
+    else this.#pages.asked(page, hello, this.#now)
+  }
+
+  /** A page says that it has the room, and may have missed this page's hello. A claim waits for its answer. */
+  #askFor(): void {
+    const isUnderWay = this.#now - this.#hellos.at < lookTime(this.pace) && !this.#claim
+    if (this.#has !== null || this.#theirs !== null || isUnderWay || !this.#isActive()) return
+    if (this.#claim) this.#claim.restart()
+    else this.#hellos.want(this.#now)
+  }
+
+  #add(page: Page, isProven: boolean): Peer | null {
     const { platform, listener } = this.#settings
-    const { from, life, browserId, incarnation } = message
-    if (known ? incarnation < known.last.incarnation : this.#peers.size >= peersMax) return null
+    const { from, life, browserId, incarnation } = page.last
+    /** Another life of the same peer. */
+    const known = this.#peers.get(from)
+    if (known && incarnation < known.page.last.incarnation) return null
+    const [oldest = ''] = this.#peers.keys()
+    if (!known && this.#peers.size >= peersMax) this.#remove(oldest)
     known?.stream.close()
-    const stream = new Stream(++this.#number, platform, {
-      send: (data) => this.#publish({ type: 'data', to: life, ...data }),
+    const stream = new Stream(() => ++this.#streams, platform, {
+      pace: () => this.pace,
+      send: (data) => this.#post(page, { to: life, ...data }),
       signal: (data) => {
         this.#comeUp()
         if (this.up) listener.signal(from, data)
       },
       silent: () => {
         this.#remove(from)
-        this.#review()
+        // Another member may answer, or this one at another address.
+        if (isProven || this.links.missing.includes(from)) this.#hellos.want(this.#now)
+        this.#tick()
       },
     })
-    const peer = { last: message, heardAt: platform.now(), stream }
+    const peer = { page, stream, isProven }
     this.#peers.set(from, peer)
     if (this.up) listener.peerEntered(this, { peerId: from, browserId }, !known)
     return peer
@@ -305,4 +537,9 @@ export class TransportChannel implements SignalingChannel {
     this.#peers.get(peerId)?.stream.close()
     if (this.#peers.delete(peerId) && this.up) this.#settings.listener.peerLeft(this, peerId)
   }
+}
+
+/** True for a page of release 0.4.0. */
+function isOld({ last }: Page): boolean {
+  return last.parts === undefined
 }

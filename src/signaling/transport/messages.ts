@@ -13,6 +13,26 @@ const pair: s.Shape<[number, number]> = (value) => {
   return [read[0], read[1]]
 }
 
+/** The most receivers of one message, and the most peers in each list of a hello. Both keep a message below `messageMax`. */
+export const partsMax = 16
+export const listMax = 8
+/** The most signals of an offer: its description, and the candidates of a machine with many interfaces. */
+export const offerMax = 32
+
+const partFields = {
+  to: idSchema,
+  /** The sender's stream, and its text from `offset` on. */
+  stream: natural,
+  offset: natural,
+  text: s.text(),
+  /** The receiver's stream, and how much of it the sender has. */
+  acknowledges: s.nullable(pair),
+  /** The sender repeats this until it is acknowledged. */
+  isUrgent: s.boolean,
+}
+const partSchema = s.object(partFields)
+
+/** Release 0.4.0 neither writes nor reads the optional fields. */
 const messageSchema = s.object({
   comity: s.literal(1),
   from: idSchema,
@@ -26,27 +46,27 @@ const messageSchema = s.object({
   has: s.nullable(idSchema),
   claims: s.nullable(idSchema),
   body: s.variant('type', {
-    hello: {},
+    hello: {
+      /** Peers that the sender is linked with, the leader first; and peers that have answered it, and are not linked. */
+      linked: s.optional(s.list(idSchema, listMax)),
+      dialed: s.optional(s.list(idSchema, listMax)),
+      /** The signals of a connection that any member may take. */
+      offer: s.optional(s.list(s.text(), offerMax)),
+    },
     bye: {},
     /** The answer to a stranger's hello. Its sender keeps nothing of that stranger. */
     here: { to: idSchema },
-    data: {
-      to: idSchema,
-      /** The sender's stream, and its text from `offset` on. */
-      stream: natural,
-      offset: natural,
-      text: s.text(),
-      /** The receiver's stream, and how much of it the sender has. */
-      acknowledges: s.nullable(pair),
-      /** The sender repeats this until it is acknowledged. */
-      isUrgent: s.boolean,
-    },
+    data: partFields,
   }),
+  /** Data for further receivers. A sender without this field expects a hello at least each 110 s. */
+  parts: s.optional(s.list(partSchema, partsMax)),
 })
 
 export type Message = s.Of<typeof messageSchema>
 export type Body = Message['body']
-export type Data = Omit<Extract<Body, { type: 'data' }>, 'type' | 'to'>
+export type Hello = Extract<Body, { type: 'hello' }>
+export type Part = s.Of<typeof partSchema>
+export type Data = Omit<Part, 'to'>
 
 /** `SignalSeal` of a private room. */
 export interface Seal {

@@ -5,54 +5,73 @@
 import type { ChannelPlatform } from '../client/platform.js'
 import { dataBytesMax } from '../protocol.js'
 import { asciiJson, type Data } from './messages.js'
+import type { Pace } from './waits.js'
 
 export interface StreamListener {
   send(data: Data): void
   signal(text: string): void
   /** The other peer has acknowledged nothing for too long. */
   silent(): void
+  pace(): Pace
 }
 
 /** The text of one message, characters. Escaped once more and sealed, it stays below `messageMax`. */
-const textMax = 10_000
+export const textMax = 10_000
 /** The most text that waits, characters: many times the signals of a connection, and above one signal in escapes. */
 const waitingMax = 16 * dataBytesMax
-/** Signals wait this long for others, ms. A browser finds its own candidates within it. */
-const batchFor = 15
-/** An acknowledgement waits this long for a signal that it can travel with, ms. */
-const acknowledgeAfter = 100
-/** The first and the longest pause before a message is repeated, ms: a round trip of a near service, and of a slow one. */
-const repeatAfter = 400
-const repeatAfterMax = 1_500
-/** So many repetitions without an answer end the stream: about 15 s, which loss alone hardly explains. */
-const repeatsMax = 12
+/** Signals wait this long for others, ms. A page hands over those of one attempt together. */
+const batchFor = 5
+/**
+ * The waits of a stream, ms, to which the delay of the service is added. An acknowledgement waits for a signal that it can
+ * travel with, and a repetition for the acknowledgement. The quiet waits outlast the making of a link, which saves both.
+ * `sendsMax` messages without an answer end the stream after about 15 s, which loss alone hardly explains.
+ */
+const eager = { acknowledgeAfter: 100, repeatAfter: 400, repeatAfterMax: 1_500, sendsMax: 13 } as const
+const quiet = { acknowledgeAfter: 3_000, repeatAfter: 5_000, repeatAfterMax: 5_000, sendsMax: 3 } as const
+/** No stream ends before it has waited this long, ms, however many signals its page has added. */
+const silentAfter = 12_000
 
 export class Stream {
-  readonly #id: number
+  #id: number
+  readonly #nextId: () => number
   readonly #platform: ChannelPlatform
   readonly #listener: StreamListener
   #offset = 0
   #unacknowledged = ''
   /** False until the other peer has shown that it knows this stream. */
-  #isKnown = false
-  #repeats = 0
+  #isKnown = true
+  /** The messages since the last acknowledgement, and the time of the first, ms. */
+  #sends = 0
+  #firstSendAt = 0
   /** True if the next message has news, and is no mere repetition. */
   #isDue = false
   #theirs: { readonly id: number; received: number; line: string } | null = null
   #timer: { readonly at: number; readonly cancel: () => void } | null = null
 
-  /** `id` is above those of this peer's earlier streams. */
-  constructor(id: number, platform: ChannelPlatform, listener: StreamListener) {
-    this.#id = id
+  /** `nextId` gives a number above those of this peer's earlier streams. */
+  constructor(nextId: () => number, platform: ChannelPlatform, listener: StreamListener) {
+    this.#id = nextId()
+    this.#nextId = nextId
     this.#platform = platform
     this.#listener = listener
-    this.introduce()
   }
 
-  /** The other peer does not know this stream, or no longer. */
-  introduce(): void {
+  /** The other peer does not know this stream, or no longer. The message waits so many ms for a first signal. */
+  introduce(withinMs = 0): void {
     this.#isKnown = false
-    this.#sendWithin(batchFor)
+    this.#sendWithin(this.#unacknowledged === '' ? Math.max(batchFor, withinMs) : batchFor)
+  }
+
+  /** The two peers are linked, so neither needs a repetition or an acknowledgement of what it has sent. */
+  settle(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    // The receiver would wait for the dropped text, so a new stream begins.
+    if (this.#unacknowledged !== '') this.#id = this.#nextId()
+    this.#unacknowledged = ''
+    this.#isKnown = true
+    this.#isDue = false
+    this.#sends = 0
   }
 
   /** False if too much is waiting already. */
@@ -69,7 +88,10 @@ export class Stream {
     if (stream !== this.#theirs?.id) this.#theirs = { id: stream, received: offset, line: '' }
     const theirs = this.#theirs
     if (acknowledges?.[0] === this.#id) this.#acknowledged(acknowledges[1])
-    if (isUrgent) this.#sendWithin(acknowledgeAfter)
+    const { delay, isEager } = this.#listener.pace()
+    // A message that is full has more behind it, and one that comes again has a sender that waits.
+    const isAwaited = text.length >= textMax || (text !== '' && offset + text.length <= theirs.received)
+    if (isUrgent) this.#sendWithin(isEager || isAwaited ? eager.acknowledgeAfter : quiet.acknowledgeAfter + delay)
     if (offset > theirs.received) return
     const news = text.slice(theirs.received - offset)
     const lines = (theirs.line + news).split('\n')
@@ -94,7 +116,7 @@ export class Stream {
 
   #acknowledged(upTo: number): void {
     const count = Math.min(upTo - this.#offset, this.#unacknowledged.length)
-    if (count > 0 || !this.#isKnown) this.#repeats = 0
+    if (count > 0 || !this.#isKnown) this.#sends = 0
     this.#isKnown = true
     if (count <= 0) return
     this.#offset += count
@@ -132,11 +154,16 @@ export class Stream {
     const isDue = this.#isDue
     this.#isDue = false
     if (!isDue && !this.#isWaiting) return
-    if (!isDue && ++this.#repeats > repeatsMax) {
+    const { delay, isEager } = this.#listener.pace()
+    const { repeatAfter, repeatAfterMax, sendsMax } = isEager ? eager : quiet
+    const now = this.#platform.now()
+    if (this.#sends === 0) this.#firstSendAt = now
+    if (this.#sends >= sendsMax && now - this.#firstSendAt >= silentAfter + 3 * delay) {
       this.#listener.silent()
       return
     }
-    if (this.#isWaiting) this.#sendWithin(Math.min(repeatAfterMax, repeatAfter * 1.4 ** this.#repeats), true)
+    if (this.#isWaiting)
+      this.#sendWithin(Math.min(repeatAfterMax, repeatAfter * 1.4 ** this.#sends++) + 3 * delay, true)
     this.#listener.send(this.#data())
   }
 }

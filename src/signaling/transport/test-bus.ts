@@ -5,6 +5,8 @@ import type { SignalingTransport } from './transport.js'
 export interface BusOptions {
   /** The share of deliveries that are lost. A tenth of the others comes twice. */
   readonly loss?: number
+  /** The time that a delivery takes beyond its 5 to 80 ms. */
+  readonly delay?: number
   readonly random?: () => number
   readonly after?: (ms: number, run: () => void) => unknown
 }
@@ -15,8 +17,13 @@ export class Bus implements SignalingTransport {
   readonly #options: Required<BusOptions>
   readonly #receivers = new Set<{ readonly topic: string; readonly receive: (message: string) => void }>()
 
-  constructor({ loss = 0, random = Math.random, after = (ms, run) => setTimeout(run, ms) }: BusOptions = {}) {
-    this.#options = { loss, random, after }
+  constructor({
+    loss = 0,
+    delay = 0,
+    random = Math.random,
+    after = (ms, run) => setTimeout(run, ms),
+  }: BusOptions = {}) {
+    this.#options = { loss, delay, random, after }
   }
 
   get subscriptions(): number {
@@ -30,13 +37,13 @@ export class Bus implements SignalingTransport {
   }
 
   publish(topic: string, message: string): void {
-    const { loss, random, after } = this.#options
+    const { loss, delay, random, after } = this.#options
     if (this.isStopped) throw new Error('the bus has stopped')
     this.published.push({ topic, message })
     for (const receiver of this.#receivers) {
       if (receiver.topic !== topic || random() < loss) continue
       const deliver = (): unknown => this.#receivers.has(receiver) && receiver.receive(message)
-      for (let copies = random() < 0.1 ? 2 : 1; copies > 0; copies--) after(5 + 75 * random(), deliver)
+      for (let copies = random() < 0.1 ? 2 : 1; copies > 0; copies--) after(delay + 5 + 75 * random(), deliver)
     }
   }
 }
