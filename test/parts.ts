@@ -19,6 +19,7 @@ export const moreFiles: readonly string[] = [
   'test/browser/webkit.spec.ts',
   // These need mosquitto, or wait for the claims of foundings.
   'src/nostr/nostr.test.ts',
+  'test/node/meeting.test.ts',
   'test/node/outage.test.ts',
   'test/recipes/meeting.test.ts',
   // These play thousands of actions in simulated rooms.
