@@ -8,7 +8,8 @@ const candidate = (i: number, address: string, type = 'host', protocol = 'udp') 
   `a=candidate:${hashOf(address).readUint32BE()} 1 ${protocol} ${2_122_260_223 - i} ${address} ${50_000 + i} typ ${type}`
 const sdpOf = (...candidates: string[]) =>
   ['v=0', ...candidates, `a=fingerprint:sha-256 ${hex('key')}`, 'a=setup:actpass', ''].join('\r\n')
-const invitation = { kind: 'invitation', id: newId(), sdp: sdpOf(candidate(0, '192.168.1.2')) } as const
+const sdp = sdpOf(candidate(0, '192.168.1.2'))
+const invitation = { kind: 'invitation', id: newId(), sdp, isPacked: false } as const
 const code = await writeCode(invitation)
 const reasonOf = (text: string) => readCode(text, 'invitation').catch((error) => error.reason)
 
@@ -23,6 +24,28 @@ it.each(['', ' ', '\r\n', '\n> ', '=\r\n', '\u00a0', '\u200b', '\u00ad'])(
   },
 )
 
+it.each([
+  '"CODE"',
+  '„CODE“',
+  'CODE.',
+  '(`CODE`),',
+  '_CODE_',
+  '-CODE-',
+  'Ann: CODE',
+  '[27/12, 14:03] Agnes Awad: here it is CODE see you',
+  '代码CODE。',
+  'https://example.org/game#pair=CODE',
+  'CODECODE',
+])('reads the code in %s', async (text) => {
+  for (const one of [code, code.replace(/.{20}/g, '$&\n> ')])
+    expect(await readCode(text.replaceAll('CODE', one), 'invitation')).toEqual(invitation)
+})
+
+it('finds the answer in a reply that quotes the invitation', async () => {
+  const answer = { ...invitation, kind: 'answer' } as const
+  expect(await readCode(`Ann wrote:\n> ${code}\n\n${await writeCode(answer)}\nBob`, 'answer')).toEqual(answer)
+})
+
 it('refuses a code that is cut or altered at any place', async () => {
   for (let i = 0; i < code.length - 1; i++) {
     const altered = code.slice(0, i) + (code[i] === 'A' ? 'B' : 'A') + code.slice(i + 1)
@@ -31,11 +54,22 @@ it('refuses a code that is cut or altered at any place', async () => {
 })
 
 it('names junk, another version and the wrong direction', async () => {
-  for (const junk of ['hello!', 'ü', 'A'.repeat(5_000_000), code + code, checked([1, 0, 1, 2, 3, 4, 5, 6, 255])])
+  for (const junk of ['hello!', 'ü', 'A'.repeat(5_000_000), 'Ag'.repeat(4_000), checked([1, 0, 1, 2, 3, 4, 5, 6, 255])])
     expect(await reasonOf(junk)).toBe('damaged')
-  expect(await reasonOf(checked([2]))).toBe('version')
+  expect(await reasonOf(checked([3, 0]))).toBe('version')
   await expect(readCode(code, 'answer')).rejects.toMatchObject({ name: 'PairingError', reason: 'direction' })
   await expect(readCode(null, 'answer')).rejects.toThrow('code: expected a string, got null')
+})
+
+it('refuses a packed description that is cut, or has an unknown role, type or form of address', async () => {
+  const head = [2, 0, 1, 2, 3, 4, 5, 6]
+  const keys = [4, 1, 2, 3, 4, 1, 2, 3, ...hashOf('key')]
+  const address = [192, 0, 2, 1, 200, 0]
+  const whole = [0, ...keys, 0, ...address]
+  expect(await readCode(checked([...head, ...whole]), 'invitation')).toMatchObject({ isPacked: true })
+  const cut = whole.map((_, length) => whole.slice(0, length))
+  for (const bad of [...cut, [3, ...keys, 0, ...address], [0, ...keys, 0x30, ...address], [0, ...keys, 3, ...address]])
+    expect(await reasonOf(checked([...head, ...bad]))).toBe('damaged')
 })
 
 it('fits a machine with many addresses into a code, and keeps the best candidate of each sort', async () => {
@@ -53,9 +87,9 @@ it('fits a machine with many addresses into a code, and keeps the best candidate
     sdp: sdpOf(...many, ...rare, candidate(64, '10.0.0.1', 'host', 'tcp')),
   })
   expect(text.length).toBeLessThanOrEqual(codeMax)
-  const { sdp } = await readCode(text, 'invitation')
-  for (const line of [many[0], ...rare]) expect(sdp).toContain(line)
-  expect(sdp).not.toContain('tcp')
+  const read = await readCode(text, 'invitation')
+  for (const line of [many[0], ...rare]) expect(read.sdp).toContain(line)
+  expect(read.sdp).not.toContain('tcp')
 })
 
 it('writes no code without an address', async () => {

@@ -1,12 +1,13 @@
 /**
  * The text that people scan or paste. It is base64url of a version (1 byte), a kind (1), the
- * invitation's id (6), a deflated session description, and the beginning of their SHA-256 (4).
- * Every version keeps the first byte and the check.
+ * invitation's id (6), a session description, and the beginning of their SHA-256 (4). In version 1 the description
+ * is whole and deflated, and in version 2 it is packed. Every version keeps the first two bytes and the check.
  */
 import { fromBase64UrlEncoded, fromHexString, toBase64UrlEncoded, toHexString } from 'lib0/buffer'
 import { digest } from 'lib0/hash/sha256'
 import { typeOf } from '../client/arguments.js'
 import { PairingError } from './error.js'
+import { pack, unpack } from './packed.js'
 
 const kinds = ['invitation', 'answer'] as const
 export type Kind = (typeof kinds)[number]
@@ -16,47 +17,63 @@ export interface Code {
   /** From `newId`. An answer has that of its invitation. */
   readonly id: string
   readonly sdp: string
+  /** Whether the code has only what varies in `sdp`. Release 0.4.0 reads no such code. */
+  readonly isPacked: boolean
 }
 
 /** The longest code, characters. A phone's camera still reads a QR code of that size from a screen. */
 export const codeMax = 900
-const version = 1
+const versions = { whole: 1, packed: 2 }
 const idBytes = 6
 const headBytes = 2 + idBytes
 const checkBytes = 4
-/** What mail and chat programs put into a long word: white space, quote marks, soft line breaks and invisible characters. */
-const wrapping = /[\s>=\p{Cf}]/gu
+/** The longest text in which a code is looked for, characters: a mail with two codes fits several times. */
+const textMax = 10_000
+/** The first two characters of a code whose version and kind are below 16. */
+const startPattern = /[A-D](?=[AQgw])/g
+/** So many places are tried as a code's start. The longest code has about 4 by chance, and each costs up to 675 hashes. */
+const startsMax = 32
 
 export function newId(): string {
   return toHexString(crypto.getRandomValues(new Uint8Array(idBytes)))
 }
 
-/** Leaves out candidates until the code has at most `codeMax` characters. Throws `no-network` if none is left. */
-export async function writeCode({ kind, id, sdp }: Code): Promise<string> {
+/**
+ * Writes the whole description if it cannot be packed. Leaves out candidates until the code has at most `codeMax`
+ * characters. Throws `no-network` if none is left.
+ */
+export async function writeCode({ kind, id, sdp, isPacked }: Code): Promise<string> {
   // A browser cannot reach the TCP candidates of another browser.
   const lines = sdp.split('\r\n').filter((line) => !/^a=candidate:\S+ \d+ tcp /i.test(line))
   for (let spare = spareCandidate(lines); spare >= 0; spare = spareCandidate(lines)) {
-    const deflated = await through(new CompressionStream('deflate-raw'), lines.join('\r\n'))
-    const body = Uint8Array.of(version, kinds.indexOf(kind), ...fromHexString(id), ...deflated)
+    const packed = isPacked ? pack(lines.join('\r\n')) : null
+    const description = packed ?? (await through(new CompressionStream('deflate-raw'), lines.join('\r\n')))
+    const version = packed ? versions.packed : versions.whole
+    const body = Uint8Array.of(version, kinds.indexOf(kind), ...fromHexString(id), ...description)
     const text = toBase64UrlEncoded(Uint8Array.of(...body, ...checkOf(body)))
     if (text.length <= codeMax) return text
     lines.splice(spare, 1)
   }
-  throw new PairingError('no-network', 'the browser has no network address for a code: join a Wi-Fi or a hotspot')
+  throw new PairingError(
+    'no-network',
+    'the browser has no network address for a code: join a Wi-Fi, or the hotspot of a third device',
+  )
 }
 
-/** Throws a `PairingError` with the reason `damaged`, `version` or `direction`, and `TypeError` for anything but a string. */
+/**
+ * Reads the first code of that kind in a text. Throws a `PairingError` with the reason `damaged`, `version` or
+ * `direction`, and `TypeError` for anything but a string.
+ */
 export async function readCode(given: unknown, kind: Kind): Promise<Code> {
   if (typeof given !== 'string') throw new TypeError(`code: expected a string, got ${typeOf(given)}`)
-  const text = given.replace(wrapping, '')
-  if (text.length > codeMax || text.length % 4 === 1 || !/^[\w-]+$/.test(text)) throw damaged()
-  const bytes = fromBase64UrlEncoded(text)
-  const body = bytes.slice(0, -checkBytes)
-  if (body.length === 0 || checkOf(body).join() !== bytes.subarray(-checkBytes).join()) throw damaged()
-  if (body[0] !== version)
+  const bodies = bodiesIn(given)
+  const body = bodies.find((one) => one[1] === kinds.indexOf(kind)) ?? bodies[0]
+  if (!body) throw damaged()
+  const isPacked = body[0] === versions.packed
+  if (!isPacked && body[0] !== versions.whole)
     throw new PairingError(
       'version',
-      `expected a code of version ${version}, got ${body[0]}: update the app on both devices`,
+      `expected a code of version ${versions.whole} or ${versions.packed}, got ${body[0]}: update the app on both devices`,
     )
   if (body[1] !== kinds.indexOf(kind)) {
     const other = kind === 'answer' ? 'invitation' : 'answer'
@@ -66,9 +83,12 @@ export async function readCode(given: unknown, kind: Kind): Promise<Code> {
     )
   }
   try {
+    const description = body.slice(headBytes)
     // So few bytes inflate to less than 1 MB.
-    const sdp = await through(new DecompressionStream('deflate-raw'), body.slice(headBytes))
-    return { kind, id: toHexString(body.subarray(2, headBytes)), sdp: new TextDecoder().decode(sdp) }
+    const sdp = isPacked
+      ? unpack(description)
+      : new TextDecoder().decode(await through(new DecompressionStream('deflate-raw'), description))
+    return { kind, id: toHexString(body.subarray(2, headBytes)), sdp, isPacked }
   } catch (cause) {
     throw damaged({ cause })
   }
@@ -80,6 +100,22 @@ export function damaged(options: { cause?: unknown } = {}): PairingError {
     'the code is cut or altered, or is no pairing code: scan or copy it again',
     options,
   )
+}
+
+/**
+ * The codes in a text, without their checks. Mail and chat programs put characters into a code and words around it,
+ * so only the check tells where a code begins and ends.
+ */
+function bodiesIn(given: string): Uint8Array[] {
+  if (given.length > textMax) return []
+  const text = given.replace(/[^\w-]/g, '')
+  return [...text.matchAll(startPattern)].slice(0, startsMax).flatMap(({ index }) => {
+    const rest = text.slice(index, index + codeMax)
+    const bytes = fromBase64UrlEncoded(rest.length % 4 === 1 ? rest.slice(0, -1) : rest)
+    for (let end = 2; end + checkBytes <= bytes.length; end++)
+      if (checkOf(bytes.subarray(0, end)).every((byte, i) => byte === bytes[end + i])) return [bytes.slice(0, end)]
+    return []
+  })
 }
 
 function checkOf(body: Uint8Array): Uint8Array {

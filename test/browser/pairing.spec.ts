@@ -2,10 +2,12 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Page } from '@playwright/test'
 import { findFirefox } from '../../scripts/firefox.js'
+import { readCode } from '../../src/pairing/code.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
 import { test as base, expect, onlyInAll, openTab, type PageJoinOptions, until } from './kit.js'
 import { KitTab } from './kit-tab.js'
+import { loadBuild } from './released.js'
 
 class ChromiumTab extends KitTab {
   readonly page: Page
@@ -52,7 +54,7 @@ async function load<T extends KitTab>(tab: T): Promise<T> {
   await tab.evaluate(
     () =>
       new Promise<void>((resolve) => {
-        const script = { type: 'module', src: '/test/browser/pages/pairing.ts', onload: () => resolve() }
+        const script = { type: 'module', src: './pairing.ts', onload: () => resolve() }
         document.head.append(Object.assign(document.createElement('script'), script))
       }),
   )
@@ -83,6 +85,7 @@ async function pair(host: KitTab, guest: KitTab, between = 0): Promise<void> {
   const code = await invite(host)
   const reply = await answer(guest, code)
   for (const one of [code, reply]) expect(one).toMatch(/^[\w-]{1,900}$/)
+  expect(await readCode(reply, 'answer')).toMatchObject({ isPacked: true })
   await setTimeout(between)
   expect
     .soft(await accept(host, code, reply), `${host.constructor.name} invites ${guest.constructor.name}`)
@@ -116,6 +119,22 @@ test('Chromium and Firefox pair, and further devices pair with either and meet a
   await join(dan, { secret })
   await allLinked([ann, bob, cat, dan])
   await takeTurns([ann, bob, cat, dan])
+})
+
+test('a page of 0.4.0 invites a new page, and is told to update when a new page invites it', async ({
+  chromium,
+  context,
+}) => {
+  const [ann, tab] = [await chromium(), await openTab(context)]
+  await loadBuild(tab, '0.4.0')
+  const old = await load(new ChromiumTab(tab.page))
+  const refused = await old.evaluate((code) => window.kit.outcome(() => window.pairing.answer(code)), await invite(ann))
+  expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
+  await join(old)
+  await join(ann, { create: false })
+  const code = await invite(old)
+  expect(await accept(old, code, await answer(ann, `Bob: "${code}".`))).toMatchObject({ ok: true })
+  await takeTurns([old, ann])
 })
 
 test('Firefox waits for another Firefox for longer than its own 5 s', async ({ fox }) => {

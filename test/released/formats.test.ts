@@ -49,7 +49,7 @@ describe('as in release 0.4.0', () => {
     ],
   ] as const)('a pairing code of version 1 is read as an %s', async (kind, code) => {
     const sdp = 'v=0\r\na=candidate:1 1 udp 2122260223 192.0.2.1 50000 typ host\r\n'
-    expect(await readCode(code, kind)).toEqual({ kind, id: '0123456789ab', sdp })
+    expect(await readCode(code, kind)).toEqual({ kind, id: '0123456789ab', sdp, isPacked: false })
   })
 
   describe('a transport', () => {
