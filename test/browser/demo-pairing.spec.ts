@@ -154,7 +154,7 @@ test('the scanner also reads an invitation, and leads to its page and room', asy
   await ann.getByTestId('add').press('Enter')
   const bob = await enter(await filming.browser.newPage({ permissions: ['camera'] }), `${host.url}document.html`)
   await invite(ann)
-  await film(ann, filming.file, 500)
+  await film(ann, filming.file)
   await invite(bob)
   await bob.getByTestId('pairing-scan').click()
   await expect(bob).toHaveURL(ann.url())
@@ -213,7 +213,7 @@ test('each bad code gets its own words, and a wrapped one works', async ({ host,
     await bob.goto(bad)
     await expect(problemOf(bob)).toContainText('cut off or altered')
   }
-  await paste(bob, wrapped(link))
+  await paste(bob, `[14:03] Ann: "${wrapped(link)}".`)
   const answer = await shownCode(bob, 'Show this answer')
   const late = await openInvitation(cat, wrapped(link).slice(2))
 
@@ -231,7 +231,7 @@ test('each bad code gets its own words, and a wrapped one works', async ({ host,
     await expect(problemOf(ann)).toContainText(words)
     expect(await shownCode(ann, 'Pair a device')).toBe(link)
   }
-  await paste(ann, wrapped(answer))
+  await paste(ann, `Ann wrote:\n${wrapped(link)}\nBob: “${wrapped(answer)}”.`)
   await expectPaired(ann, bob)
   await expectMembers([ann, bob])
 
@@ -271,8 +271,32 @@ test('an expired invitation leaves the screen, and a device that is gone is name
   expect(await shownCode(ann, 'Pair a device')).not.toBe(link)
 })
 
+test('on a phone the dialog shows the invitation and “Scan its code” without scrolling', async ({ host, device }) => {
+  const page = await enter(await device(phone), `${host.url}board.html`)
+  await invite(page)
+  for (const [width, height] of [
+    [390, 664],
+    [375, 553],
+    [320, 480],
+    [750, 342],
+  ] as const) {
+    await page.setViewportSize({ width, height })
+    for (const id of ['pairing-close', 'pairing-code', 'pairing-scan'])
+      await expect(page.getByTestId(id), `${id} at ${width} × ${height}`).toBeInViewport({ ratio: 1 })
+  }
+})
+
 test.describe('under npm start', () => {
   test.use({ place: 'game' })
+
+  test('the dialog leads with --lan, and shows a code for localhost only on demand', async ({ demo, device }) => {
+    const page = await enter(await device(), demo)
+    await invite(page)
+    await expect(page.getByTestId('pairing')).toContainText('npm start -- --lan', { useInnerText: true })
+    await expect(page.getByTestId('pairing-code')).toBeHidden()
+    await page.getByRole('button', { name: 'QR code' }).click()
+    await expect(page.getByTestId('pairing-code')).toBeInViewport({ ratio: 1 })
+  })
 
   test('two devices pair in a new room while the signaling server is stopped', async ({ demo, device }) => {
     await fetch(new URL('/signaling/stop', demo), { method: 'POST' })

@@ -46,30 +46,35 @@ export async function pair(host: Page, guest: Page): Promise<void> {
 
 /** The picture of a laptop's camera, pixels. */
 const picture = { width: 1280, height: 720 }
+/** How far the screen is turned in each frame, radians: a hand is never still. */
+const angles = [0.15, 0.12, 0.17]
 
 /**
  * Writes a video for Chromium's `--use-file-for-fake-video-capture`: the page's screen, as a hand holds it in front of a
- * camera. It is tilted, blurred and low in contrast, and the QR code is `codeSize` pixels wide.
+ * camera. It is turned, blurred and low in contrast, and the QR code with its margin fills a quarter of the height.
  */
-export async function film(page: Page, file: string, codeSize = 440): Promise<void> {
+export async function film(page: Page, file: string): Promise<void> {
   const screen = (await page.screenshot()).toString('base64')
   const box = await page.getByTestId('pairing-code').boundingBox()
   if (!box) throw new Error('the page shows no QR code')
-  const luma = await page.evaluate(
-    async ({ screen, box, codeSize, width, height }) => {
+  const frames = await page.evaluate(
+    async ({ screen, box, angles, width, height }) => {
       const image = await createImageBitmap(new Blob([Uint8Array.from(atob(screen), (one) => one.charCodeAt(0))]))
-      const context = new OffscreenCanvas(width, height).getContext('2d') as OffscreenCanvasRenderingContext2D
-      context.filter = 'blur(0.8px) contrast(0.6)'
-      context.translate(width * 0.55, height / 2)
-      context.rotate(0.15)
-      context.scale(codeSize / box.width, codeSize / box.width)
-      context.drawImage(image, -box.x - box.width / 2, -box.y - box.height / 2, innerWidth, innerHeight)
-      const green = context.getImageData(0, 0, width, height).data.filter((_, i) => i % 4 === 1)
-      return btoa(Array.from(green, (value) => String.fromCharCode(value)).join(''))
+      const scale = height / 4 / Math.min(box.width, box.height)
+      return angles.map((angle) => {
+        const context = new OffscreenCanvas(width, height).getContext('2d') as OffscreenCanvasRenderingContext2D
+        context.filter = 'blur(0.8px) contrast(0.6)'
+        context.translate(width * 0.55, height / 2)
+        context.rotate(angle)
+        context.scale(scale, scale)
+        context.drawImage(image, -box.x - box.width / 2, -box.y - box.height / 2, innerWidth, innerHeight)
+        const green = context.getImageData(0, 0, width, height).data.filter((_, i) => i % 4 === 1)
+        return btoa(Array.from(green, (value) => String.fromCharCode(value)).join(''))
+      })
     },
-    { screen, box, codeSize, ...picture },
+    { screen, box, angles, ...picture },
   )
-  const head = `YUV4MPEG2 W${picture.width} H${picture.height} F10:1 Ip A1:1 C420jpeg\nFRAME\n`
+  const head = Buffer.from(`YUV4MPEG2 W${picture.width} H${picture.height} F10:1 Ip A1:1 C420jpeg\n`)
   const grey = Buffer.alloc((picture.width * picture.height) / 2, 128)
-  await writeFile(file, Buffer.concat([Buffer.from(head), Buffer.from(luma, 'base64'), grey]))
+  await writeFile(file, [head, ...frames.flatMap((luma) => ['FRAME\n', Buffer.from(luma, 'base64'), grey])])
 }

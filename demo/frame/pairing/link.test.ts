@@ -13,6 +13,14 @@ it.each(['', '#minutes', '#two%20words', '#room=bay-12&secret=0a1b'])('keeps the
   }
 })
 
+it.each(['"LINK"', 'LINK.', '[14:03] Ann: LINK see you', 'From https://example.org/?a#b: LINK'])(
+  'finds the link in %s',
+  (text) => {
+    const link = readInvitation(text.replace('LINK', writeInvitation('https://example.org/board#trip', code)))
+    expect(link).toEqual({ page: 'board', room: '#trip', code: expect.stringContaining(code) })
+  },
+)
+
 it('reads a fragment that a mail program or an address bar has escaped', () => {
   expect(splitFragment('#minutes%26pair%3DAB')).toEqual({ room: '#minutes', code: 'AB' })
   expect(splitFragment('#pair=AB%20%3E%20CD%')).toEqual({ room: '', code: 'AB > CD%' })

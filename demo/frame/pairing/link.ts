@@ -5,12 +5,13 @@ export interface InvitationLink {
   readonly page: string
   /** The fragment that names the room, with its `#`. Empty for the default room. */
   readonly room: string
+  /** With the text that follows the link, which `pairing.answer` ignores. */
   readonly code: string
 }
 
 /** Some mail programs escape the whole fragment. */
 const codePattern = /(?:^#|&|%26)pair(?:=|%3D)(.*)$/s
-const pagePattern = /^https?:\/\/[^?#]*\/(document|game|board)(?:\.html)?(?:\?[^#]*)?(#.*)?$/s
+const pagePattern = /https?:\/\/[^?#]*\/(document|game|board)(?:\.html)?(?:\?[^#]*)?(#.*)?$/s
 /** What mail and chat programs put around and into a long link: white space, angle brackets and invisible characters. */
 const wrapping = /[\s<>\p{Cf}]/gu
 
@@ -28,7 +29,7 @@ export function splitFragment(fragment: string): { room: string; code: string | 
 }
 
 /**
- * Reads a scanned or pasted text. Null if it is no link with an invitation. The link's host does not count, since two
+ * Reads a scanned or pasted text. Null if it has no link with an invitation. The link's host does not count, since two
  * devices may have loaded the demo from different addresses.
  */
 export function readInvitation(text: string): InvitationLink | null {

@@ -1,7 +1,7 @@
 /** Reads QR codes with the camera. The decoder is large, so this file is loaded at the first scan. */
 import { frameLoop, QRCamera, QRCanvas } from 'qr/dom.js'
 
-/** A code has about 90 modules a side and fills a part of the picture, so the usual 640 × 480 pixels are too few. */
+/** A code has about 50 modules a side and may fill a quarter of the picture's height, so the usual 640 × 480 pixels are too few. */
 const wanted = { facingMode: 'environment', width: { ideal: 1920 }, height: { ideal: 1080 } }
 
 /**

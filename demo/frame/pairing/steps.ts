@@ -93,13 +93,14 @@ export class PairingSteps {
     signal.addEventListener('abort', () => clearTimeout(timer))
   }
 
-  /** Takes what was scanned or pasted: a link is an invitation, and any other text is meant as an answer. */
+  /**
+   * Takes what was scanned or pasted: a link is an invitation, and any other text is meant as an answer. A reply may
+   * quote this page's own link beside the answer.
+   */
   async #take(text: string): Promise<void> {
     const link = readInvitation(text)
-    if (link === null) {
-      if (/^\W*https?:/.test(text)) this.#view.showProblem(linkWithoutInvitation)
-      else await this.#accept(text)
-    } else if (link.code === this.#invitation?.code) this.#view.showProblem(reasons.direction)
+    if (link === null && /^\W*https?:/.test(text)) this.#view.showProblem(linkWithoutInvitation)
+    else if (link === null || (this.#invitation && link.code.includes(this.#invitation.code))) await this.#accept(text)
     else if (leadsHere(link)) await this.answer(link.code)
     else follow(link)
   }

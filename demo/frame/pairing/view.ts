@@ -1,8 +1,12 @@
 /** The pairing dialog. It shows a step and reports what is pressed; it knows no pairing. */
 import { byId, setText } from '../dom.js'
+import { hasServer } from '../hosting.js'
 import { showQrCode } from '../qr-code.js'
 
-/** `refused`: a new code is needed. `apart`: the network is at fault. `data-steps` in `dialog.html` names these. */
+/**
+ * `refused`: a new code is needed. `apart`: the network is at fault. `data-steps` in `dialog.html` names these.
+ * It also has `local`: the step `invitation` with advice in place of a code that no phone can open.
+ */
 export type Step = keyof typeof titles
 
 const titles = {
@@ -15,6 +19,9 @@ const titles = {
   refused: 'Not paired',
   apart: 'Not connected',
 } as const
+
+/** Without https the demo runs only at `localhost`. */
+const isForPhones = location.protocol === 'https:'
 
 export interface PairingActions {
   /** A text was pasted, or typed and entered. */
@@ -36,6 +43,8 @@ export class PairingView {
   readonly #close = byId('pairing-close', HTMLButtonElement)
   readonly #problem = byId('pairing-problem', HTMLElement)
   #step: Step | null = null
+  /** True after a plain `npm start`, until the person asks for the code. */
+  #leadsWithLan = hasServer && !isForPhones
 
   constructor(actions: PairingActions) {
     const { scan, stopScan: back, invite, retry, allowCamera: allow } = actions
@@ -54,9 +63,13 @@ export class PairingView {
       if (/^insertFrom(Paste|Drop)/.test(inputType) || (data ?? '').length > 1) submit(event)
     })
     this.#copy.addEventListener('click', () => void this.#copyCode())
+    byId('pairing-reveal', HTMLButtonElement).addEventListener('click', () => {
+      this.#leadsWithLan = false
+      this.show('invitation')
+    })
     this.#close.addEventListener('click', () => this.#dialog.close())
     this.#dialog.addEventListener('close', actions.stopScan)
-    byId('pairing-local', HTMLElement).hidden = location.protocol === 'https:'
+    byId(isForPhones ? 'pairing-local' : 'pairing-public', HTMLElement).hidden = true
   }
 
   /** Null until the dialog is first used. */
@@ -72,8 +85,9 @@ export class PairingView {
   show(step: Step): void {
     this.#step = step
     setText(byId('pairing-title', HTMLElement), titles[step])
+    const shown = step === 'invitation' && this.#leadsWithLan ? 'local' : step
     for (const element of this.#dialog.querySelectorAll<HTMLElement>('[data-steps]'))
-      element.hidden = !element.dataset['steps']?.split(' ').includes(step)
+      element.hidden = !element.dataset['steps']?.split(' ').includes(shown)
     this.#problem.hidden = true
     this.#close.classList.toggle('primary', step === 'paired')
     // A hidden button loses the keyboard.

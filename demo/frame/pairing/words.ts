@@ -10,9 +10,9 @@ export const reasons: Readonly<Record<PairingReason, string>> = {
   used: 'This invitation was used already. Each pairing needs a new one.',
   expired: 'The invitation has expired: it lasts ten minutes.',
   'no-network':
-    'The browser finds no network address. Join a Wi-Fi or a hotspot; it needs no internet. If you are in one, allow the camera: some browsers show the address only then.',
+    'The browser finds no network address. Join a Wi-Fi or the hotspot of a third device; it needs no internet. If you are in one, allow the camera: some browsers show the address only then.',
   unreachable:
-    'The codes are right, but the devices do not reach each other. Put both into one Wi-Fi. If they are, allow the camera: the browser then gives its real address. A guest network may keep devices apart; a phone’s hotspot helps then.',
+    'The codes are right, but the devices do not reach each other. Put both into one Wi-Fi. If they are, allow the camera: the browser then gives its real address. A guest network may keep devices apart; the hotspot of a third device helps then.',
   closed: 'Pairing has ended on this page. Reload it.',
 }
 
