@@ -3,6 +3,7 @@ import { findWebKit } from '../../scripts/webkit.js'
 import { test as base, expect, onlyInAll, until } from './kit.js'
 import { asItShouldBe, leaveAndCrash } from './neighbours.js'
 import { outliveOutage } from './outage.js'
+import { servePreloadingApp } from './preloading-app.js'
 import { WebKitBrowser, type WebKitTab } from './webkit.js'
 import { prepareStall, stall } from './webkit-stall.js'
 
@@ -80,6 +81,22 @@ test('the worker takes its second script while it holds a lock', async ({ open }
 
 test('each chunk that has failed to load is loaded once the server is back', ({ baseURL, open }) =>
   outliveOutage(`${baseURL}/test/browser/pages/room.html`, open))
+
+test('a chunk whose preload by Vite has failed is loaded once the server is back', async ({ open }) => {
+  const app = await servePreloadingApp()
+  const tab = await open(app.url)
+  const load = () => tab.evaluate(() => window.loadChunk())
+  try {
+    app.isDown = true
+    for (let attempt = 0; attempt < 2; attempt++) expect(await load()).toMatch(/^the chunk could not be loaded/)
+    expect(await tab.evaluate(() => document.querySelector('link[rel=modulepreload]') !== null)).toBe(true)
+    app.isDown = false
+    expect(await load()).toBe('loaded')
+  } finally {
+    await tab.close()
+    app.close()
+  }
+})
 
 test('`await using` gives a lock back, though the browser has no symbol for it', async ({ open }) => {
   const tab = await open()
