@@ -23,7 +23,7 @@ const chunksOfJoin = [
   ['start', 'worker-blocked'],
   ['network', 'signaling'],
   ['signal-seal', 'signaling'],
-  ['channel', 'signaling'],
+  ['meeting', 'signaling'],
 ] as const
 
 /**
