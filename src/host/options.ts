@@ -65,6 +65,8 @@ export interface HostOptions {
   readonly merges?: MergeRecords
   /** What `forget()` has left of the room in this browser, the latest last (N8). Never rejects. */
   readonly tombstones?: Promise<readonly Tombstone[]> | undefined
+  /** The page's option `create`. Only with true does this peer found a room anew whose logs are all deleted (N8). */
+  readonly create?: boolean
   /** The page has chosen `partition: 'continue'`, so its writes go on into a fork (N6). */
   readonly continues?: boolean
   /** The page's option `continueAfter`, ms (N6). */

@@ -395,6 +395,7 @@ export class HostParts {
     return new OwnHistory(this.context, {
       ...{ lineage: stored.lineage, expectedRoomId, left: shared?.left ?? [], randomText, tokenFloor },
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
+      create: this.options.create ?? false,
       actions: this.historyActions,
       late: this.options.late,
       inTurn: (step) => this.turns.run(step),

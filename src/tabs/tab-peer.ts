@@ -221,6 +221,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       user: request.user,
       // A disk that has failed stops the host in another way.
       tombstones: identities.tombstones?.().catch(() => []),
+      create: request.create,
       continues: request.continues,
       continueAfter: request.continueAfter,
       ...(this.#merges && { merges: this.#merges }),

@@ -5,7 +5,7 @@ import { protocol } from '../../src/host/wire/versions.js'
 import { encode } from '../../src/shared/codec.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { abroad, allInOne, get, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
+import { abroad, accepted, allInOne, get, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
 type Exit = 'close' | 'leave'
@@ -140,6 +140,75 @@ describe('[N8] the browser that left last has forgotten the room', () => {
       [ann, ben, cy].map((tab) => visit(story, {}, tab)),
     )
     expect(protocol.map(({ knows }) => knows({ type: 'forgotten', body: encode({}) }))).toEqual([false, false, true])
+  })
+})
+
+describe('[N8] no peer that is online has a log', () => {
+  /** Cy has forgotten the only vote. A newcomer learns the room's id from Ann, who then closes her tab. */
+  async function hearsay(seed: string, isKeeper = false) {
+    const story = new Story(seed, abroad)
+    const [ann, cy] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await set(story, ann, 'key', 'value')
+    await exit(story, ann)
+    await logOut(story, cy)
+    const back = visit(story, {}, ann)
+    const newcomer = isKeeper ? story.sim.openTab(story.sim.createKeeper()) : visit(story)
+    await story.until(() => lineageOf(newcomer) !== null)
+    return { story, ann: back, cy, newcomer }
+  }
+
+  async function expectWaiting(story: Story, tabs: readonly SimTab[]): Promise<void> {
+    await story.pass(20_000)
+    expect(tabs.map(({ page }) => page.room.status)).not.toContain('ready')
+  }
+
+  it.each([false, true])('the room is founded anew if all have forgotten it, beside a keeper: %s', async (isKeeper) => {
+    const { story, ann, cy, newcomer } = await hearsay('all forget', isKeeper)
+    await exit(story, ann)
+    ann.browser.forgetRoom()
+    const tabs = [visit(story, {}, ann), visit(story, {}, cy)] as const
+    await allInOne(story, [...tabs, newcomer])
+    expect(await storeOf(story, tabs[0])).toEqual({})
+    await story.settle(tabs[1].page.room.locks.request('lock', () => {}))
+  })
+
+  it('is not founded by a keeper, or by a page with create: false', async () => {
+    const { story, ann, cy, newcomer } = await hearsay('no founder', true)
+    await exit(story, ann)
+    ann.browser.forgetRoom()
+    await expectWaiting(story, [newcomer, ...[ann, cy].map((tab) => visit(story, { create: false }, tab))])
+  })
+
+  it('gets the keys of a former member that returns after the founding', async () => {
+    const { story, ann, cy, newcomer } = await hearsay('returns')
+    await exit(story, ann)
+    const first = await ready(story, visit(story, {}, cy))
+    await set(story, first, 'morning', 'of Cy')
+    await allInOne(story, [first, newcomer, visit(story, {}, ann)])
+    expect(await storeOf(story, first)).toEqual({ key: 'value', morning: 'of Cy' })
+  })
+
+  it('waits for a peer that has reported a log', async () => {
+    const { story, ann, cy, newcomer } = await hearsay('reported')
+    const tabs = [newcomer, visit(story, {}, cy)]
+    await story.pass(2_500)
+    await exit(story, ann)
+    await expectWaiting(story, tabs)
+    await allInOne(story, [...tabs, visit(story, {}, ann)])
+    expect(await get(story, newcomer, 'key')).toBe('value')
+  })
+
+  it('waits for the voters of a fork that is newer than the tombstones', async () => {
+    const { story, ann, cy, newcomer } = await hearsay('fork')
+    await exit(story, newcomer)
+    await story.pass(5_000)
+    await story.settle(ann.page.room.recover(accepted))
+    const back = visit(story, {}, cy)
+    await story.until(() => lineageOf(back) !== null)
+    story.cutOff(back, [ann])
+    await expectWaiting(story, [back])
+    story.heal()
+    await allInOne(story, [ann, back])
   })
 })
 

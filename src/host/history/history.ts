@@ -62,6 +62,8 @@ export interface OwnHistoryOptions {
   readonly settings: RoomSettings
   /** The highest token that this browser knows from histories of this room that have ended (T1). */
   readonly tokenFloor: number
+  /** False if this peer must not found the room by itself (N8). */
+  readonly create: boolean
   readonly actions: OwnHistoryActions
   readonly late: Late<LateCode>
   /** Runs the step in a turn of the host. */
@@ -130,7 +132,7 @@ export class OwnHistory {
       archived: () => actions.archived(),
     }
     this.merge = late.map(({ HistoryMerge }) => new HistoryMerge(context, () => this.#lineage, mergeActions), inTurn)
-    this.lostVotes = late.map(({ LostVotes }) => new LostVotes(context, this, actions))
+    this.lostVotes = late.map(({ LostVotes }) => new LostVotes(context, this, actions, options.create))
   }
 
   /** The lineage that other peers are told. */

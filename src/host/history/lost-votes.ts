@@ -2,7 +2,9 @@
  * Lets a room go on whose majority was deleted by `forget()` (N8). Peers without a quorum tell each
  * other which identities are gone for good, and which voters the newest known log names. If the gone
  * voters make a majority impossible and all other voters are there, a peer begins a new history (N3).
+ * If no log is left to begin it with, the peer founds the room anew.
  */
+import type { Founding } from '../../contract/messages.js'
 import type { PeerId } from '../../raft/entry.js'
 import { decode, encode } from '../../shared/codec.js'
 import { elapsedAtLeast, elapsedAtMost, type Instant } from '../../shared/instant.js'
@@ -45,6 +47,7 @@ export class LostVotes {
   readonly #context: HostContext
   readonly #history: History
   readonly #actions: Actions
+  readonly #mayFound: boolean
   /** Of this browser, the latest first. */
   #tombstones: readonly Tombstone[] = []
   /** What other peers have reported, the latest last. */
@@ -52,15 +55,19 @@ export class LostVotes {
   #newestHeard: LogEnd | null = null
   /** The peers of this history that lack a quorum: when each has last reported, and the end of its log. */
   readonly #present = new Map<PeerId, { readonly at: Instant; readonly own: LogEnd | null }>()
+  /** The peers that have reported a log of this founding, present or not. */
+  readonly #withLog = new Set<PeerId>()
   #toldAt: Instant | null = null
   /** Since when this peer could go on from that history. */
   #hopeless: { readonly lineage: Lineage; readonly since: Instant } | null = null
   #isRecovering = false
 
-  constructor(context: HostContext, history: History, actions: Actions) {
+  /** `mayFound` is false for a keeper, and for a page with `create: false`. */
+  constructor(context: HostContext, history: History, actions: Actions, mayFound: boolean) {
     this.#context = context
     this.#history = history
     this.#actions = actions
+    this.#mayFound = mayFound
   }
 
   /** Takes this browser's tombstones of the room, the latest last. */
@@ -76,6 +83,7 @@ export class LostVotes {
     for (const peerId of report.gone) this.#gone.add(peerId)
     for (const peerId of this.#gone) if (this.#gone.size > goneMax) this.#gone.delete(peerId)
     this.#newestHeard = this.#newestOf([this.#newestHeard, ...report.ends])
+    if (this.#newestOf([report.own]) && this.#withLog.size < goneMax) this.#withLog.add(from)
     if (this.#context.peers.peer(from)) this.#present.set(from, { at: this.#context.now, own: report.own })
   }
 
@@ -96,7 +104,9 @@ export class LostVotes {
     const newest = this.#newestOf([own, this.#newestHeard, ...buried])
     this.#tell(gone, own, newest ? [newest, ...buried] : buried)
     const best = this.#newestOf([own, ...[...this.#present.values()].map((peer) => peer.own)])
-    if (!raft.hasQuorum && best && newest && this.#isHopeless([best, newest], gone)) this.#goOn(lineage)
+    if (raft.hasQuorum || !newest) this.#hopeless = null
+    else if (best && this.#isHopeless([best, newest], gone)) this.#goOn(lineage, 'never')
+    else if (!best && this.#mayFound && this.#isErased(lineage, newest, gone)) this.#goOn(lineage, 'after-search')
     else this.#hopeless = null
   }
 
@@ -121,7 +131,16 @@ export class LostVotes {
     return groups.some(isBlocked) && groups.flat().every((peerId) => isPresent(peerId) || isGone(peerId))
   }
 
-  #goOn(lineage: Lineage): void {
+  /**
+   * True if all known logs of this history are gone, so that peers without a log only pass its id on. An end from
+   * before the history's fork says nothing of its voters.
+   */
+  #isErased({ foundation }: Lineage, newest: LogEnd, gone: readonly PeerId[]): boolean {
+    const isOfHistory = newest.term >= (foundation?.term ?? 0)
+    return isOfHistory && this.#isHopeless([newest], gone) && [...this.#withLog].every((id) => gone.includes(id))
+  }
+
+  #goOn(lineage: Lineage, founds: Founding): void {
     const { now, self } = this.#context
     if (this.#hopeless?.lineage !== lineage) this.#hopeless = { lineage, since: now }
     if (self.resident || this.#isRecovering || elapsedAtLeast(this.#hopeless.since, now) < goOnAfter) return
@@ -129,7 +148,7 @@ export class LostVotes {
     this.#history.recovery.begin(() => {
       this.#isRecovering = false
       this.#hopeless = null
-    }, 'never')
+    }, founds)
   }
 
   /** Null while this peer's log is empty. */
