@@ -102,6 +102,7 @@ export const moreFiles: readonly string[] = [
   'test/node/threads.test.ts',
   'test/released/keepers.test.ts',
   'test/recipes/reloads.test.ts',
+  'test/scenario/carried-deletions.test.ts',
   'test/scenario/channels.test.ts',
   'test/scenario/deciding.test.ts',
   'test/scenario/flush.test.ts',

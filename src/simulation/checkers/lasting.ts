@@ -28,7 +28,7 @@ interface Write {
   isAcknowledged: boolean
 }
 
-/** A change of a key in some history. */
+/** A change of a key in some history, or a carried deletion of a key that was absent there. */
 interface Step {
   readonly key: string
   readonly from: string | null
@@ -152,7 +152,8 @@ export class LastingChecker {
       const seen = new Set<string>()
       const carries = new Map<number, boolean>()
       const changes = log.changes.all.filter(({ key }) => !reducerPrefixOf(key))
-      return changes.map(({ key, revision, now, previous }: TrueChange): Step => {
+      const absent = log.absentDeletions.map((deletion) => ({ ...deletion, now: null, previous: null }))
+      return [...changes, ...absent].map(({ key, revision, now, previous }: TrueChange): Step => {
         if (!carries.has(revision)) carries.set(revision, isCarry(log.entryAt(revision)))
         const to = textOf(now)
         if (to !== null && seen.has(key + to)) this.#sim.world.convict('written-twice', `${key} = ${to} at ${revision}`)

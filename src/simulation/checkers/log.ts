@@ -16,7 +16,7 @@ import type { World } from '../doubles/world.js'
 import { BallotChecker } from './ballots.js'
 import { BarrierValuesChecker } from './barrier-values.js'
 import { BarrierChecker } from './barriers.js'
-import { ChangeBooks } from './changes.js'
+import { ChangeBooks, type TrueChange } from './changes.js'
 import { ElectionChecker } from './elections.js'
 import { FencedKeys } from './fenced-keys.js'
 import { doneBy, LockChecker } from './locks.js'
@@ -50,6 +50,8 @@ export class LogChecker {
   readonly ballots: BallotChecker
   readonly queues: QueueChecker
   readonly changes = new ChangeBooks()
+  /** The deletions of absent keys that merges have carried. They are no `changes`, but keep a late peer's key out. */
+  readonly absentDeletions: { readonly key: string; readonly revision: number }[] = []
   readonly #barrierValues: BarrierValuesChecker
   readonly #steps = new StepReader()
   readonly #fencedKeys: FencedKeys
@@ -273,6 +275,8 @@ export class LogChecker {
       if (event.type === 'store.changed') this.#changed(event.key, entry.index)
     }
     const changes = this.changes.applied(entry.index, this.machine.store.items, order)
+    if (instruction?.type === 'numbered' && answer?.outcome?.type === 'store.carried' && answer.outcome.isApplied)
+      this.#carried(instruction.command, entry.index, changes)
     const step = this.#steps.read(entry, instruction, applied, changes)
     // These two judge fences, so they come before the checkers whose holds this entry ends. No
     // ballot times out in a history that has ended.
@@ -311,6 +315,13 @@ export class LogChecker {
         this.#world.convict('at-most-once', `entry ${outcome.revision} wrote ${key} a second time`)
       this.#executed.add(text)
     }
+  }
+
+  #carried(command: Command | null, revision: number, changes: readonly TrueChange[]): void {
+    if (command?.type !== 'store.carry') return
+    const changed = new Set(changes.map(({ key }) => key))
+    for (const { key, value } of command.changes)
+      if (value === null && !changed.has(key)) this.absentDeletions.push({ key, revision })
   }
 
   #changed(key: string, index: number): void {
