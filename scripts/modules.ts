@@ -14,7 +14,17 @@ export function writeModules(dist: string): void {
     if (!file.endsWith('.d.ts')) continue
     const name = file.slice(0, -'.d.ts'.length)
     const filename = join(root, 'src', `${name}.ts`)
-    const { code } = swc.transformSync(readFileSync(filename, 'utf8'), { mode: 'strip-only', module: true, filename })
-    writeFileSync(join(dist, `${name}.js`), withoutInvariants(`${name}.js`, code))
+    const source = readFileSync(filename, 'utf8')
+    const { code } = swc.transformSync(source, { mode: 'strip-only', module: true, filename })
+    writeFileSync(join(dist, `${name}.js`), withoutBlankEnds(withoutInvariants(`${name}.js`, code), source))
   }
+}
+
+/** Drops the spaces that types have left at the ends of lines. A line that ends so in the source, as in a template, stays. */
+function withoutBlankEnds(code: string, source: string): string {
+  const sourceLines = source.split('\n')
+  return code
+    .split('\n')
+    .map((line, i) => (line === sourceLines[i] ? line : line.trimEnd()))
+    .join('\n')
 }
