@@ -33,7 +33,8 @@ async function costsOf(size: number): Promise<Costs> {
   const join = await room.join()
   isJoining = false
   const [lock, variable, presence] = [await room.lock(5), await room.spreadVariable(), await room.spreadPresence()]
-  const idle = await room.costOf(() => room.story.pass(5_000))
+  // Resting peers compare their variables every 10 s, so a shorter window would see only some of them do it.
+  const idle = await room.costOf(() => room.story.pass(10_000))
   const { links, leader } = room
   room.tabs.splice(room.tabs.indexOf(leader), 1)
   leader.crash()
