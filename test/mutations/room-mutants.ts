@@ -1748,8 +1748,8 @@ const founding: readonly RoomMutant[] = [
     file: 'signaling/transport/channel.ts',
     tests: { files: ['src/signaling/transport/channel.test.ts'] },
     name: 'a replayed message on a topic shows a peer',
-    find: "'to' in body && body.to === this.#life",
-    replace: "'to' in body",
+    find: 'receivers.includes(this.#life)',
+    replace: 'receivers.length > 0',
     cites: ['N7'],
   },
   {

@@ -26,10 +26,11 @@ interface Options {
   incarnation?: number
   /** The id of the room that the peer has. */
   has?: string
+  random?: () => number
 }
 
 function enter(peerId: string, transports: SignalingTransport | SignalingTransport[], options: Options = {}) {
-  const { isPrivate, urls = [], incarnation = 1, has } = options
+  const { isPrivate, urls = [], incarnation = 1, has, random = Math.random } = options
   const events: SignalingEvent[] = []
   const shown = new Set<string>()
   let channel: TransportChannel | undefined
@@ -47,6 +48,7 @@ function enter(peerId: string, transports: SignalingTransport | SignalingTranspo
       throw new Error('no route')
     },
     now: Date.now,
+    random,
     onEvent: (event) => {
       events.push(event)
       if (event.type === 'up' || event.type === 'down') shown.clear()
@@ -224,22 +226,38 @@ describe('[N7] transports', () => {
     expect([[...ann.shown], [...cat.shown]]).toEqual([['cat'], ['ann']])
   })
 
-  it.each([0, 30, 300, 700, 1_500])(
-    'found one room for five pages that open %i ms apart, in few messages',
-    async (gap) => {
-      const bus = busOf(`five ${gap}`)
-      const peers: Peer[] = []
-      const found: Promise<string>[] = []
-      const members: Peer[] = []
-      for (let i = 0; i < 5; i++) {
-        const peer = enter(`peer ${i}`, bus)
-        peers.push(peer)
-        found.push(arrive(peer).finally(() => members.push(peer) && link(members)))
-        await pass(gap)
+  // Pages that open together miss each other's hellos, and their claims cross. Each then speaks up to twice.
+  it.each([
+    [0, 16],
+    [30, 14],
+    [300, 9],
+    [700, 9],
+    [1_500, 11],
+  ])(
+    'found one room within 6 s for five pages that open %i ms apart, in at most %i messages on average',
+    async (gap, most) => {
+      const seeds = 40
+      let messages = 0
+      for (let seed = 0; seed < seeds; seed++) {
+        const [bus, prng] = [busOf(`five ${gap} ${seed}`), new Prng(`lives ${seed}`)]
+        const members: Peer[] = []
+        const roomIds: string[] = []
+        for (let i = 0; i < 5; i++) {
+          if (i > 0) await pass(gap)
+          const peer = enter(`peer ${i}`, bus, { random: () => prng.between(0, 1) })
+          void arrive(peer).then((roomId) => {
+            roomIds.push(roomId)
+            members.push(peer)
+            link(members)
+          })
+        }
+        await pass(6_000)
+        expect(roomIds, `seed ${seed}`).toEqual(Array(5).fill(roomIds[0]))
+        await pass(10_000)
+        messages += bus.published.length
+        for (const { client } of members) client.close()
       }
-      await pass(8_000)
-      expect(new Set(await Promise.all(found)).size).toBe(1)
-      expect(bus.published.length).toBeLessThanOrEqual(gap >= 300 && gap <= 700 ? 8 : 10)
+      expect(messages / seeds).toBeLessThanOrEqual(most)
     },
   )
 

@@ -496,12 +496,16 @@ export class TransportChannel implements SignalingChannel {
     else this.#pages.asked(page, hello, this.#now)
   }
 
-  /** A page says that it has the room, and may have missed this page's hello. A claim waits for its answer. */
+  /**
+   * A page says that it has the room, and may have missed this page's hello. A claim waits for its answer. The hello does
+   * not wait for other claims, since their founders may have joined the room without a further message.
+   */
   #askFor(): void {
-    const isUnderWay = this.#now - this.#hellos.at < lookTime(this.pace) && !this.#claim
+    const answerDueAt = this.#hellos.at + lookTime(this.pace)
+    const isUnderWay = this.#now < answerDueAt && !this.#claim
     if (this.#has !== null || this.#theirs !== null || isUnderWay || !this.#isActive()) return
-    if (this.#claim) this.#claim.restart()
-    else this.#hellos.want(this.#now)
+    this.#claim?.restart()
+    this.#hellos.want(Math.max(this.#now, answerDueAt))
   }
 
   #add(page: Page, isProven: boolean): Peer | null {
