@@ -20,6 +20,7 @@ export const sectionNames = [
   'joining',
   'secret',
   'transfer',
+  'updates',
   'idle',
   'rooms',
 ] as const

@@ -44,6 +44,7 @@ import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
 import { benchTesting } from './testing.js'
 import { benchTransfer } from './transfer.js'
+import { benchUpdates } from './updates.js'
 import { benchVariables } from './variables.js'
 import { reasonOf } from './waiting.js'
 
@@ -81,7 +82,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
     if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
-    if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds))
+    if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
@@ -156,6 +157,7 @@ async function benchPlace(id: PlaceName, args: BenchArguments, surroundings: Sur
     wants('variables') && ((place) => benchVariables(place, rounds * 20)),
     wants('channel') && id === 'three-browsers' && since030('channel', (place) => benchChannel(place, rounds * 20)),
     wants('contention') && ((place) => benchContention(place, rounds)),
+    wants('updates') && ((place) => benchUpdates(place, rounds)),
     wants('failover') && ((place) => benchFailover(place, rounds, ['close', 'crash'])),
     wants('hand-over') && ((place) => benchHolder(place, rounds)),
     wants('rejoin') && ((place) => benchRejoin(place, rounds)),

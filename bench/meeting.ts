@@ -8,17 +8,21 @@ import { createSignalingServer } from '../src/signaling/index.js'
 import type { Part, Table } from './result.js'
 import { openYjsSignaling } from './yjs-signaling.js'
 
-/** The joins whose messages are counted. */
-const counted = [2, 20]
-/** The messages of a join are those until so long after it, ms: its links to the other peers are up by then. */
-const linksWithin = 3_000
+/** The peers whose joins are counted. The first one founds the room. */
+const counted = [1, 2, 20]
+/** The messages of a join are those until so long after it, ms: longer than an acknowledgement or a repetition waits. */
+const linksWithin = 6_000
 
-/** `rounds`: the newcomers of each way, which take turns. */
-export async function benchMeeting(rounds: number): Promise<Part> {
+/** The messages that one peer has published. */
+interface Traffic {
+  messages: number
+}
+
+/** `rounds`: the newcomers of each way, which take turns. `seconds`: how long idle rooms are watched. */
+export async function benchMeeting(rounds: number, seconds: number): Promise<Part> {
   const server = await createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0 })
   const service = await openYjsSignaling()
-  const traffic = { messages: 0 }
-  const transport = (): SignalingTransport => transportTo(service.url, traffic)
+  const transport = (): SignalingTransport => transportTo(service.url, { messages: 0 })
   const ways = [
     { id: 'server', label: 'join through comity signal', signaling: () => server.url, samples: [] as number[] },
     { id: 'transport', label: 'join through a transport', signaling: transport, samples: [] as number[] },
@@ -39,8 +43,10 @@ export async function benchMeeting(rounds: number): Promise<Part> {
       id: 'meeting',
       title: 'A newcomer meets one member',
       rows: ways.map(({ id, label, samples }) => ({ id, label, samples })),
-      tables: [await countMessages(transport, traffic)],
-      notes: ['aims: a transport takes at most 1.3 times the server, and messages grow no faster than the peers'],
+      tables: [await countJoins(service.url), await countIdle(service.url, seconds)],
+      notes: [
+        'aims: a transport takes at most 1.3 times the server, a founding about 3 messages, and a link at most 4 from each side',
+      ],
       problems: [],
     }
   } finally {
@@ -48,20 +54,35 @@ export async function benchMeeting(rounds: number): Promise<Part> {
   }
 }
 
-async function countMessages(transport: () => SignalingTransport, traffic: { messages: number }): Promise<Table> {
+async function countJoins(url: string): Promise<Table> {
   const rooms: Room[] = []
   const rows: string[][] = []
+  const traffics: Traffic[] = []
+  const published = (): number => traffics.reduce((sum, { messages }) => sum + messages, 0)
   for (let peer = 1; peer <= Math.max(...counted); peer++) {
-    if (counted.includes(peer)) await sleep(linksWithin)
-    const before = traffic.messages
-    rooms.push(await enter('crowd', transport()))
-    if (!counted.includes(peer)) continue
-    await sleep(linksWithin)
-    const messages = traffic.messages - before
-    rows.push([String(peer), String(messages), (messages / (peer - 1)).toFixed(1)])
+    if (peer > 1 && counted.includes(peer)) await sleep(linksWithin)
+    const [before, own] = [published(), { messages: 0 }]
+    rooms.push(await enter('crowd', transportTo(url, own)))
+    if (counted.includes(peer)) {
+      await sleep(linksWithin)
+      rows.push([peer, own.messages, published() - before].map(String))
+    }
+    traffics.push(own)
   }
   await Promise.all(rooms.map((room) => room.leave()))
-  return { head: ['peer that joins', 'messages published', 'for each other peer'], rows }
+  return { head: ['peer that joins', 'its messages', 'messages of the members'], rows }
+}
+
+async function countIdle(url: string, seconds: number): Promise<Table> {
+  const rooms: Room[] = []
+  const sizes = [2, 1].map((peers) => ({ peers, traffic: { messages: 0 } }))
+  for (const { peers, traffic } of sizes)
+    for (let peer = 0; peer < peers; peer++) rooms.push(await enter(`idle ${peers}`, transportTo(url, traffic)))
+  for (const { traffic } of sizes) traffic.messages = 0
+  await sleep(seconds * 1_000)
+  const rows = sizes.map(({ peers, traffic }) => [peers, traffic.messages].map(String))
+  await Promise.all(rooms.map((room) => room.leave()))
+  return { head: ['peers of an idle room', `messages in ${seconds} s`], rows }
 }
 
 /** Without the server's relay, so that both ways wait for WebRTC. */
@@ -70,7 +91,7 @@ function enter(name: string, signaling: NonNullable<JoinOptions['signaling']>): 
 }
 
 /** Each subscription dials, as a page that has just loaded does. */
-function transportTo(url: string, traffic: { messages: number }): SignalingTransport {
+function transportTo(url: string, traffic: Traffic): SignalingTransport {
   let socket: WebSocket | undefined
   return {
     async subscribe(topic, receive, { signal }) {

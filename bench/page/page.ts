@@ -210,6 +210,13 @@ window.bench = {
       links: members.current.flatMap(({ link }) => link ?? []).join(),
     }
   },
+  async addUp(way, name, calls) {
+    const update = async (): Promise<number> => (await room().store.update<number>(name, (n = 0) => n + 1)).value
+    let sum = 0
+    for (let call = 0; call < calls; call++)
+      sum = await (way === 'store.update' ? update() : room().counter(name).add(1))
+    return sum
+  },
   fill: (count) => fill(room(), count),
   filled: (count) => untilFilled(room(), count).then(clock),
   async meet(options) {

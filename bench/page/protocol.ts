@@ -14,6 +14,8 @@ export interface BenchApi {
   /** Joins these rooms one after the other, and stays in them. */
   joinRooms(rooms: readonly string[], options: PageJoinOptions): Promise<void>
   state(): Promise<PageState>
+  /** Adds 1 to a shared number so many times, one call after the other. Returns the last sum. */
+  addUp(way: 'store.update' | 'counter.add', name: string, calls: number): Promise<number>
   /** Writes that many keys. */
   fill(count: number): Promise<void>
   /** When this page had seen that many keys of `fill`. */

@@ -4,6 +4,7 @@
  *
  * A topic has only lower-case letters, digits and `-`. A message is ASCII, and has at most 32 KiB.
  * A call that throws or rejects is tried again after a pause, and counts as an unreachable server.
+ * An error with `retryAfter` pauses all publishing for so many ms, and `Infinity` drops the transport.
  */
 export interface SignalingTransport {
   /** True if strangers can read the service. `join` then refuses a room without a `secret`. */
