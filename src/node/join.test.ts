@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Waiting } from '../client/page/waiting.js'
 import { createFence } from '../client/store/fence.js'
 import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
@@ -112,6 +112,13 @@ it('merges two rooms that were founded apart', async () => {
     const keys = async () => (await room.store.entries('from', { consistency: 'local' })).map(({ key }) => key)
     await expect.poll(keys, { timeout: 40_000 }).toEqual(['from 0', 'from 1'])
   }
+})
+
+it("founds a room over a slow transport in one life, also with until: 'local'", async () => {
+  const subscribe = vi.fn(() => new Promise<void>((resolve) => setTimeout(resolve, 500)))
+  const room = await enter({ signaling: { subscribe, publish: () => {} }, until: 'local' })
+  await room.ready
+  expect(subscribe).toHaveBeenCalledOnce()
 })
 
 it('says why it waits when it has neither WebRTC nor a relay', async () => {

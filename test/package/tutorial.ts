@@ -9,6 +9,7 @@ import { type Browser, type BrowserContext, expect as eager, type Page } from '@
 import { onTestFinished } from 'vitest'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
+import { khatru, noteguard, proofOfWork, strfry } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { ours, Project } from '../tools/project.js'
 
@@ -69,16 +70,31 @@ export async function followTutorial(tarball: string, browser: Browser): Promise
   await inTwoBrowsers(first, second, (await startComity(project, command, port)).url)
   await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
 
-  const relay = await startRelay()
-  onTestFinished(relay.close)
-  const onLoopback = nostrJoin.replace('wss://relay.example.org', relay.url).replace(/\[\{ urls.*\}\]/, '[]')
-  expect(onLoopback).not.toContain('example.org')
-  project.write(
-    'main.js',
-    main.replace(/^const room = .*$/m, () => onLoopback),
-  )
-  await project.run(ours('vite'), 'build')
-  await inTwoBrowsers(first, second, await project.serve('dist'))
+  const hostWith = async (relayUrl: string): Promise<string> => {
+    const onLoopback = nostrJoin.replace('wss://relay.example.org', relayUrl).replace(/\[\{ urls.*\}\]/, '[]')
+    expect(onLoopback).not.toContain('example.org')
+    project.write(
+      'main.js',
+      main.replace(/^const room = .*$/m, () => onLoopback),
+    )
+    await project.run(ours('vite'), 'build')
+    return project.serve('dist')
+  }
+  for (const policy of [noteguard(), khatru(), strfry()]) {
+    const relay = await startRelay(policy)
+    onTestFinished(relay.close)
+    await inTwoBrowsers(first, second, await hostWith(relay.url))
+    expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
+    await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
+  }
+
+  const useless = await startRelay(proofOfWork)
+  onTestFinished(useless.close)
+  const [url, page] = [await hostWith(useless.url), await first.newPage()]
+  const warned = page.waitForEvent('console', { predicate: (line) => line.text().includes('pow: 28'), timeout: 15_000 })
+  await page.goto(url)
+  expect((await warned).text()).toContain(useless.url)
+  expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
 }
 
 /** Runs a line `npx --no comity …` until `stop` or the end of the test. All runs share their temporary folder, as on one machine. */

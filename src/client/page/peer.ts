@@ -41,6 +41,8 @@ const badDiskWithin = 60_000
  * usually answer sooner, and a later answer costs a founder a second start.
  */
 const lookUpWithin = 2_000
+/** The same with a transport, ms. Its answer that no room exists takes 2 s and more, and a second start publishes again. */
+const lookUpWithinTransport = 6_000
 /** Longest delay of a `join` by the claim of an earlier author of variables, ms. It takes a read and a write. */
 const claimWithin = 2_000
 
@@ -409,7 +411,8 @@ export class PagePeer implements SharedRoom {
     })
     const { registrar } = life.links
     life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))
-    if (registrar && !waitsForServers) this.platform.clock.after(lookUpWithin, () => life.registrar?.skipLookUp())
+    const within = this.#joining.transports.length > 0 ? lookUpWithinTransport : lookUpWithin
+    if (registrar && !waitsForServers) this.platform.clock.after(within, () => life.registrar?.skipLookUp())
   }
 
   #attach(calls: PatientPort): void {
