@@ -1,0 +1,80 @@
+/** Prints each step of a newcomer's join with its time in round trips: the chain of docs/performance.md. */
+import { decodeFrame, type Item } from '../../../src/host/wire/frame.js'
+import { distance, type HomePage, situation, stun, until } from '../lab/index.js'
+import type { Seen } from '../lab/page.js'
+
+/** Between the homes, ms: long enough that disks and workers add little. */
+const roundTrip = 250
+/** The page carries the frames, so that it can note them. */
+const options = { iceServers: [stun], channels: 'page' as const }
+
+/** From now on the page notes its signals, the states of ICE, and the frames on its links. */
+function tap(page: HomePage): Promise<void> {
+  return page.evaluate(() => {
+    const noteSignal = (way: string, data: unknown): void => {
+      const [, kind] = /\\"type\\":\\"(\w+)/.exec(String(data)) ?? /"type":"([\w-]+)/.exec(String(data)) ?? []
+      lab.note(way, `${kind} ${/ typ (\w+)/.exec(String(data))?.[1] ?? ''}`)
+    }
+    globalThis.WebSocket = class extends WebSocket {
+      constructor(url: string | URL) {
+        super(url)
+        this.addEventListener('message', ({ data }) => noteSignal('server →', data))
+      }
+
+      override send(data: string): void {
+        noteSignal('→ server', data)
+        super.send(data)
+      }
+    }
+    globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+      override createDataChannel(label: string, init?: RTCDataChannelInit): RTCDataChannel {
+        const channel = super.createDataChannel(label, init)
+        if (!init?.negotiated) return channel
+        if (label === 'comity-control') {
+          this.addEventListener('iceconnectionstatechange', () => lab.note('ice', this.iceConnectionState))
+          channel.addEventListener('open', () => lab.note('channel', 'open'))
+        }
+        const send = channel.send.bind(channel)
+        channel.addEventListener('message', ({ data }) => lab.note('link →', new Uint8Array(data).join()))
+        channel.send = (data: unknown): void => {
+          lab.note('→ link', new Uint8Array(data as ArrayBuffer).join())
+          send(data as ArrayBuffer)
+        }
+        return channel
+      }
+    }
+  })
+}
+
+function nameOf(item: Item): string {
+  if (item.type !== 'raft') return item.type
+  const { message } = item
+  if (message.type === 'append') return `append(${message.entries.length})`
+  return message.type === 'appendReply' && message.rejected ? 'appendReply(rejected)' : message.type
+}
+
+function describe({ kind, text }: Seen): string {
+  if (!kind.includes('link')) return `${kind} ${text}`
+  const decoded = decodeFrame(Uint8Array.from(text.split(',').slice(1), Number))
+  return `${kind} ${decoded.ok ? decoded.frame.items.map(nameOf).join(', ') : 'a piece'}`
+}
+
+await situation(async ({ home, expect }) => {
+  const homes = await Promise.all([home('ann'), home('bob'), home('cid')])
+  await (await homes[0].page()).enter('room', options)
+  for (const [i, newcomer] of homes.slice(1).entries()) {
+    distance(homes, 0)
+    const page = await newcomer.page()
+    // This puts the library's chunks into the browser's cache.
+    await page.enter(`alone-${i}`, options)
+    await page.evaluate(() => lab.room.leave())
+    await until(async () => (await page.seen()).some(({ kind, text }) => kind === 'ws' && text === 'close'), 30_000)
+    await tap(page)
+    distance(homes, roundTrip)
+    const since = Date.now()
+    const { ms, pending, error } = await page.enter('room', options)
+    for (const seen of (await page.seen()).filter(({ at }) => at >= since))
+      console.log(`  ${((seen.at - since) / roundTrip).toFixed(1)} ${describe(seen)}`)
+    expect(!pending && !error, `peer ${i + 2} has joined in ${(ms / roundTrip).toFixed(1)} round trips`)
+  }
+})
