@@ -121,16 +121,17 @@ describe('the tarball', () => {
     expect(statSync(tarball).size).toBeLessThan(1_500_000)
   })
 
-  it('has modules whose characters stand where they do in the sources', () => {
+  it('has modules whose characters have the lines and columns of the sources', () => {
     const bundled = /^dist\/worker\.js$|worker-source\.js$|\/simple-peer\.js$/
     const moved = files.filter((file) => {
       if (!file.endsWith('.js') || bundled.test(file)) return false
       const source = readFileSync(join(root, file.replace(/^dist(.*?)(\.copy)?\.js$/, 'src$1.ts')), 'utf8')
       const built = consumer.read(`node_modules/comity/${file}`).replaceAll(".copy.js'", ".js'")
+      const [builtLines, sourceLines] = [built.split('\n'), source.split('\n')]
       // Where a type was, a semicolon or a moved bracket may keep the statement's meaning.
-      return (
-        built.length !== source.length || built.split('').some((one, i) => one !== source[i] && /[^\s;()]/.test(one))
-      )
+      const isMoved = (line: string, i: number) =>
+        line.split('').some((one, column) => one !== sourceLines[i]?.[column] && /[^\s;()]/.test(one))
+      return builtLines.length !== sourceLines.length || builtLines.some(isMoved)
     })
     expect(moved).toEqual([])
   })
