@@ -8,7 +8,7 @@ import { join, relative } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
-import type { Browser } from '@playwright/test'
+import type { Browser, BrowserContext } from '@playwright/test'
 import { build, normalizePath } from 'vite'
 import { root } from '../scripts/tree.js'
 import type { LineOptions } from './slow-line.js'
@@ -96,9 +96,15 @@ async function serve(dist: string): Promise<App> {
 }
 
 /** Opens the app with empty cache and storage. Rejects if the page throws, or does not reach its goal. */
-export async function visit(browser: Browser, url: string, query: Query): Promise<Visit> {
+export async function visit(
+  browser: Browser,
+  url: string,
+  query: Query,
+  prepare?: (context: BrowserContext) => Promise<void>,
+): Promise<Visit> {
   const context = await browser.newContext()
   try {
+    await prepare?.(context)
     const page = await context.newPage()
     const reported = new Promise<Omit<Visit, 'close'>>((resolve, reject) => {
       page.on('console', (message) => message.text().startsWith('{"result"') && resolve(JSON.parse(message.text())))

@@ -5,6 +5,7 @@ import { startRelay } from '../src/nostr/test-relay.js'
 import { createSignalingServer } from '../src/signaling/index.js'
 import { type App, openApp, phoneLine, visit } from './apps.js'
 import type { Part } from './result.js'
+import { rerouteWebRtc } from './rtc-line.js'
 import { median } from './samples.js'
 import { SlowLine } from './slow-line.js'
 import { reasonOf, sleep } from './waiting.js'
@@ -60,7 +61,7 @@ export async function benchColdStart(folder: string, rounds: number): Promise<Pa
     title: 'A newcomer with an empty cache sees a shared value: 1.6 Mbit/s, 150 ms',
     rows: libraries.map(({ id, samples }) => ({ id, label: id, samples })),
     tables: [{ head: ['library', 'p50 / that of y-webrtc', 'bytes asked for by then, gzipped'], rows: ratios }],
-    notes: ['the line carries the files and the signaling; WebRTC runs on loopback at full speed'],
+    notes: ['the line carries the files, the signaling and WebRTC'],
     problems,
   }
 }
@@ -68,14 +69,16 @@ export async function benchColdStart(folder: string, rounds: number): Promise<Pa
 async function measure(browser: Browser, library: Library, room: string): Promise<void> {
   const { app, server } = library
   const shares = `the value of ${room}`
-  const first = await visit(browser, app.url, { room, server: server.url, shares })
+  const first = await visit(browser, app.url, { room, server: server.url, shares }, rerouteWebRtc)
   const line = new SlowLine(phoneLine)
   try {
     await sleep(headStart)
     const before = app.served.length
-    const newcomer = await visit(browser, await line.to(app.url), { room, server: await line.to(server.url) })
+    const query = { room, server: await line.to(server.url) }
+    const newcomer = await visit(browser, await line.to(app.url), query, (context) => rerouteWebRtc(context, line))
     await newcomer.close()
     if (newcomer.result !== shares) throw new Error(`the newcomer in ${room} saw ${JSON.stringify(newcomer.result)}`)
+    if (line.datagrams === 0) throw new Error(`the line has carried no WebRTC in ${room}`)
     library.samples.push(newcomer.after)
     const asked = app.served.slice(before).filter(({ at }) => at <= newcomer.origin + newcomer.after)
     library.bytes = asked.reduce((sum, { bytes }) => sum + bytes, 0)

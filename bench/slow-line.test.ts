@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -19,4 +20,20 @@ it('delivers the answers of two servers whole, and no sooner than their shared l
   const answers = await Promise.all(urls.map(async (url) => Buffer.from(await (await fetch(url)).arrayBuffer())))
   expect(performance.now() - began).toBeGreaterThanOrEqual(line.timeOf(0) + line.timeOf(2 * body.length) - 5)
   expect(answers.map((answer) => answer.equals(body))).toEqual([true, true])
+})
+
+it('carries a datagram and its answer in no less than a round trip', async () => {
+  const line = new SlowLine({ bitsPerSecond: 1_600_000, roundTrip: 150 })
+  const [server, client] = [createSocket('udp4'), createSocket('udp4')]
+  onTestFinished(() => {
+    for (const one of [line, server, client]) one.close()
+  })
+  server.on('message', (text, { port }) => server.send(`${text} back`, port, '127.0.0.1'))
+  await once(server.bind(0, '127.0.0.1'), 'listening')
+  const port = await line.toUdp(server.address().port)
+  const began = performance.now()
+  client.send('there', port, '127.0.0.1')
+  const [answer] = await once(client, 'message')
+  expect(performance.now() - began).toBeGreaterThanOrEqual(145)
+  expect(String(answer)).toBe('there back')
 })

@@ -1,7 +1,8 @@
 /**
  * A slow line between a browser and servers on loopback. It carries TCP, so it also slows WebSockets and what a worker
- * fetches, which the browser's own throttle would miss.
+ * fetches, which the browser's own throttle would miss. It carries UDP for WebRTC.
  */
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { clock, sleep } from './waiting.js'
@@ -28,6 +29,9 @@ export class SlowLine {
   readonly #down: Direction = { freeAt: 0 }
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
+  readonly #udpSockets = new Set<UdpSocket>()
+  /** The UDP packets that the line has taken, in both directions. */
+  datagrams = 0
 
   constructor(options: LineOptions) {
     this.#options = options
@@ -53,13 +57,46 @@ export class SlowLine {
     return address.href
   }
 
+  /** Resolves with a UDP port that leads over this line to `port`, both on 127.0.0.1. Each sender gets its own answers. */
+  async toUdp(port: number): Promise<number> {
+    const near = this.#openUdp()
+    const farOf = new Map<number, UdpSocket>()
+    const openFar = (sender: RemoteInfo): UdpSocket => {
+      const far = this.#openUdp()
+      far.on('message', (packet) => this.#carryUdp(packet, near, sender.port, this.#down))
+      farOf.set(sender.port, far)
+      return far
+    }
+    near.on('message', (packet, sender) =>
+      this.#carryUdp(packet, farOf.get(sender.port) ?? openFar(sender), port, this.#up),
+    )
+    await once(near, 'listening')
+    return near.address().port
+  }
+
   close(): void {
+    for (const socket of this.#udpSockets) socket.close()
+    this.#udpSockets.clear()
     for (const server of this.#servers) server.close()
     for (const socket of this.#sockets) socket.destroy()
   }
 
   #sendingTime(bytes: number): number {
     return (bytes * 8_000) / this.#options.bitsPerSecond
+  }
+
+  #openUdp(): UdpSocket {
+    const socket = createSocket('udp4').bind(0, '127.0.0.1')
+    this.#udpSockets.add(socket)
+    return socket
+  }
+
+  #carryUdp(packet: Buffer, socket: UdpSocket, port: number, direction: Direction): void {
+    this.datagrams += 1
+    direction.freeAt = Math.max(direction.freeAt, clock()) + this.#sendingTime(packet.length)
+    void reach(direction.freeAt + this.#options.roundTrip / 2).then(() => {
+      if (this.#udpSockets.has(socket)) socket.send(packet, port, '127.0.0.1')
+    })
   }
 
   #carry(from: Socket, to: Socket, direction: Direction): void {
