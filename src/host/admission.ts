@@ -17,12 +17,12 @@ export interface AdmissionParts {
   readonly options: Pick<HostOptions, 'inMemory' | 'learnerOnly' | 'self'>
   readonly turns: Pick<Turns, 'now'>
   readonly shutdown: Pick<Shutdown, 'fail'>
-  readonly raft: Pick<Raft, 'configuration' | 'leader'>
+  readonly raft: Pick<Raft, 'configuration' | 'lastIndex' | 'leader'>
   readonly stateMachine: Pick<StateMachine, 'machine'>
   readonly peers: Pick<Peers, 'all' | 'joined' | 'send'>
   readonly refusals: Pick<Refusals, 'count' | 'joinFailure' | 'report'>
   readonly history: Pick<OwnHistory, 'lineage'>
-  readonly page: Pick<PageSide, 'refused'>
+  readonly page: Pick<PageSide, 'introduceTo' | 'refused'>
 }
 
 export class Admission {
@@ -56,8 +56,11 @@ export class Admission {
     if (!history.lineage || options.self.resident || (this.#isMember && raft.leader !== null)) return
     // Later calls do not put off the next round, or a peer that keeps reconnecting would be the only one asked.
     if (!Number.isFinite(this.#askedAt)) this.#askedAt = turns.now.monotonic
-    for (const { peerId, founded } of peers)
-      if (founded) this.#parts.peers.send(peerId, { type: 'admit', learnerOnly: this.isLearnerOnly })
+    for (const { peerId, founded } of peers) {
+      if (!founded) continue
+      this.#parts.peers.send(peerId, { type: 'admit', learnerOnly: this.isLearnerOnly })
+      if (raft.lastIndex === 0 && raft.leader === null) this.#parts.page.introduceTo(peerId)
+    }
   }
 
   /**

@@ -59,7 +59,7 @@ export interface InboxParts {
   readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'orderly' | 'tick'>
   readonly conditions: Pick<PageConditions, 'met' | 'told'>
   readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'unreachable'>
-  readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick'>
+  readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick' | 'welcome'>
   readonly history: Pick<
     OwnHistory,
     'claimed' | 'found' | 'isBetweenHistories' | 'lostVotes' | 'metStranger' | 'recovery'
@@ -142,6 +142,9 @@ export class Inbox implements PeersListener {
         timing.idle.noteActivity()
         if (isActingLeader) leadership.admit(peer, item.learnerOnly)
         this.#parts.lastState.asked(peer)
+        break
+      case 'newcomer':
+        if (isActingLeader) leadership.welcome(peer, item.instructions)
         break
       case 'full':
         this.#parts.admission.roomIsFull(item.max)

@@ -153,7 +153,7 @@ export class HostParts {
       merges: options.merges ?? null,
       lineage: () => this.history.lineage,
       continues: options.continues ?? false,
-      opening: () => this.departures.orderly.tellEarlier(raft.leader, options.self),
+      opening: (to) => this.departures.orderly.tellEarlier(to, options.self),
       wrote: () => this.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
       log: this.log,

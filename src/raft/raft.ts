@@ -26,7 +26,7 @@ import { noteAwaited } from './replication/pair.js'
 import { noteUnderWay } from './replication/progress.js'
 import { isChangeBlocked, type ProposeResult, propose, proposeConfiguration } from './replication/proposal.js'
 import { backlogOf } from './replication/replication.js'
-import { reportUnreachable } from './replication/reply.js'
+import { reportEmpty, reportUnreachable } from './replication/reply.js'
 import { laggardsAtRest, laggardsWhenIdle, nudge, offerRest, rest, stepQuiet, wake } from './rest.js'
 import { createState, hasCommittedInTerm, type RaftState } from './state.js'
 import { statusOf } from './status.js'
@@ -451,6 +451,15 @@ export class Raft {
   reportUnderWay(peerId: PeerId): void {
     const progress = this.#state.leading?.progress.get(peerId)
     if (progress) noteUnderWay(progress)
+  }
+
+  /**
+   * A member that has confirmed nothing yet is known to have no log. The leader sends it everything
+   * without a probe, which saves a round trip. A wrong report costs only bytes.
+   */
+  reportEmpty(peerId: PeerId): void {
+    const { leading } = this.#state
+    if (leading) reportEmpty(leading, peerId)
   }
 
   /** The bytes of snapshot and committed entries that a member has not confirmed. 0 unless this peer leads. */

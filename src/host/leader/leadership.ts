@@ -140,6 +140,17 @@ export class Leadership {
   }
 
   /**
+   * S1: adds a peer that was just admitted and has no log, and opens its session. The log leaves
+   * at once, without the round trip that finds out what a member has.
+   */
+  welcome(peer: Peer, instructions: readonly Uint8Array[]): void {
+    if (!this.#candidates.asking.includes(peer.peerId)) return
+    this.#reviewVoters()
+    this.#context.raft.reportEmpty(peer.peerId)
+    this.submit(instructions, peer)
+  }
+
+  /**
    * Appends this host's own instructions, in order. Returns false if the core refuses; the caller
    * sends them again.
    */

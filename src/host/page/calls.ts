@@ -69,8 +69,8 @@ export interface PageSideOptions {
   readonly log: EventLog
   /** The host holds back the calls and notices that need this code until it is there (`needsLateCode`). */
   readonly late: Late<LateCode>
-  /** Called before each request to open a session. */
-  readonly opening: () => void
+  /** Called before each request to open a session, with the peer that gets it. */
+  readonly opening: (to: PeerId | null) => void
 }
 
 export class PageSide {
@@ -131,11 +131,7 @@ export class PageSide {
     const whenCurrent = (run: () => void) => this.#reads.read(needsNothing, run, () => {})
     this.#watches = new Watches(context, (view) => this.#record(view), whenCurrent)
     this.#storeWatches = new StoreWatches(context, whenCurrent)
-    this.#status = new RoomStatus(
-      context,
-      () => !this.#deferred && this.#session.id !== null && this.#lease.heardSession === this.#session.id,
-      options,
-    )
+    this.#status = new RoomStatus(context, () => !this.#deferred && this.#isCurrent, options)
     this.#testament = new Testament(
       context,
       () => ({
@@ -150,6 +146,17 @@ export class PageSide {
   open(): void {
     this.#session.open()
     this.#lease.ask()
+  }
+
+  /** Asks a peer that may lead for a session, before this host has a log or knows the leader. */
+  introduceTo(peerId: PeerId): void {
+    this.#session.introduceTo(peerId)
+  }
+
+  /** True if the session is open, and this host has applied what the room had a moment ago (S1). */
+  get #isCurrent(): boolean {
+    const { id, wasOpenedPromptly } = this.#session
+    return id !== null && (wasOpenedPromptly || this.#lease.heardSession === id)
   }
 
   call(call: HostCall, reply: (reply: Reply<never>) => void): void {

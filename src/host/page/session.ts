@@ -11,6 +11,7 @@ import { type SessionView, storedAnswer } from '../../machine/session/view.js'
 import { floorFor } from '../../machine/token-base.js'
 import { baseVersion, versionAsked } from '../../machine/version.js'
 import { votersOf } from '../../raft/configuration.js'
+import type { PeerId } from '../../raft/entry.js'
 import { assert } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
@@ -18,7 +19,7 @@ import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import { sameIncarnation } from '../wire/frame.js'
 import { partBytesMin } from '../wire/part-sender.js'
-import { closeVersion } from '../wire/versions.js'
+import { closeVersion, newcomerVersion } from '../wire/versions.js'
 
 /** Most commands that are sent and unanswered. The machine keeps no more answers (S2). */
 const windowSize = 128
@@ -47,6 +48,11 @@ const retryAfter = 500
  * as an entry, and 1 MiB takes about this long there and back at 500 kbit/s.
  */
 const retryLargeAfter = 35_000
+/**
+ * A session that opens within this time of its request shows that the log is current, ms: two round
+ * trips of a slow line. After a longer download only an echo shows that.
+ */
+const promptWithin = 1_000
 /** A voter that was not heard for this long counts as missing, ms. The same as in `status.ts`. */
 const missingAfter = 1_500
 /**
@@ -110,8 +116,8 @@ export interface OwnSessionOptions {
   readonly user?: string | null | undefined
   /** The highest fencing token that this browser knows from earlier histories (T1). */
   readonly tokenFloor: number
-  /** Called before each request to open a session. */
-  readonly opening?: () => void
+  /** Called before each request to open a session, with the peer that gets it. */
+  readonly opening?: (to: PeerId | null) => void
   /** A session has been opened. */
   readonly opened: (session: SessionId) => void
   /**
@@ -136,6 +142,11 @@ export class OwnSession {
   #sentAt: Instant | null = null
   #wanted = false
   #closing = false
+  /** When this attempt was first sent to a peer. */
+  #requestedAt: Instant | null = null
+  readonly #introducedTo = new Set<PeerId>()
+  /** True if the present session was opened within `promptWithin` of its request. */
+  wasOpenedPromptly = false
 
   constructor(context: HostContext, options: OwnSessionOptions) {
     this.#context = context
@@ -177,6 +188,18 @@ export class OwnSession {
     this.#wanted = true
     if (this.#attempt === 0) this.#attempt = 1
     this.#send(true)
+  }
+
+  /** Sends the request for the session to a peer that may lead, once. `tick` repeats it to the leader. */
+  introduceTo(peerId: PeerId): void {
+    const { peers, now } = this.#context
+    if (!this.#wanted || this.#closing || this.#introducedTo.has(peerId)) return
+    if (peers.version(peerId) < newcomerVersion) return
+    this.#introducedTo.add(peerId)
+    this.#requestedAt ??= now
+    this.#sentAt = now
+    this.#options.opening?.(peerId)
+    this.#context.send(peerId, { type: 'newcomer', instructions: this.#openInstructions().map(encodeInstruction) })
   }
 
   /**
@@ -250,7 +273,10 @@ export class OwnSession {
 
   /** There is a new leader: sends again what it may not have received. */
   leaderChanged(): void {
-    this.#send(true)
+    const { leader } = this.#context.raft
+    const hasRequest = leader !== null && this.#introducedTo.has(leader)
+    this.#introducedTo.clear()
+    if (!hasRequest) this.#send(true)
   }
 
   tick(): void {
@@ -329,10 +355,13 @@ export class OwnSession {
 
   #begin(session: SessionId): void {
     if (this.#id === session) return
-    const { machine } = this.#context
+    const { machine, now } = this.#context
     if (this.#options.user && !machine.sessions.get(session)?.user)
       throw new HostFailure(tooOld('options.user', { needs: 5, version: machine.version }))
     this.#id = session
+    this.wasOpenedPromptly = elapsedAtMost(this.#requestedAt ?? now, now) <= promptWithin
+    this.#requestedAt = null
+    this.#introducedTo.clear()
     this.#lastNumber = 0
     this.#answered = 0
     this.#unsent = 0
@@ -395,7 +424,7 @@ export class OwnSession {
     if (!this.#wanted) return
     if (this.#id === null) {
       if (!again) return
-      this.#options.opening?.()
+      this.#options.opening?.(this.#context.raft.leader)
       this.#transmit(this.#openInstructions().map(encodeInstruction))
       return
     }
@@ -446,6 +475,7 @@ export class OwnSession {
     if (!this.#context.submit(instructions)) return
     this.#sentAt = this.#context.now
     if (this.#id !== null) this.#unsent = this.#sent.length
+    else this.#requestedAt ??= this.#context.now
   }
 
   /**

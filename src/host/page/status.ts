@@ -34,7 +34,7 @@ export class RoomStatus {
   #refreshedAt = Number.NEGATIVE_INFINITY
   #sentSettings: unknown = null
 
-  /** `isCertain` returns true once the session is open and its first echo has come. */
+  /** `isCertain` returns true once the session is open and this peer has caught up. */
   constructor(context: HostContext, isCertain: () => boolean, { user, state }: Pick<HostOptions, 'user' | 'state'>) {
     const { browserId } = context.self
     this.#own = { browserId, user: user ?? browserId, state }

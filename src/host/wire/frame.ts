@@ -55,6 +55,8 @@ export type Item =
   /** Asks the leader to add the sender to the configuration. */
   | { readonly type: 'admit'; readonly learnerOnly: boolean }
   /** The leader's answer to `admit` in a room that has its `max` members. */
+  /** Follows `admit`: the sender has no log. The instructions open its session. */
+  | { readonly type: 'newcomer'; readonly instructions: readonly Uint8Array[] }
   | { readonly type: 'full'; readonly max: number }
   /**
    * The sender's page is closing (M1). Commands numbered above `lastNumber` do not count. `vote`:

@@ -65,6 +65,7 @@ const codeOf = {
   forgotten: 48,
   askAnswers: 60,
   answers: 61,
+  newcomer: 62,
 } as const satisfies Readonly<Record<Exclude<Item['type'], 'hello'>, number>>
 
 /** A `raft` item with the field `shortened`. */
@@ -84,6 +85,7 @@ export function writeItem(writer: ByteWriter, item: Item): void {
       writeMessage(writer, item.message)
       break
     case 'submit':
+    case 'newcomer':
       writeCount(writer, item.instructions.length)
       for (const instruction of item.instructions) writeBytes(writer, instruction)
       break
@@ -240,6 +242,8 @@ export function readItem(reader: ByteReader, from: PeerId, to: PeerId): Item {
     }
     case codeOf.submit:
       return { type: 'submit', instructions: readInstructions(reader) }
+    case codeOf.newcomer:
+      return { type: 'newcomer', instructions: readInstructions(reader) }
     case codeOf.alive: {
       const session = readCount(reader)
       const monotonic = readTime(reader)

@@ -33,9 +33,11 @@ export const protocolVersion = 7
 export const closeVersion = 6
 /** The first version in which a peer tells the last answers of an ended session (S2). */
 export const answersVersion = 7
+/** The first version in which a peer asks for its session before it knows the leader (S1). */
+export const newcomerVersion = 7
 
 /** The types of items that wire 6 does not know. A peer of wire 6 would drop the whole frame, so it is not sent them. */
-const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers', 'forgotten'])
+const unknownToVersion6: ReadonlySet<Item['type']> = new Set(['askAnswers', 'answers', 'forgotten', 'newcomer'])
 
 function isKnownToVersion6(item: Item): boolean {
   return !unknownToVersion6.has(item.type)

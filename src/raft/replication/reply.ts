@@ -89,6 +89,14 @@ export function onHeartbeatReply(state: RaftState, message: MessageOf<'heartbeat
   }
 }
 
+/** This member has no log, so the leader need not find out what it has. */
+export function reportEmpty(leading: Leading, peerId: PeerId): void {
+  const progress = leading.progress.get(peerId)
+  if (progress?.state !== 'probe' || progress.match > 0) return
+  becomeReplicate(progress)
+  leading.dirty = true
+}
+
 /** Messages to this member were lost, so the leader has to find out again what it has. */
 export function reportUnreachable(leading: Leading, peerId: PeerId): void {
   abandonTransfer(leading, peerId)

@@ -1,12 +1,13 @@
 /** Prints each step of a newcomer's join with its time in round trips: the chain of docs/performance.md. */
 import { decodeFrame, type Item } from '../../../src/host/wire/frame.js'
-import { distance, type HomePage, situation, stun, until } from '../lab/index.js'
+import { distance, type HomePage, situation, stun } from '../lab/index.js'
 import type { Seen } from '../lab/page.js'
 
 /** Between the homes, ms: long enough that disks and workers add little. */
 const roundTrip = 250
 /** The page carries the frames, so that it can note them. */
 const options = { iceServers: [stun], channels: 'page' as const }
+const background = /^(ping|pong|condition|links|heartbeat|append\(0\))/
 
 /** From now on the page notes its signals, the states of ICE, and the frames on its links. */
 function tap(page: HomePage): Promise<void> {
@@ -53,10 +54,12 @@ function nameOf(item: Item): string {
   return message.type === 'appendReply' && message.rejected ? 'appendReply(rejected)' : message.type
 }
 
+/** Empty for a frame for which no step of a join waits. */
 function describe({ kind, text }: Seen): string {
   if (!kind.includes('link')) return `${kind} ${text}`
   const decoded = decodeFrame(Uint8Array.from(text.split(',').slice(1), Number))
-  return `${kind} ${decoded.ok ? decoded.frame.items.map(nameOf).join(', ') : 'a piece'}`
+  const names = decoded.ok ? decoded.frame.items.map(nameOf).filter((name) => !background.test(name)) : ['a piece']
+  return names.length > 0 ? `${kind} ${names.join(', ')}` : ''
 }
 
 await situation(async ({ home, expect }) => {
@@ -68,13 +71,15 @@ await situation(async ({ home, expect }) => {
     // This puts the library's chunks into the browser's cache.
     await page.enter(`alone-${i}`, options)
     await page.evaluate(() => lab.room.leave())
-    await until(async () => (await page.seen()).some(({ kind, text }) => kind === 'ws' && text === 'close'), 30_000)
+    await page.reload()
     await tap(page)
     distance(homes, roundTrip)
     const since = Date.now()
     const { ms, pending, error } = await page.enter('room', options)
-    for (const seen of (await page.seen()).filter(({ at }) => at >= since))
-      console.log(`  ${((seen.at - since) / roundTrip).toFixed(1)} ${describe(seen)}`)
+    for (const seen of await page.seen()) {
+      const step = describe(seen)
+      if (step) console.log(`  ${((seen.at - since) / roundTrip).toFixed(1)} ${step}`)
+    }
     expect(!pending && !error, `peer ${i + 2} has joined in ${(ms / roundTrip).toFixed(1)} round trips`)
   }
 })
