@@ -42,7 +42,7 @@ export async function claim(request: ClaimRequest, scope: LifeScope): Promise<Ta
   if (storage === 'memory') return claimInMemory(room, scope)
   for (let tries = 0; ; tries += 1) {
     try {
-      return await claimOnDisk(request, scope)
+      return await claimOnDisk(tries === 0 ? request : { room, storage, preferred }, scope)
     } catch (error) {
       const { reason, message } = storageFaultOf(error)
       if (reason !== 'unavailable') throw error
@@ -60,13 +60,15 @@ export async function claim(request: ClaimRequest, scope: LifeScope): Promise<Ta
 }
 
 async function claimOnDisk(
-  { room, preferred }: ClaimRequest,
+  { room, preferred, proposal }: ClaimRequest,
   { locks, clock, signal }: LifeScope,
 ): Promise<TabStorage> {
   const identities = await Identities.openRegistry(room, signal)
   try {
-    const browserId = await identities.browserId()
-    const claim = await claimIdentity({ room, locks, identities, clock }, preferred)
+    const browserId = await identities.browserId(proposal?.browserId)
+    // The page's network is of use only with both ids, and an id that it has given up must not come back.
+    const proposed = browserId === proposal?.browserId ? proposal.peerId : undefined
+    const claim = await claimIdentity({ room, locks, identities, clock }, preferred, proposed)
     return { claim, identities, browserId, storage: 'indexeddb', cleanupStore: identities, merges: identities.merges() }
   } catch (error) {
     identities.close()

@@ -46,6 +46,13 @@ export interface ClaimRequest {
   /** The identity that this tab had before a reload. */
   readonly preferred: PeerId | null
   readonly storage: 'indexeddb' | 'memory'
+  readonly proposal?: Proposal | undefined
+}
+
+/** The random ids with which a page has dialed already. The worker takes them if the browser needs new ones (L1). */
+export interface Proposal {
+  readonly peerId: PeerId
+  readonly browserId: string
 }
 
 export interface Claimed {

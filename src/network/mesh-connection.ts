@@ -7,7 +7,7 @@ import type { IceFindings } from './ice-findings.js'
 import type { DownReason } from './link.js'
 import type { Signal } from './mesh-signal.js'
 import type { Timers } from './timers.js'
-import { type RtcClasses, WebRtcPeer } from './webrtc.js'
+import { type RtcClasses, WebRtcPeer, type WhenWorkerRuns } from './webrtc.js'
 
 /**
  * An attempt without any progress for this long is given up, ms. The other page may be busy: with
@@ -59,6 +59,7 @@ export type IceServerSource = () => RTCIceServer[] | Promise<RTCIceServer[]>
 
 export interface ConnectionOptions {
   readonly rtc?: RtcClasses | undefined
+  readonly whenWorkerRuns?: WhenWorkerRuns | undefined
   readonly connectionId: string
   readonly isInitiator: boolean
   /** True for an offer that any peer may answer. */
@@ -170,10 +171,11 @@ export class MeshConnection {
     try {
       this.#peer = new WebRtcPeer({
         rtc: this.options.rtc,
+        whenWorkerRuns: this.options.whenWorkerRuns,
         isInitiator,
         isOpen,
         iceServers,
-        onChannels: (control, bulk) => events.onChannels(control, bulk),
+        onChannels: (control, bulk) => this.#state === 'closed' || events.onChannels(control, bulk),
         onSignal: (signal) => {
           if (this.#state === 'closed') return
           this.#restartTimeout()

@@ -9,7 +9,7 @@ import type { DownReason } from './link.js'
 import { type ConnectionEvents, type IceServerSource, MeshConnection } from './mesh-connection.js'
 import { type MeshMessage, newConnectionId, type Signal, signalText, wantText } from './mesh-signal.js'
 import type { Timers } from './timers.js'
-import type { RtcClasses } from './webrtc.js'
+import type { RtcClasses, WhenWorkerRuns } from './webrtc.js'
 
 export const redialMsMin = 200
 /**
@@ -41,6 +41,7 @@ export interface RemoteEvents {
 
 export interface RemoteOptions {
   readonly rtc?: RtcClasses | undefined
+  readonly whenWorkerRuns?: WhenWorkerRuns | undefined
   readonly isDialer: boolean
   readonly iceServers: IceServerSource
   readonly timers: Timers
@@ -246,9 +247,8 @@ export class MeshRemote {
   }
 
   #connect(connectionId: string, isInitiator: boolean): MeshConnection {
-    const { rtc, iceServers, timers } = this.#options
     const [{ findings }, events] = [this, this.#eventsOf(connectionId)]
-    const connection = new MeshConnection({ rtc, connectionId, isInitiator, iceServers, findings, timers, events })
+    const connection = new MeshConnection({ ...this.#options, connectionId, isInitiator, findings, events })
     this.#connections.set(connectionId, connection)
     this.ensure()
     return connection

@@ -13,7 +13,7 @@ import { type ConnectionEvents, type IceServerSource, MeshConnection } from './m
 import { MeshRemote, type RemoteState } from './mesh-remote.js'
 import { foreignVersion, newConnectionId, parseMeshMessage } from './mesh-signal.js'
 import { patientTimers, type Timers } from './timers.js'
-import type { RtcClasses } from './webrtc.js'
+import type { RtcClasses, WhenWorkerRuns } from './webrtc.js'
 
 /** The most peers with a connection. */
 export const meshPeersMax = neighboursMax
@@ -63,6 +63,8 @@ export interface MeshConnectionEvent {
 export interface MeshOptions {
   /** Default: the browser's. Null: this peer does without WebRTC, and connects to no peer. */
   readonly rtc?: RtcClasses | null | undefined
+  /** Delays the creation of a connection's channels. Default: they are created with it. */
+  readonly whenWorkerRuns?: WhenWorkerRuns | undefined
   readonly peerId: string
   /** Called for each attempt. It must not reject. Default: no servers. */
   readonly iceServers?: IceServerSource
@@ -107,6 +109,7 @@ export class MeshManager {
     const { events } = this.#options
     const remote = new MeshRemote({
       rtc: this.#options.rtc ?? undefined,
+      whenWorkerRuns: this.#options.whenWorkerRuns,
       isDialer: this.#options.peerId < peerId,
       iceServers,
       timers,

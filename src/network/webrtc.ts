@@ -44,9 +44,16 @@ export interface RtcClasses {
   readonly usable?: (servers: RTCIceServer[]) => RTCIceServer[]
 }
 
+/**
+ * Runs the function once a worker can take channels, which is at once if one runs. The browser drops
+ * a greeting that comes before its channel exists, and the other peer repeats it on hearing this one's.
+ */
+export type WhenWorkerRuns = (run: () => void) => void
+
 export interface WebRtcPeerOptions {
   /** Default: the browser's. */
   readonly rtc?: RtcClasses | undefined
+  readonly whenWorkerRuns?: WhenWorkerRuns | undefined
   readonly isInitiator: boolean
   /** True if the other peer is known only with its answer. The link's channels are created then. */
   readonly isOpen?: boolean | undefined
@@ -91,6 +98,7 @@ export class WebRtcPeer {
       wrtc: {
         RTCPeerConnection: tapped(rtc, {
           isOpen: options.isOpen,
+          whenWorkerRuns: options.whenWorkerRuns ?? ((run) => run()),
           onChannels: options.onChannels,
           onCreated: (connection) => {
             this.#connection = connection
@@ -168,6 +176,7 @@ export class WebRtcPeer {
 
 interface Tap {
   readonly isOpen: boolean | undefined
+  readonly whenWorkerRuns: WhenWorkerRuns
   onChannels(control: RTCDataChannel, bulk: RTCDataChannel): void
   onCreated(connection: RTCPeerConnection): void
   onState(state: RTCPeerConnectionState): void
@@ -191,7 +200,7 @@ function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
       super(configuration)
       tap.onCreated(this)
       this.addEventListener('connectionstatechange', () => tap.onState(super.connectionState))
-      if (!tap.isOpen) this.#createChannels()
+      if (!tap.isOpen) tap.whenWorkerRuns(() => this.signalingState === 'closed' || this.#createChannels())
     }
 
     /** The offer has simple-peer's own channel already, so these need no further negotiation. */

@@ -6,6 +6,7 @@
 import type { DBSchema, IDBPDatabase } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
 import { variablesName, yjsPrefix } from '../shared/life.js'
+import { registryName } from '../shared/registry-name.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { hashOf, newIdentity, randomText } from './new-identity.js'
@@ -44,7 +45,6 @@ export interface StoredIdentity {
   readonly isSaved?: true
 }
 
-const registryName = 'comity'
 const schemaVersion = 1
 /** Saved archives that are kept, to prove the deaths of a browser's last voters (L2). Each has a whole log. */
 const archivesMax = 8
@@ -92,10 +92,11 @@ export class Identities {
     if (this.#lost) tell(this.#lost)
   }
 
-  async browserId(): Promise<string> {
+  /** `proposed` becomes the id of a browser that has none. */
+  async browserId(proposed: string = randomText()): Promise<string> {
     const transaction = this.#database.transaction('browser', 'readwrite')
     const found = await transaction.store.get('id')
-    const id = found ?? randomText()
+    const id = found ?? proposed
     if (found === undefined) await transaction.store.put(id, 'id')
     await transaction.done
     return id
@@ -187,8 +188,8 @@ export class Identities {
     return Math.max(0, ...(await this.#all()).map(({ archivedWith = 0 }) => archivedWith))
   }
 
-  async create(): Promise<StoredIdentity> {
-    const identity = await newIdentity()
+  async create(peerId?: string): Promise<StoredIdentity> {
+    const identity = { ...(await newIdentity()), ...(peerId && { peerId }) }
     try {
       await this.#database.put('identities', identity, [this.#room, identity.peerId])
     } catch (error) {

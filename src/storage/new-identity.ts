@@ -1,4 +1,7 @@
 /** Makes identities and random ids. Runs in workers and in Node. */
+import { base64Url, randomText } from '../shared/random-text.js'
+
+export { randomText }
 
 /** 128 bits of the key's hash: as unlikely to collide as a UUID, and short in messages. */
 const peerIdBytes = 16
@@ -25,16 +28,4 @@ async function peerIdOf(publicKey: CryptoKey): Promise<string> {
 /** 128 bits of the SHA-256 of the bytes, as base64 for URLs. */
 export async function hashOf(bytes: Parameters<typeof crypto.subtle.digest>[1]): Promise<string> {
   return base64Url(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes), 0, peerIdBytes))
-}
-
-/** 128 random bits as base64 for URLs. */
-export function randomText(): string {
-  return base64Url(crypto.getRandomValues(new Uint8Array(16)))
-}
-
-function base64Url(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '')
 }

@@ -42,8 +42,8 @@ export interface IdentityStore {
   browserId(): Promise<string>
   /** The identities that are not archived, the most recently claimed first. */
   list(): Promise<readonly { readonly peerId: PeerId }[]>
-  /** A new key pair; the peer id is the hash of its public part. */
-  create(): Promise<{ readonly peerId: PeerId }>
+  /** A new identity. A store on the browser's disk gives it the proposed id. */
+  create(proposed?: PeerId): Promise<{ readonly peerId: PeerId }>
   /** The room's id as this browser knows it, null if it never met the room. */
   roomId(): Promise<string | null>
   setRoomId(roomId: string): Promise<void>

@@ -53,9 +53,9 @@ export interface TabContext {
 
 /**
  * Claims the identity that this tab had before, else that of a resident, else the newest free one,
- * else a new one (L1).
+ * else a new one, with the id `proposed` if that is given (L1).
  */
-export async function claimIdentity(options: TabContext, preferred: PeerId | null): Promise<Claim> {
+export async function claimIdentity(options: TabContext, preferred: PeerId | null, proposed?: PeerId): Promise<Claim> {
   const { room, locks, identities, clock } = options
   const known = await identities.list()
   if (preferred !== null && known.some(({ peerId }) => peerId === preferred)) {
@@ -72,8 +72,8 @@ export async function claimIdentity(options: TabContext, preferred: PeerId | nul
     const claim = await claimKnown(options, peerId, true)
     if (claim) return claim
   }
-  while (true) {
-    const { peerId } = await identities.create()
+  for (let wanted = proposed; ; wanted = undefined) {
+    const { peerId } = await identities.create(wanted)
     // Another tab may take its lock first. Then this tab creates another one.
     const lock = await locks.hold(identityLockName(room, peerId), { ifAvailable: true })
     if (lock) return open(identities, peerId, lock)

@@ -11,6 +11,7 @@ import { randomAuthor } from '../variables/author.js'
 import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { Leftovers } from '../variables/leftovers.js'
 import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './condition.js'
+import type { EarlyNetwork } from './early-network.js'
 import { postTabGoodbyes } from './goodbye.js'
 import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './identity.js'
 import { listenToPage } from './listen.js'
@@ -48,7 +49,8 @@ export const browserPlatform: PagePlatform = {
   notes: storedNotes,
   batons: (room) => new BrowserBatons(room),
 
-  async startWorker({ urls, transports, links, worker, keys }) {
+  async startWorker(given, connection, ended) {
+    const { urls, transports, links, worker, keys } = given
     // A room of tabs alone does not need it.
     const loading = urls.length + transports.length > 0 || links === 'webrtc' ? loadNetwork() : null
     // Open rooms do not load it, so that their import maps need no cipher.
@@ -56,14 +58,29 @@ export const browserPlatform: PagePlatform = {
     const meeting = transports.length > 0 ? loadTransports() : null
     // A failed load is reported below.
     for (const extra of [sealing, meeting]) extra?.catch(() => {})
-    loading?.then(({ prepareNetwork }) => prepareNetwork(urls)).catch(() => {})
+    let early: EarlyNetwork | undefined
+    let isLoading = true
+    loading
+      ?.then(async ({ EarlyNetwork, mayDialEarly, PageNetwork, prepareNetwork }) => {
+        prepareNetwork(urls)
+        const [isNew, seal] = await Promise.all([mayDialEarly(given), sealing])
+        if (!isNew || !isLoading || ended.aborted) return
+        early = new EarlyNetwork(
+          (identity, port, events, platform) =>
+            new PageNetwork(given, identity, port, connection, events, { seal, Transports: null }, platform),
+          ended,
+        )
+      })
+      .catch(() => {})
     const started = await startWorker(browserLocks, worker ?? undefined)
+    isLoading = false
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
     if (!loading) return { port, links: null }
     const opening = Promise.all([loading, sealing, meeting]).then(
       ([{ PageNetwork }, seal, met]): OpenLinks => {
         return (joining, claimed, connection, events) =>
+          early?.adopt(joining, claimed, port, events) ??
           new PageNetwork(joining, claimed, port, connection, events, {
             seal,
             Transports: met?.Meeting ?? null,
@@ -73,7 +90,7 @@ export const browserPlatform: PagePlatform = {
         throw errorOf({ code: 'signaling', message })
       },
     )
-    return { port, links: opening }
+    return { port, links: opening, proposal: early?.proposal }
   },
 
   listen(peer) {

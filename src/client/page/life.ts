@@ -2,6 +2,7 @@
 
 import type { Goodbye, MemberRecord } from '../../contract/messages.js'
 import type { Claimed } from '../../contract/protocol.js'
+import type { Failure } from '../../shared/failure.js'
 import { errorOf } from '../error-of.js'
 import { type Joining, localNameOf } from '../options.js'
 import type { RoomConnection } from './connection.js'
@@ -26,10 +27,12 @@ export class PageLife {
   registrar: PageRegistrar | null = null
   /** As this life's host has told them: empty while it has no log. Null until it has an identity. */
   members: readonly MemberRecord[] | null = null
+  /** Failures of the network that wait for the end of the start. Null afterwards. */
+  earlyFailures: Failure[] | null = []
   readonly #platform: PagePlatform
   #port: PeerPort | null = null
   #releaseLock: () => void = () => {}
-  #isOver = false
+  readonly #ended = new AbortController()
 
   constructor(platform: PagePlatform) {
     this.#platform = platform
@@ -48,12 +51,13 @@ export class PageLife {
     const { storage } = joining
     const room = localNameOf(joining)
     const checked = platform.siteStorage.check()
-    const { port, links } = await platform.startWorker(joining)
+    const { signal } = this.#ended
+    const { port, links, proposal } = await platform.startWorker(joining, connection, signal)
     this.#port = port
     // A closed port never answers, so the start stops at the claim.
-    if (this.#isOver) this.end()
+    if (signal.aborted) this.end()
     const [claim] = await Promise.all([
-      port.claim({ room, preferred: platform.recallIdentity(room), storage }),
+      port.claim({ room, preferred: platform.recallIdentity(room), storage, ...(proposal && { proposal }) }),
       checked,
     ])
     if (!claim.ok) throw errorOf(claim.failure)
@@ -62,13 +66,13 @@ export class PageLife {
     this.#releaseLock = await platform.beginLife(claimed, onlost)
     const notes = claimed.storage === 'indexeddb' && platform.notes(room)
     if (notes) this.note = new GoodbyeNote(notes, claimed, port, connection)
-    if (this.#isOver) this.end()
+    if (signal.aborted) this.end()
     return { port, claimed, openLinks: await links }
   }
 
   /** Writes the note, closes the links, tells the worker to end this life, and releases the life lock, all synchronously. */
   end(): void {
-    this.#isOver = true
+    this.#ended.abort()
     this.note?.end()
     this.links?.close()
     this.#port?.close()

@@ -1,5 +1,6 @@
 /** What a `PageNetwork` is given: by the browser, or by `comity/node`. */
 import type { WorkerPort } from '../../bridge/client.js'
+import type { Claimed } from '../../contract/protocol.js'
 import type { RtcClasses } from '../../network/webrtc.js'
 import type { Failure } from '../../shared/failure.js'
 import type { WebSocketLike } from '../../signaling/client/platform.js'
@@ -11,11 +12,18 @@ import type { Obstacle } from './unreached.js'
 /** The part of the port to a worker that passes channels and packets. */
 export type LinksPort = Pick<WorkerPort, 'connect' | 'disconnect' | 'onended' | 'onpacket' | 'relay'>
 
+/** What signaling knows of a life. */
+export interface NetworkIdentity extends Pick<Claimed, 'peerId' | 'browserId'> {
+  readonly incarnation: { readonly counter: number }
+}
+
 export interface NetworkPlatform {
   /** Default: the browser's. Null: only signaling servers carry this peer's frames. */
   readonly rtc?: RtcClasses | null
   /** Without WebRTC: why a peer is out of reach when no server relays. */
   readonly withoutRelay?: Obstacle
+  /** Set if the worker still loads: runs the function once the port takes channels. */
+  readonly whenWorkerRuns?: (run: () => void) => void
   readonly createSocket: (url: string) => WebSocketLike
   /** Calls the listener when the machine gets a network. Returns a function that ends this. */
   whenOnline(listener: () => void): () => void

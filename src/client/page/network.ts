@@ -4,7 +4,7 @@
  */
 
 import type { Goodbye, MemberRecord, Reply } from '../../contract/messages.js'
-import type { Claimed, RegistrarApi } from '../../contract/protocol.js'
+import type { RegistrarApi } from '../../contract/protocol.js'
 import { type MeshConnectionEvent, MeshManager } from '../../network/mesh.js'
 import { goodbyeText, parseGoodbye } from '../../network/mesh-signal.js'
 import type { SignalSeal } from '../../network/signal-seal.js'
@@ -16,7 +16,13 @@ import type { Joining } from '../options.js'
 import type { RoomConnection } from './connection.js'
 import { IceServers } from './ice-servers.js'
 import type { Meeting } from './meeting.js'
-import { browserNetwork, type LinksPort, type NetworkPlatform, prepareSocket } from './network-platform.js'
+import {
+  browserNetwork,
+  type LinksPort,
+  type NetworkIdentity,
+  type NetworkPlatform,
+  prepareSocket,
+} from './network-platform.js'
 import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
@@ -24,6 +30,8 @@ import { Topology } from './topology.js'
 import { UnkeptWatch } from './unkept.js'
 import { Unreached } from './unreached.js'
 import type { Surroundings } from './waiting.js'
+
+export { EarlyNetwork, mayDialEarly } from './early-network.js'
 
 export interface PageNetworkEvents {
   /**
@@ -54,7 +62,7 @@ export function prepareNetwork(urls: readonly string[]): void {
 
 export class PageNetwork {
   #joining: Joining
-  readonly #claimed: Claimed
+  readonly #claimed: NetworkIdentity
   readonly #port: LinksPort
   readonly #platform: NetworkPlatform
   readonly #connection: RoomConnection
@@ -84,7 +92,7 @@ export class PageNetwork {
 
   constructor(
     joining: Joining,
-    claimed: Claimed,
+    claimed: NetworkIdentity,
     port: LinksPort,
     connection: RoomConnection,
     events: PageNetworkEvents,
@@ -263,6 +271,7 @@ export class PageNetwork {
     const iceServers = new IceServers(given, (failure) => this.#events.failed(failure))
     return new MeshManager({
       rtc: this.#platform.rtc,
+      whenWorkerRuns: this.#platform.whenWorkerRuns,
       peerId,
       iceServers: () => iceServers.get(),
       sendSignal: (to, data) => this.#sendSignal(to, data),

@@ -345,6 +345,7 @@ export class PagePeer implements SharedRoom {
       // `join` resolves after this, so that the app's first `set` has the earlier author.
       if (claim && isFirst) await this.#within(claimWithin, claim)
       for (const tell of this.#peerChanged) tell()
+      this.#tellEarlyFailures(life)
     } catch (error) {
       if (this.#life !== life) return
       this.#end(error instanceof ComityError ? error : errorOf(internalFailure(error)))
@@ -404,8 +405,8 @@ export class PagePeer implements SharedRoom {
     if (!openLinks) return
     life.links = openLinks(this.#joining, claimed, this.connection, {
       failed: (failure) => {
-        if (failure.code === 'signaling' && this.#joining.until === 'local') life.registrar?.skipLookUp()
-        for (const tell of this.#failures) tell(failure)
+        if (life.earlyFailures) life.earlyFailures.push(failure)
+        else this.#tellFailure(life, failure)
       },
       forgotten: () => this.#startAgain(life),
     })
@@ -413,6 +414,18 @@ export class PagePeer implements SharedRoom {
     life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))
     const within = this.#joining.transports.length > 0 ? lookUpWithinTransport : lookUpWithin
     if (registrar && !waitsForServers) this.platform.clock.after(within, () => life.registrar?.skipLookUp())
+  }
+
+  #tellFailure(life: PageLife, failure: Failure): void {
+    if (failure.code === 'signaling' && this.#joining.until === 'local') life.registrar?.skipLookUp()
+    for (const tell of this.#failures) tell(failure)
+  }
+
+  /** In a later task, since `join` listens only once this peer has an identity. */
+  #tellEarlyFailures(life: PageLife): void {
+    for (const failure of life.earlyFailures ?? [])
+      this.platform.clock.after(0, () => this.#life === life && this.#tellFailure(life, failure))
+    life.earlyFailures = null
   }
 
   #attach(calls: PatientPort): void {

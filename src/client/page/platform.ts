@@ -2,7 +2,7 @@
 
 import type { WorkerPort } from '../../bridge/client.js'
 import type { Goodbye } from '../../contract/messages.js'
-import type { Claimed } from '../../contract/protocol.js'
+import type { Claimed, Proposal } from '../../contract/protocol.js'
 import type { Clock } from '../../shared/instant.js'
 import type { DocumentCopies } from '../documents/documents.js'
 import type { Timelines } from '../holds/metrics.js'
@@ -31,6 +31,8 @@ export interface StartedWorker {
   readonly port: PeerPort
   /** Resolves when the network code is loaded. Null if the room needs none. */
   readonly links: Promise<OpenLinks> | null
+  /** Set if the page has dialed while the worker was loading. */
+  readonly proposal?: Proposal | undefined
 }
 
 /** The part of `localStorage` in which `comity/reducer` saves pending actions. */
@@ -45,8 +47,8 @@ export interface PagePlatform {
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }
   /** Never returns the same text twice, on any page. */
   readonly randomAuthor: () => string
-  /** Rejects with a `ComityError`. */
-  startWorker(joining: Joining): Promise<StartedWorker>
+  /** Rejects with a `ComityError`. `ended` is aborted when the life ends. */
+  startWorker(joining: Joining, connection: RoomConnection, ended: AbortSignal): Promise<StartedWorker>
   /** The identity that this tab had before a reload, or null. */
   recallIdentity(room: string): string | null
   rememberIdentity(room: string, peerId: string): void
