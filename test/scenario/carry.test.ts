@@ -68,6 +68,7 @@ describe('[N4] a carry', () => {
     expect(store.items.size).toBeLessThan(21)
     b.reload()
     await meet()
+    expect(await get(story, a, 'page 19')).toBe('19'.padEnd(50_000))
     expect([store.items.size, story.sim.log.changes.all.length]).toEqual([21, 22])
     expect([await get(story, b, 'page 0'), b.page.room.unmerged.current]).toEqual(['edited', []])
     expect(b.browser.merges?.ended).toEqual([])

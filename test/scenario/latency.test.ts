@@ -86,3 +86,25 @@ it.each([
     expect(counted).toEqual(messages)
   },
 )
+
+it.each([
+  ['alone', [1], 2],
+  ['one of two voters', [1, 1], 4],
+])('[S1] a newcomer is ready after few messages in a row, if the leader is %s', async (name, members, messages) => {
+  const oneWay = 100
+  const weather = { ...fairWeather, tabDelay: 0.01, remoteDelay: 0.01, connect: 20 }
+  const story = new Story(`a join, ${name}`, { registrar: true, weather })
+  const tabs = await story.open(...members)
+  const newcomer = story.sim.openTab(story.sim.createBrowser())
+  await story.until(() => newcomer.page.room.peerId !== '')
+  const ids = [...tabs, newcomer].map((tab) => tab.page.room.peerId)
+  for (const a of ids) for (const b of ids) if (a < b) story.sim.ether.slowDown(a, b, oneWay)
+  await story.until(() => Boolean(newcomer.page.worker?.record?.host.lineage))
+  const begun = story.now
+
+  await story.until(() => newcomer.page.room.status === 'ready')
+
+  // After the first hello come the request and the log. Another voter has to confirm the session first.
+  expect(Math.round((story.now - begun) / oneWay)).toBe(messages)
+  expect((await story.acquire(newcomer, 'door')).state).toBe('held')
+})

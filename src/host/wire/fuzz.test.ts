@@ -132,6 +132,7 @@ type ItemOf<K> = Extract<Item, { readonly type: K }>
 const itemBodies: { readonly [K in Exclude<Item['type'], 'hello'>]: fc.Arbitrary<ItemBody<ItemOf<K>>> } = {
   raft: fc.record({ group: index, message }),
   submit: fc.record({ instructions: fc.array(bytes, { maxLength: 4 }) }),
+  newcomer: fc.record({ instructions: fc.array(bytes, { maxLength: 2 }) }),
   alive: fc.record({ session: index, monotonic: time, wall: time }),
   echo: fc.record({ session: index, monotonic: time, wall: time, clusterTime: time, commitIndex: index }),
   admit: fc.record({ learnerOnly: fc.boolean() }),

@@ -37,6 +37,22 @@ describe('flow control', () => {
     expect(appendsTo(raft, 'b')).toEqual([2, 2, 2])
   })
 
+  it('sends the whole log at once to a new member that is reported as empty, and to no member that has entries', () => {
+    const raft = leader({ maxAppendBytes: 250 })
+    propose(raft, 3)
+    drain(raft)
+    acknowledge(raft, 'b', raft.lastIndex)
+    drain(raft)
+    raft.proposeConfiguration(0, { ...raft.configuration, learners: ['d'] })
+    raft.reportEmpty('d')
+    raft.reportEmpty('b')
+    const appends = only(drain(raft), 'append')
+    const indexesOf = (peerId: PeerId) =>
+      appends.flatMap(({ to, entries }) => (to === peerId ? entries.map(({ index }) => index) : []))
+    expect(indexesOf('d')).toEqual(Array.from({ length: raft.lastIndex - 1 }, (_, i) => i + 1))
+    expect(indexesOf('b')).toEqual([raft.lastIndex])
+  })
+
   it('limits the bytes under way, and sends an entry above the limit alone', () => {
     const raft = leader({ maxAppendBytes: 250, maxInflightBytes: 350 })
     propose(raft, 6)
