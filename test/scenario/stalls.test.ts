@@ -64,8 +64,9 @@ it('the longest stall of a worker is in its metrics; stalls of more than a secon
 it('[M5] followers give a leader that stalls now and then longer time-outs, until the stalls end', async () => {
   const story = new Story('a leader stalls', { registrar: true })
   const tabs = await story.open(1, 1, 1)
-  for (let i = 0; i < 3; i += 1) {
-    await stall(story, [story.leaderOf(tabs)], 140)
+  // A stall that is much longer than all before it may cause an election.
+  for (const ms of [140, 140, 140, 200, 200, 200]) {
+    await stall(story, [story.leaderOf(tabs)], ms)
     await story.pass(300)
   }
   const leader = story.leaderOf(tabs)

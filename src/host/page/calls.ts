@@ -156,7 +156,10 @@ export class PageSide {
   /** True if the session is open, and this host has applied what the room had a moment ago (S1). */
   get #isCurrent(): boolean {
     const { id, wasOpenedPromptly } = this.#session
-    return id !== null && (wasOpenedPromptly || this.#lease.heardSession === id)
+    if (id === null) return false
+    if (this.#lease.heardSession === id) return true
+    // The entry that adds this peer comes after that of its session if it has waited for another change.
+    return wasOpenedPromptly && membersOf(this.#context.raft.configuration).includes(this.#context.self.peerId)
   }
 
   call(call: HostCall, reply: (reply: Reply<never>) => void): void {

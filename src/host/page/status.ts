@@ -80,7 +80,13 @@ export class RoomStatus {
 
   flush(): void {
     this.#sendSettings()
+    // `join` resolves with the status, and the page has to know the members by then.
+    if ((this.#status?.phase ?? 'joining') === 'joining') this.#sendChangedMembers()
     this.#sendStatus()
+    this.#sendChangedMembers()
+  }
+
+  #sendChangedMembers(): void {
     if (!this.#membersDirty) return
     this.#membersDirty = false
     this.#sendMembers()
