@@ -32,6 +32,12 @@ it('[M4] a learner needs what was committed when it began to keep up, and no lat
   expect(catchUp.keepsUp('l', progressOf({ round: 10 }), 164, 'none')).toBe(true)
 })
 
+it('[M2] an only voter that writes without a pause promotes a learner that is a round trip behind', () => {
+  const catchUp = new CatchUp()
+  expect(catchUp.keepsUp('l', progressOf({ matchIndex: 100 }), 300, 'no rounds')).toBe(false)
+  expect(catchUp.keepsUp('l', progressOf({ matchIndex: 300 }), 500, 'no rounds')).toBe(true)
+})
+
 it.each<[string, Partial<ProgressStatus> | undefined]>([
   ['falls back', { matchIndex: 10, round: 5 }],
   ['has to be probed', { state: 'probe', round: 5 }],

@@ -10,6 +10,11 @@ const roundsToPromote = 3
  * carries.
  */
 const lagMax = 64
+/**
+ * The same for a leader that needs another voter soon. An only voter commits without a round trip,
+ * so its writes of a second may be on their way to a learner that does keep up.
+ */
+const lagMaxInHaste = 1_024
 
 /**
  * - `no rounds`: the leader needs another voter soon, so having the log once is enough.
@@ -27,7 +32,8 @@ export class CatchUp {
 
   /** Called at each review of the members; what happens between two reviews is not seen. */
   keepsUp(peerId: PeerId, progress: ProgressStatus | undefined, commitIndex: number, haste: Haste): boolean {
-    if (progress?.state !== 'replicate' || commitIndex - progress.matchIndex > lagMax) {
+    const most = haste === 'no rounds' ? lagMaxInHaste : lagMax
+    if (progress?.state !== 'replicate' || commitIndex - progress.matchIndex > most) {
       this.#since.delete(peerId)
       return false
     }

@@ -1,4 +1,4 @@
-/** Prints each step of a newcomer's join with its time in round trips: the chain of docs/performance.md. */
+/** Prints each step of a newcomer's join with its time in round trips since the page's first byte: the chain of docs/performance.md. */
 import { decodeFrame, type Item } from '../../../src/host/wire/frame.js'
 import { distance, type HomePage, situation, stun } from '../lab/index.js'
 import type { Seen } from '../lab/page.js'
@@ -71,10 +71,13 @@ await situation(async ({ home, expect }) => {
     // This puts the library's chunks into the browser's cache.
     await page.enter(`alone-${i}`, options)
     await page.evaluate(() => lab.room.leave())
+    distance(homes, roundTrip)
     await page.reload()
     await tap(page)
-    distance(homes, roundTrip)
-    const since = Date.now()
+    const since = await page.evaluate(() => {
+      const [{ responseStart = 0 } = {}] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
+      return performance.timeOrigin + responseStart
+    })
     const { ms, pending, error } = await page.enter('room', options)
     for (const seen of await page.seen()) {
       const step = describe(seen)
