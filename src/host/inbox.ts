@@ -58,7 +58,7 @@ export interface InboxParts {
   readonly refusals: Pick<Refusals, 'count'>
   readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'orderly' | 'tick'>
   readonly conditions: Pick<PageConditions, 'met' | 'told'>
-  readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'unreachable'>
+  readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'tick' | 'unreachable'>
   readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick' | 'welcome'>
   readonly history: Pick<
     OwnHistory,
@@ -144,7 +144,10 @@ export class Inbox implements PeersListener {
         this.#parts.lastState.asked(peer)
         break
       case 'newcomer':
-        if (isActingLeader) leadership.welcome(peer, item.instructions)
+        if (!isActingLeader) break
+        // The leader's links travel before its log, so that the newcomer has a route to each member when it is ready.
+        this.#parts.relay.tick()
+        leadership.welcome(peer, item.instructions)
         break
       case 'full':
         this.#parts.admission.roomIsFull(item.max)

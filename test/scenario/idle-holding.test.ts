@@ -60,10 +60,16 @@ describe('[M6] a room in which something is only held', () => {
     expect(room.story.hostOf(room.leader).host.status.term).toBe(term)
   })
 
-  it.each([[[1, 1, 1]], [[3]], [[1, 1, 1, 1, 1, 1, 1, 1]]])(
-    '[S4] of %j tabs keeps each holder certain of more than three quarters of its lease',
-    async (shape) => {
-      const { story, leader, holder } = await roomOf(`certain ${shape}`, shape)
+  it.each([
+    [[1, 1, 1], 1],
+    [[1, 1, 1], 2],
+    [[1, 1, 1], 3],
+    [[3], 1],
+    [[1, 1, 1, 1, 1, 1, 1, 1], 1],
+  ])(
+    '[S4] of %j tabs keeps each holder certain of more than three quarters of its lease, seed %i',
+    async (shape, seed) => {
+      const { story, leader, holder } = await roomOf(`certain ${shape} ${seed}`, shape)
       for (const tab of [leader, holder]) {
         const lock = await story.acquire(tab, tab.name)
         const states = statesOf(lock)

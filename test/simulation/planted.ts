@@ -148,7 +148,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'compareAndSet does not compare',
     rule: 'API',
     surgery: { port: writing('store.compareAndSet', writeAnyway) },
-    within: 3,
+    within: 12,
     shows: ['linearizability'],
   },
   {

@@ -342,6 +342,7 @@ export class PageSide {
 
   /** Called at the end of a turn. */
   settle(): void {
+    this.#lease.noticeRest()
     this.#reads.serve()
     this.#lease.deliver()
     this.#watches.flush(this.#status.hasRoom)

@@ -44,6 +44,7 @@ export class OwnLease {
   #forwarded: Instant | null = null
   /** A heartbeat of an idle room has passed without a new time of the page. */
   #hasMissedBeat = false
+  #wasCalm = false
   #echoes: Echo[] = []
   /** The session for which the page has had an echo. */
   #heardSession: SessionId | null = null
@@ -138,6 +139,18 @@ export class OwnLease {
     // Uses the smaller of two clocks, since a wall clock may be set back. Asking too often is
     // harmless.
     return !this.#askedAt || elapsedAtMost(this.#askedAt, this.#context.now) >= every
+  }
+
+  /**
+   * A holder speaks when its room becomes idle. Its last time may be a second old, the first idle
+   * heartbeat is a second away, and only the one after that confirms the answer.
+   */
+  noticeRest(): void {
+    const { isCalm, machine } = this.#context
+    if (isCalm === this.#wasCalm) return
+    this.#wasCalm = isCalm
+    const session = this.#session()
+    if (isCalm && session !== null && isHolding(machine, session)) this.ask()
   }
 
   /** Gives the page the newest echo whose entries the machine has applied (S8). */
