@@ -46,7 +46,7 @@ export interface RtcClasses {
 
 /**
  * Runs the function once a worker can take channels, which is at once if one runs. The browser drops
- * a greeting that comes before its channel exists, and the other peer repeats it on hearing this one's.
+ * a greeting that comes before its channel exists, and a compatible peer repeats it on hearing this one's.
  */
 export type WhenWorkerRuns = (run: () => void) => void
 

@@ -1,7 +1,8 @@
 /** [L1] On its first visit a browser connects to the room while its worker still loads. */
 import type { Page } from '@playwright/test'
 import { createSignalingServer, requireToken } from '../../src/signaling/index.js'
-import { expect, openTab, type Tab, test } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test } from './kit.js'
+import { loadBuild } from './released.js'
 
 declare global {
   interface Window {
@@ -80,6 +81,22 @@ test('[L1] two tabs that have both dialed early become peers of one browser', as
   await expect.poll(() => meadow.signaling?.metrics().peers).toBe(3)
   await context.close()
 })
+
+test(
+  '[F1] a page that has missed the greeting of a too old member is told of it',
+  onlyInAll,
+  async ({ context, meet }) => {
+    const meadow = await meet('three browsers', { serverRelay: false })
+    await meadow.open((tab) => loadBuild(tab, '0.2.0'))
+    const bob = await openTab(context)
+    const release = await holdWorker(bob.page)
+    await watchChannels(bob)
+    const joined = bob.join(meadow.room, meadow.options)
+    await bob.page.waitForFunction(() => window.hasOpenChannel)
+    release()
+    await expect(joined).rejects.toThrow('IncompatiblePeerError')
+  },
+)
 
 test('a refusal that comes before the worker rejects the join', async ({ context }) => {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1', authorize: requireToken('k'.repeat(32)) })

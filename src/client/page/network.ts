@@ -55,6 +55,9 @@ export interface NetworkExtras {
 /** The pages whose last life has ended while transports stood in for the servers. The next life does not wait for those again. */
 const withoutServers = new WeakSet<RoomConnection>()
 
+/** A peer that was connected before the worker ran has greeted it after this long, ms: a few slow round trips. */
+const greetedWithin = 3_000
+
 /** Begins what needs no identity, while the worker starts. */
 export function prepareNetwork(urls: readonly string[]): void {
   for (const url of urls) prepareSocket(url)
@@ -124,6 +127,7 @@ export class PageNetwork {
       },
     })
     port.onended = (connectionId) => this.#mesh.closeConnection(connectionId)
+    platform.whenWorkerRuns?.(() => setTimeout(() => this.#redialUnheard(), greetedWithin))
     this.#signaling?.connect()
   }
 
@@ -243,6 +247,11 @@ export class PageNetwork {
 
   #unlinked(): string[] {
     return this.#dialed().filter((peerId) => !this.#isHeard(peerId) && !this.#mesh.isSound(peerId))
+  }
+
+  /** A peer of an incompatible release does not repeat a greeting that came before the worker. It greets on a new connection. */
+  #redialUnheard(): void {
+    for (const peerId of this.#wanted) if (!this.#linked.includes(peerId)) this.#mesh.doubt(peerId)
   }
 
   #tellMeeting(): void {
