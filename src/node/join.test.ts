@@ -135,8 +135,10 @@ it.each([
   [{ storage: 'memory' }, 'options.storage'],
   [{ webrtc: 'yes' }, 'options.webrtc'],
   [{ webrtc: false, serverRelay: false }, 'no link is left'],
+  [{ webrtc: false, signaling: { subscribe: () => {}, publish: () => {} } }, 'a transport relays nothing'],
 ])('refuses %j', async (options, text) => {
-  await expect(enter(options as NodeJoinOptions)).rejects.toThrow(text)
+  const refused = { name: 'TypeError', message: expect.stringContaining(text) }
+  await expect(enter(options as NodeJoinOptions)).rejects.toMatchObject(refused)
 })
 
 it('refuses a file as its directory', async () => {

@@ -144,9 +144,6 @@ export class NodePlatform implements PagePlatform {
     const { webrtc } = this.#settings
     const rtc = webrtc === false ? null : await loadWebRtc()
     const fault = webrtc === false ? undefined : webRtcFault()
-    // A transport relays nothing.
-    if (!rtc && webrtc === false && urls.length === 0)
-      throw new TypeError('options.webrtc: expected WebRTC or the URL of a server, since a transport relays nothing')
     if (rtc || (!webrtc && serverRelay && urls.length > 0)) {
       if (fault) warnOnce(`this peer uses only the relay of its signaling server, since ${fault}`)
       return rtc

@@ -54,7 +54,7 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
     const page =
       pages.get(key) ??
       createRooms({
-        require: () => {},
+        require: (joining) => requireLink(settings, joining),
         keysOf,
         createPeer: (joining, onClosed) => new NodePeer({ ...joining, ...more }, new NodePlatform(settings), onClosed),
         forgetRoom: (joining) => forgetIn(settings, joining),
@@ -82,6 +82,11 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
       await pageOf({ directory, webrtc: undefined }).forget(room, options)
     },
   }
+}
+
+function requireLink({ webrtc }: NodeSettings, { urls, transports }: Joining): void {
+  if (webrtc === false && urls.length === 0 && transports.length > 0)
+    throw new TypeError('options.webrtc: expected WebRTC or the URL of a server, since a transport relays nothing')
 }
 
 function pathOf(directory: unknown): string {
