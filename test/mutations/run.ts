@@ -86,11 +86,16 @@ const patienceMs = 180_000
 const vitestConfig = `
 import { BaseSequencer } from 'vitest/node'
 
-/** The tests of one rule first, then what fills their gaps, then chaos: it finds nearly everything, and says least. */
+/**
+ * The tests of one rule first, then what fills their gaps, then chaos: it finds nearly everything, and says least.
+ * Among the first, the file that caught a bug last leads, because the bugs are listed by topic.
+ */
 class Sequencer extends BaseSequencer {
   async sort(files) {
     const rank = ({ moduleId }) => (moduleId.includes('chaos') ? 2 : moduleId.includes('gaps') ? 1 : 0)
-    return [...files].sort((a, b) => rank(a) - rank(b) || (a.moduleId < b.moduleId ? -1 : 1))
+    const catchers = JSON.parse(process.env.COMITY_CATCHERS)
+    const lastCatch = ({ moduleId }) => catchers.lastIndexOf(moduleId)
+    return [...files].sort((a, b) => rank(a) - rank(b) || lastCatch(b) - lastCatch(a) || (a.moduleId < b.moduleId ? -1 : 1))
   }
 }
 
@@ -99,7 +104,7 @@ export default {
   test: {
     include: ['src/**/*.test.ts', 'test/{scenario,simulation}/*.test.ts'],
     // Other runs each time: what they find today may survive tomorrow.
-    exclude: ['src/raft/fuzz*.test.ts'],
+    exclude: ['src/raft/**/fuzz*.test.ts'],
     testTimeout: 60_000,
     maxWorkers: 1,
     // Nothing in them outlives a test.
@@ -121,6 +126,8 @@ const tsconfig = {
   exclude: ['**/*.test.ts', '**/test-*.ts'],
 }
 
+/** The path of the test file that caught each bug so far, in order. */
+const catchers: string[] = []
 let child: ChildProcess | null = null
 process.on('exit', () => {
   kill(child)
@@ -195,6 +202,8 @@ async function plant({ file, find, replace, tests }: Plan): Promise<Verdict> {
   }
   write(before + replace + after)
   try {
+    const compiled = await run('node_modules/typescript/bin/tsc', ['-p', join(copy, 'tsconfig.json'), '--noEmit'])
+    if (compiled.code !== 0) return { kind: 'error', why: `it does not compile: ${firstLineOf(compiled.output)}` }
     return await judge(tests)
   } finally {
     write(source)
@@ -215,17 +224,17 @@ function layOutSite(): void {
 
 /** What the tests say of the copy as it stands. */
 async function judge({ files, title }: Tests): Promise<Verdict> {
-  const compiled = await run('node_modules/typescript/bin/tsc', ['-p', join(copy, 'tsconfig.json'), '--noEmit'])
-  if (compiled.code !== 0) return { kind: 'error', why: `it does not compile: ${firstLineOf(compiled.output)}` }
   rmSync(report, { force: true })
   const [file = ''] = files
   if (file.endsWith('.spec.ts')) return judgeInBrowser(file, title)
   const config = ['--root', copy, '--config', join(copy, 'vitest.config.mjs')]
-  const tested = await run('node_modules/vitest/vitest.mjs', [
+  const args = [
     ...['run', ...config, '--bail', '1', '--reporter', 'json', '--outputFile', report],
     ...(title === undefined ? [] : ['--testNamePattern', patternOf(title)]),
     ...files,
-  ])
+  ]
+  const env = { COMITY_CATCHERS: JSON.stringify(catchers) }
+  const tested = await run('node_modules/vitest/vitest.mjs', args, { env })
   if (tested.code === null) return { kind: 'error', why: `no end within ${patienceMs / 1000} s` }
   return verdictOf(tested)
 }
@@ -268,7 +277,10 @@ function verdictOf(tested: { readonly code: number | null; readonly output: stri
   for (const { name, status, message, assertionResults } of results) {
     const failed = assertionResults.find((one) => one.status === 'failed')
     const file = name.replace(/^.*[\\/]/, '').replace('.test.ts', '')
-    if (failed) return { kind: 'caught', by: `${file}: ${failed.title}` }
+    if (failed) {
+      catchers.push(name)
+      return { kind: 'caught', by: `${file}: ${failed.title}` }
+    }
     if (status === 'failed' && assertionResults.length === 0) {
       return { kind: 'error', why: `${file} does not load: ${firstLineOf(message)}` }
     }
