@@ -43,7 +43,10 @@ async function serve(keep: Partial<KeepOptions> = {}, options: SignalingServerOp
   endings.push(() => server.close())
   /** A new peer in memory, which takes the room with it when it leaves. */
   const visit = async (name: string, more: NodeJoinOptions = {}): Promise<Room> => {
-    const room = await join(name, { signaling: server.url, webrtc: false, ...more })
+    // A `join` that a failed test leaves pending would fail each later test of that room.
+    const stop = new AbortController()
+    endings.push(async () => stop.abort())
+    const room = await join(name, { signaling: server.url, webrtc: false, signal: stop.signal, ...more })
     endings.push(() => room.leave())
     return room
   }
@@ -148,51 +151,78 @@ describe('[M7] a server that keeps rooms', () => {
       return { joined }
     }
 
-    it.each([
-      ['is full', 'its disk is full'],
-      ['hangs', 'has not opened it yet'],
-    ])('while its disk %s', { timeout: 120_000 }, async (fault, why) => {
-      const { visit, allClosed } = await serve({ limits: { lingerMs: 1 } }, forgetful)
-      const ann = await visit('minutes')
-      expect(await claim(ann)).toBe(true)
-      await ann.leave()
-      await allClosed()
+    /** Makes each write wait until the returned function is called. */
+    function hangDisk() {
       let mend = () => {}
       const mended = new Promise<void>((resolve) => {
         mend = resolve
       })
       const { transact } = Directory.prototype
-      const spy = vi.spyOn(Directory.prototype, 'transact').mockImplementation(async function (
-        this: Directory,
-        ...given
-      ) {
-        if (fault === 'is full') throw full(directory)
+      vi.spyOn(Directory.prototype, 'transact').mockImplementation(async function (this: Directory, ...given) {
         await mended
         return transact.apply(this, given)
       })
-      const { joined } = await waitingFor(why, visit).finally(() => {
-        spy.mockRestore()
-        mend()
+      return mend
+    }
+
+    function fillDisk() {
+      const spy = vi.spyOn(Directory.prototype, 'transact').mockRejectedValue(full(directory))
+      return () => spy.mockRestore()
+    }
+
+    /**
+     * Resolves when the keeper has left the next room that it closes. `allClosed` resolves earlier, while a page can
+     * still meet that keeper. For the server the closing ends only with `held`.
+     */
+    function nextClosing(held?: Promise<void>) {
+      const { close } = KeptRoom.prototype
+      return new Promise<void>((resolve) => {
+        vi.spyOn(KeptRoom.prototype, 'close').mockImplementationOnce(async function (this: KeptRoom) {
+          await close.call(this)
+          resolve()
+          await held
+        })
       })
+    }
+
+    it.each([
+      ['is full', 'its disk is full', fillDisk],
+      ['hangs', 'has not opened it yet', hangDisk],
+    ])('while its disk %s', { timeout: 120_000 }, async (_, why, breakDisk) => {
+      const { visit } = await serve({ limits: { lingerMs: 1 } }, forgetful)
+      const closed = nextClosing()
+      const ann = await visit('minutes')
+      expect(await claim(ann)).toBe(true)
+      await ann.leave()
+      await closed
+      const { joined } = await waitingFor(why, visit).finally(breakDisk())
       const ben = await joined
       const onError = vi.fn()
       ben.addEventListener('error', onError)
       expect([await claim(ben), onError.mock.calls]).toEqual([false, []])
     })
 
+    it('if its disk begins to hang as the last page has left', async () => {
+      const { visit } = await serve({ limits: { lingerMs: 1 } }, forgetful)
+      const ann = await visit('minutes')
+      expect(await claim(ann)).toBe(true)
+      await ann.leave()
+      const mend = hangDisk()
+      const ben = await visit('minutes', { onWaiting: mend }).finally(mend)
+      expect(await claim(ben)).toBe(false)
+    })
+
     it('while its last closing hangs', async () => {
-      const { visit, write, read, allClosed } = await serve({ limits: { lingerMs: 1 } }, forgetful)
+      const { visit, write, read } = await serve({ limits: { lingerMs: 1 } }, forgetful)
       let mend = () => {}
-      const { close } = KeptRoom.prototype
-      vi.spyOn(KeptRoom.prototype, 'close').mockImplementationOnce(async function (this: KeptRoom) {
-        await close.call(this)
-        await new Promise<void>((resolve) => {
+      const closed = nextClosing(
+        new Promise((resolve) => {
           mend = resolve
-        })
-      })
+        }),
+      )
       await write('minutes')
-      await allClosed()
-      const { joined } = await waitingFor('has not opened it yet', visit).finally(() => mend())
+      await closed
+      const { joined } = await waitingFor('has not opened it yet', visit).finally(mend)
       await (await joined).leave()
       expect(await read('minutes')).toBe('of minutes')
     })
