@@ -72,6 +72,8 @@ export class Simulation implements Stage {
   readonly tabs: SimTab[] = []
   /** All hosts that have not stopped. */
   readonly #hosts = new Set<HostRecord>()
+  /** The life that writes each peer's disk. An earlier one may still be in `#hosts`, in a frozen tab. */
+  readonly #latestLives = new Map<PeerId, HostRecord>()
   readonly checkers: CheckersByHistory
   readonly logMatching: LogMatchingChecker
   readonly #logSize: LogSizeChecker
@@ -175,6 +177,7 @@ export class Simulation implements Stage {
     this.world.coverage.hit(incarnation.counter === 1 ? 'host newborn' : 'host restarted from its disk')
     if (resident) this.world.coverage.hit('host resident')
     this.#hosts.add(record)
+    this.#latestLives.set(record.self.peerId, record)
     this.gaps.started(record)
     record.thread.onDeath(() => this.#hosts.delete(record))
   }
@@ -206,7 +209,8 @@ export class Simulation implements Stage {
     const lineage = batch.lineage ?? before.lineage
     const key = lineage ? historyKey(lineage) : ''
     for (const { entries } of batch.groups) this.logMatching.written(peerId, key, entries)
-    for (const record of this.#hosts) if (record.self.peerId === peerId) this.#logSize.written(record, before)
+    const writer = this.#latestLives.get(peerId)
+    if (writer && this.#hosts.has(writer)) this.#logSize.written(writer, before)
   }
 
   #check(): void {
