@@ -17,6 +17,10 @@ it('[M4] a learner is promoted after it has kept up for three rounds that it has
   expect(answers([{ round: 7 }, { round: 8 }, { round: 9 }, { round: 10 }, { round: 11 }])).toBe('...xx')
 })
 
+it('[M4] the rounds before the first answer of a newcomer do not count', () => {
+  expect(answers([{ round: 0 }, { round: 61 }, { round: 63 }, { round: 64 }])).toBe('...x')
+})
+
 it('[M4] rounds that a learner does not answer do not count, so a stalled one stays a learner', () => {
   expect(answers(Array.from({ length: 20 }, () => ({ round: 7 })))).toBe('.'.repeat(20))
 })

@@ -28,7 +28,7 @@ export type Haste = 'none' | 'no rounds' | 'last look'
  */
 export class CatchUp {
   /** The round since which each learner has kept up without a break, and the commit index of that time. */
-  readonly #since = new Map<PeerId, { readonly round: number; readonly commitIndex: number }>()
+  readonly #since = new Map<PeerId, { round: number; readonly commitIndex: number }>()
 
   /** Called at each review of the members; what happens between two reviews is not seen. */
   keepsUp(peerId: PeerId, progress: ProgressStatus | undefined, commitIndex: number, haste: Haste): boolean {
@@ -39,6 +39,8 @@ export class CatchUp {
     }
     const since = this.#since.get(peerId) ?? { round: progress.round, commitIndex }
     this.#since.set(peerId, since)
+    // A newcomer has round 0 until its first answer, which names the leader's present round.
+    since.round ||= progress.round
     // A few entries may be megabytes, for which a slow line needs many rounds.
     if (haste !== 'last look' && progress.matchIndex < since.commitIndex) return false
     return haste !== 'none' || progress.round - since.round >= roundsToPromote
