@@ -63,10 +63,8 @@ export class Leaving {
   #isNeeded(): boolean {
     const { raft, self, peers } = this.#context
     const { departures, leadership, page } = this.#parts
-    const isThere = (peerId: PeerId) =>
-      peerId === self.peerId || (peers.isReachable(peerId, absentAfter) && !departures.isGone(peerId))
-    // An election among voters that are there may just take long.
-    if (page.hasNoQuorum && voteResult(raft.configuration, isThere) !== 'won') return false
+    // An election may just take long, and a voter that is linked but silent may just wait for its disk.
+    if (page.hasNoQuorum && !this.#hasMajority((peerId) => peers.peer(peerId) !== null)) return false
     const voters = votersOf(raft.configuration)
     if (raft.role === 'leader') {
       const isLast = voters.length === 1 && !raft.hasPendingChange && !leadership.hasSuccessor
@@ -79,12 +77,25 @@ export class Leaving {
     return membersOf(raft.configuration).includes(self.peerId) && voters.some(isListening) && !page.isSessionClosed
   }
 
-  /** A change of members waits behind large entries, so a transfer that moves gets more time. */
+  /**
+   * A change of members waits behind large entries, so a transfer that moves gets more time. So does
+   * an election among voters that answer.
+   */
   #isLate(): boolean {
     const { now, patience, peers, raft } = this.#context
     if (raft.leader !== null && raft.term !== this.#led.term) this.#led = { term: raft.term, since: now }
     if (elapsedAtLeast(this.#since, now) >= leaveWithinMax) return true
     if (elapsedAtLeast(this.#led.since, now) < leaveWithinElections * patience) return false
+    const isElecting = raft.leader === null && raft.mayBeVoter
+    if (isElecting && this.#hasMajority((peerId) => peers.isReachable(peerId, absentAfter))) return false
     return !peers.all().some(({ peerId }) => peers.isTransferring(peerId, patience))
+  }
+
+  /** True if this peer and the voters that are there, and have not said goodbye, are a majority. */
+  #hasMajority(isThere: (peerId: PeerId) => boolean): boolean {
+    const { raft, self } = this.#context
+    const counts = (peerId: PeerId) =>
+      peerId === self.peerId || (isThere(peerId) && !this.#parts.departures.isGone(peerId))
+    return voteResult(raft.configuration, counts) === 'won'
   }
 }

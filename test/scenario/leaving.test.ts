@@ -36,18 +36,23 @@ it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
 )
 
 describe('[M8] leave()', () => {
-  it('stays through elections that take so long that the page reads no-quorum', async () => {
-    const { story, leader, others } = await gather('long election', [1, 1, 1])
-    // No vote is durable in time, so each election fails.
-    const disks = [...others[1].browser.disks.values()]
-    for (const { condition } of disks) condition.writeMs = 1_000
-    leader.crash()
-    await story.until(() => others[0].page.room.status === 'no-quorum')
-    const left = others[0].page.room.leave()
-    for (const { condition } of disks) condition.writeMs = 1
-    await story.settle(left)
-    await write(story, others[1])
-  })
+  // A voter is silent once its disk has stood still for 3 s (F3). Before that it answers, but no vote of it is durable.
+  it.each([2_000, 3_000, 4_000, 6_000])(
+    'stays through the elections after a crash, while the disk of the third voter stands still for %i ms',
+    async (stallMs) => {
+      for (let seed = 0; seed < 4; seed++) {
+        const { story, leader, others } = await gather(`long election ${seed}`, [1, 1, 1])
+        const disks = [...others[1].browser.disks.values()]
+        for (const { condition } of disks) condition.stallMs = stallMs
+        leader.crash()
+        await story.until(() => others[0].page.room.status === 'no-quorum')
+        const left = others[0].page.room.leave()
+        for (const { condition } of disks) condition.stallMs = 0
+        await story.settle(left, 20_000)
+        await write(story, others[1])
+      }
+    },
+  )
 
   it('of two peers one after the other: the last one opens the room alone, and writes at once', async () => {
     const { story, leader, others } = await gather('in turn', [1, 1])
@@ -81,13 +86,29 @@ describe('[M8] leave()', () => {
     await write(story, others[0])
   })
 
-  it('without a quorum ends at once, and when the quorum goes meanwhile, as soon as the page knows', async () => {
+  it('ends at once if the links to a majority are lost', async () => {
     const { story, leader, others } = await gather('no quorum', [1, 1, 1])
+    for (const tab of [leader, others[1]]) tab.crash()
+    await story.until(() => others[0].page.room.status === 'no-quorum')
+    await story.until(() => story.hostOf(others[0]).network.links.size === 0)
+    await story.settle(others[0].page.room.leave(), 10)
+  })
+
+  it('ends after about 5 s if a majority stays silent', async () => {
+    const { story, leader, others } = await gather('silent', [1, 1, 1])
+    story.cutOff(others[0], [leader, others[1]])
+    await story.settle(others[0].page.room.leave(), 5_500)
+  })
+
+  it('of two peers whose links are silent for 3 s: the third goes on', async () => {
+    const { story, leader, others } = await gather('short cut', [1, 1, 1])
     story.cutOff(others[0], [leader, others[1]])
     story.cutOff(others[1], [leader])
-    await story.settle(others[0].page.room.leave(), 3_000)
-    await story.until(() => others[1].page.room.status === 'no-quorum')
-    await story.settle(others[1].page.room.leave(), 10)
+    const left = Promise.all(others.map((tab) => tab.page.room.leave()))
+    await story.pass(3_000)
+    story.heal()
+    await story.settle(left)
+    await write(story, leader)
   })
 
   it('ends within its bound if the only successor never gets the log', async () => {
