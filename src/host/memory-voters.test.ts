@@ -22,9 +22,10 @@ it('peers with a log in memory vote in a room whose founder has one too', async 
 })
 
 it('[F2] a peer with a log in memory does not vote in a room whose founder has its log on disk', async () => {
-  const peers = await three([false, false, true])
+  // It joins before the other peer, so it would be promoted first.
+  const peers = await three([false, true, false])
   await vi.waitFor(
-    () => expect(configurationOf(peers)).toMatchObject({ voters: ['a', 'b0'], learners: ['b1'] }),
+    () => expect(configurationOf(peers)).toMatchObject({ voters: ['a', 'b1'], learners: ['b0'] }),
     10_000,
   )
 })
