@@ -176,6 +176,8 @@ describe('servers on Redis', () => {
     await expect.poll(() => first.statuses.all).toEqual([{ problem: expect.stringContaining('out of memory') }])
     await first.close()
     const next = await serve({ limits })
+    // On a busy machine Redis may not take the close within its second. The rooms then stay until the process expires.
+    await expect.poll(() => redis.command('HLEN', 'comity:rooms'), { timeout: 2 * usualTiming.expiryMs }).toBe(0)
     await found(next.url)
     expect(await redis.command('HKEYS', 'comity:rooms')).toEqual(['"room"'])
   })
