@@ -30,7 +30,8 @@ export class HideableTabs {
   }
 
   async open(browserContextId: string, url: string): Promise<HideableTab> {
-    const { targetId } = await this.#session.send('Target.createTarget', { url, browserContextId })
+    // In the whole Chromium, a new tab would hide the one before it in the same window.
+    const { targetId } = await this.#session.send('Target.createTarget', { url, browserContextId, newWindow: true })
     const { sessionId } = await this.#session.send('Target.attachToTarget', { targetId, flatten: false })
     const tab = new HideableTab(this.#session, sessionId, () => this.open(browserContextId, url))
     while ((await tab.evaluate(`document.readyState === 'complete' && 'kit' in window`)) !== true);
