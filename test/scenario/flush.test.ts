@@ -3,7 +3,9 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
 import type { ComityError } from '../../src/index.js'
+import { defaultTiming } from '../../src/machine/settings.js'
 import { StorageFault } from '../../src/shared/storage-fault.js'
+import { settled } from '../../src/simulation/doubles/macrotask.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
 import { KeptDocuments } from '../../src/yjs/kept-documents.js'
@@ -298,13 +300,16 @@ it('a listener of synced that is added late hears it once, unless it is removed 
   const { story, tabs } = await room('late', 1)
   const { provider } = new Editor(tabs[0])
   await story.until(() => provider.synced)
-  const [late, removed, sync] = [vi.fn(), vi.fn(), vi.fn()]
+  const [late, once, removed, sync] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()]
   provider.on('synced', late)
   provider.on('synced', removed)
   provider.off('synced', removed)
   provider.on('sync', sync)
-  await story.settle(new Promise((resolve) => provider.once('synced', resolve)), 10)
-  expect([late, removed, sync].map(({ mock }) => mock.calls)).toEqual([[[{ synced: true }]], [], []])
+  provider.once('synced', once)
+  // Only microtasks run: no virtual time passes.
+  await settled()
+  const heard = [[{ synced: true }]]
+  expect([late, once, removed, sync].map(({ mock }) => mock.calls)).toEqual([heard, heard, [], []])
 })
 
 describe('a provider that is made again for the same Doc', () => {
@@ -411,12 +416,46 @@ describe('a keeper', () => {
   it('that is out of reach does not hold up leave()', async () => {
     const { story, keeper, tabs } = await keptRoom('offline', 1)
     keeper.tab.crash()
-    await story.until(() => tabs[0].page.room.status === 'no-quorum', 20_000)
+    // The page may miss its quorum before it notices that the link is broken.
+    const { links } = story.hostOf(tabs[0]).network
+    await story.until(() => tabs[0].page.room.status === 'no-quorum' && links.size === 0, 20_000)
     const ann = new Editor(tabs[0])
     await story.until(() => ann.provider.synced, 1_000)
     ann.text.insert(0, 'a')
-    ann.provider.destroy()
+    const left = tabs[0].page.room.leave()
     expect(await story.settle(ann.provider.flush(), 1_000)).toEqual({ pages: [], keepers: [] })
+    await story.settle(left, 1_000)
+  })
+
+  it.each([0, 1_000, 4_000])(
+    'that crashed %i ms ago with the document open holds up leave() for at most a lease after its link broke',
+    async (ago) => {
+      const { story, keeper, tabs } = await keptRoom(`crashed ${ago}`, 1)
+      const ann = new Editor(tabs[0])
+      await story.settle(ann.provider.flush())
+      keeper.tab.crash()
+      await story.pass(ago)
+      ann.text.insert(0, 'a')
+      const { links } = story.hostOf(tabs[0]).network
+      const left = tabs[0].page.room.leave()
+      const flushed = ann.provider.flush()
+      await story.until(() => links.size === 0)
+      await story.settle(left, defaultTiming.lease + 1_000)
+      expect(await flushed).toEqual({ pages: [], keepers: [] })
+    },
+  )
+
+  it.each([0, 20, 100, 400])('whose link broke %i ms before leave() still gets the last edit', async (ago) => {
+    const { story, keeper, tabs } = await keptRoom(`broken ${ago}`, 1)
+    const ann = new Editor(tabs[0])
+    await story.settle(ann.provider.flush())
+    story.sim.ether.block(ann.peerId, keeper.tab.page.peerId, true)
+    await story.pass(ago)
+    ann.text.insert(0, 'last')
+    const stored = tabs[0].page.room.leave().then(() => keeper.disk.textOf('notes'))
+    await story.pass(5_000)
+    story.heal()
+    expect(await story.settle(stored)).toBe('last')
   })
 
   it.each(Array.from({ length: isThorough ? 60 : 2 }, (_, i) => i))(
