@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { contactsMax } from '../../src/client/page/topology.js'
 import { defaultSettings } from '../../src/machine/settings.js'
-import { type Cost, ManyBrowsers } from './many-browsers.js'
+import { type Cost, ManyBrowsers, type Spread } from './many-browsers.js'
 import { metricsOf } from './story.js'
 
 /** Few voters and an early rest keep the rooms cheap to run. */
@@ -11,27 +11,38 @@ const sizes = [16, 32] as const
 /** The most that twice the peers may cost. A cost of each pair would be four times as high. */
 const linear = 2.6
 
-interface Costs extends Record<'fill' | 'join' | 'lock' | 'variable' | 'presence' | 'idle' | 'failover', Cost> {
+interface Costs extends Record<'fill' | 'join' | 'lock' | 'idle' | 'failover', Cost> {
+  readonly variable: Spread
+  readonly presence: Spread
   readonly links: number
   /** The largest frame that an old learner gets when a peer joins, bytes. */
   readonly largestNews: number
+  /** The peers that a voter names when it tells an old learner of its new link: the mean of all such items. */
+  readonly linksNamed: number
 }
 
 async function costsOf(size: number): Promise<Costs> {
   const room = new ManyBrowsers(`growth ${size}`, options)
   const fill = await room.costOf(() => room.fill(size - 1))
   await room.rest()
-  const bystander = room.last
-  let [largestNews, received] = [0, metricsOf(bystander).bytesReceived]
-  let isJoining = true
-  room.story.sim.world.check(() => {
-    if (!isJoining || room.story.sim.world.active !== room.story.hostOf(bystander).thread) return
-    const { bytesReceived } = metricsOf(bystander)
-    largestNews = Math.max(largestNews, bytesReceived - received)
-    received = bytesReceived
-  })
-  const join = await room.join()
-  isJoining = false
+  // The tabs opened at once, so the last one may be a voter.
+  const { voters: voting } = metricsOf(room.leader)
+  const learners = room.tabs.map(({ page }) => page.peerId).filter((peerId) => !voting.includes(peerId))
+  let largestNews = 0
+  const named: number[] = []
+  const join = await room.watchFrames(
+    ({ from, to, items }, bytes) => {
+      if (!learners.includes(to)) return
+      largestNews = Math.max(largestNews, bytes)
+      if (!voting.includes(from)) return
+      for (const item of items) {
+        if (item.type === 'links') named.push(item.peerIds.length)
+        if (item.type === 'linksChanged') named.push(item.added.length + item.removed.length)
+      }
+    },
+    () => room.join(),
+  )
+  const linksNamed = named.reduce((sum, count) => sum + count, 0) / named.length
   const [lock, variable, presence] = [await room.lock(5), await room.spreadVariable(), await room.spreadPresence()]
   // Resting peers compare their variables every 10 s, so a shorter window would see only some of them do it.
   const idle = await room.costOf(() => room.story.pass(10_000))
@@ -39,7 +50,7 @@ async function costsOf(size: number): Promise<Costs> {
   room.tabs.splice(room.tabs.indexOf(leader), 1)
   leader.crash()
   const failover = await room.costOf(() => room.story.acquire(room.last, 'after').then(() => room.story.pass(4_000)))
-  return { fill, join, lock, variable, presence, idle, failover, links, largestNews }
+  return { fill, join, lock, variable, presence, idle, failover, links, largestNews, linksNamed }
 }
 
 describe('a room with twice as many browsers', () => {
@@ -61,6 +72,8 @@ describe('a room with twice as many browsers', () => {
 
   it('tells its members what a newcomer has changed, and not the whole lists', () => {
     expect(large.largestNews / small.largestNews).toBeLessThan(1.2)
+    // The append of the join is longer than a whole list of links, and would hide one. A voter repeats its list now and then.
+    expect(large.linksNamed).toBeLessThan(sizes[1] / 2)
     expect(large.join.bytes / small.join.bytes).toBeLessThan(linear)
   })
 

@@ -3,6 +3,9 @@
  * costs. `growth.test.ts` and the benchmark use it. Times are virtual.
  */
 import { votersWanted } from '../../src/host/leader/voters.js'
+import { isOfPresence } from '../../src/host/presence/codes.js'
+import { decodeFrame, type Frame } from '../../src/host/wire/frame.js'
+import { decodeMessage } from '../../src/replica/message.js'
 import { settled } from '../../src/simulation/doubles/macrotask.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
@@ -15,6 +18,13 @@ export interface Cost {
   readonly bytes: number
   readonly leaderFrames: number
   readonly linksOpened: number
+}
+
+/** How a change has reached all pages. */
+export interface Spread {
+  readonly ms: number
+  /** The frames that carried it. The pings that an idle room sends meanwhile do not count. */
+  readonly frames: number
 }
 
 /** A newcomer's effects are counted for this long, ms: until all have heard of it and its links. */
@@ -88,6 +98,22 @@ export class ManyBrowsers {
     return less(this.#counts(), before)
   }
 
+  /** Runs `work`, and shows `see` each frame that a peer sends meanwhile, with its size in bytes. */
+  async watchFrames<T>(see: (frame: Frame, bytes: number) => void, work: () => Promise<T>): Promise<T> {
+    const { ether } = this.story.sim
+    const { onframe } = ether
+    ether.onframe = (bytes) => {
+      onframe?.(bytes)
+      const decoded = decodeFrame(bytes)
+      if (decoded.ok) see(decoded.frame, bytes.length)
+    }
+    try {
+      return await work()
+    } finally {
+      ether.onframe = onframe
+    }
+  }
+
   /** One more tab joins an awake room. The traffic that the room has anyway is taken off. */
   async join(): Promise<Cost> {
     const usual = await this.#usual()
@@ -112,13 +138,14 @@ export class ManyBrowsers {
   }
 
   /** In an idle room the last tab sets a variable, until each page shows it. */
-  async spreadVariable(): Promise<Cost> {
+  async spreadVariable(): Promise<Spread> {
     const value = ++this.#changes
     const variables = this.tabs.map(({ page }) => page.room.variable<number>('spread'))
     // A page follows a variable from its first use on.
     for (const variable of variables) variable.subscribe(() => {})
     await this.rest()
-    return this.costOf(async () => {
+    const isBatch = (body: Uint8Array): boolean => decodeMessage(body)?.type === 'batch'
+    return this.#spreadOf(isBatch, async () => {
       void variables.at(-1)?.set(value)
       // The page sends it in a microtask, which has to run before virtual time goes on.
       await settled()
@@ -127,15 +154,24 @@ export class ManyBrowsers {
   }
 
   /** The same for its presence. */
-  async spreadPresence(): Promise<Cost> {
+  async spreadPresence(): Promise<Spread> {
     const value = ++this.#changes
     const { peerId, room } = this.last.page
     const presences = this.tabs.map(({ page }) => page.room.presence)
     await this.rest()
-    return this.costOf(() => {
+    return this.#spreadOf(isOfPresence, () => {
       room.presence.declare(value)
       return this.story.until(() => presences.every(({ current }) => current.get(peerId) === value), 5_000, 'presence')
     })
+  }
+
+  async #spreadOf(carries: (body: Uint8Array) => boolean, work: () => Promise<void>): Promise<Spread> {
+    const since = this.story.now
+    let frames = 0
+    await this.watchFrames(({ items }) => {
+      if (items.some((item) => item.type === 'replica' && carries(item.body))) frames += 1
+    }, work)
+    return { ms: this.story.now - since, frames }
   }
 
   async #lockOnce(): Promise<number> {
