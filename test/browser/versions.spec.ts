@@ -2,7 +2,7 @@
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { baseVersion } from '../../src/machine/version.js'
-import { type Release, releaseNames, releases } from '../released/builds.js'
+import { isBefore, type Release, releaseNames, releases } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -48,9 +48,9 @@ async function machineOf(tab: Tab): Promise<number> {
   return (await tab.metrics()).machineVersion
 }
 
-/** The machine version of a new room of that release. 0.4.0 goes to version 5 only for a command that needs it. */
+/** The machine version of a new room of that release. From 0.4.0 on it rises only for a command that needs it. */
 function foundedAt(release: Release): number {
-  return releases[release === '0.4.0' ? '0.3.0' : release].machineVersion
+  return releases[isBefore(release, '0.4.0') ? release : '0.3.0'].machineVersion
 }
 
 /** One lock goes round, and what each writes under it the others read. */
@@ -74,7 +74,7 @@ async function shareVariable(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    for (const release of ['0.3.0', '0.4.0'] as const)
+    for (const release of ['0.3.0', '0.4.0', '0.5.0'] as const)
       test(`tabs of ${release} and of today share a room, also after the older one has left`, async ({ meet }) => {
         const meadow = await meet(meeting)
         const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
@@ -110,7 +110,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
       },
     )
 
-    for (const release of ['0.3.0', '0.4.0'] as const)
+    for (const release of ['0.3.0', '0.4.0', '0.5.0'] as const)
       test(
         `a tab of ${release} joins a room that was founded today`,
         unless(meeting === 'three browsers'),

@@ -19,6 +19,7 @@ export const releases = {
   '0.2.0': { commit: '5cc2781965f695c9ffab6730bb877e680b831ce3', machineVersion: 3, wire: 4 },
   '0.3.0': { commit: 'a9f63b730c3a3873e3967246831a4fdcf23de9c5', machineVersion: 4, wire: 5 },
   '0.4.0': { commit: '7acf4540aa0dfe083f697e5c2ce4183929bd8d32', machineVersion: 5, wire: 6 },
+  '0.5.0': { commit: 'dba39a7fe6d48ceae9861fa80b432eda77d775c2', machineVersion: 6, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases

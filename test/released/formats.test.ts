@@ -1,11 +1,16 @@
-/** Small formats that cross from one release to the next. The code of 0.4.0 wrote each text here: never change one. */
+/** Small formats that cross from one release to the next. The named release wrote each text here: never change one. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { storedNotes } from '../../src/client/page/stored-notes.js'
 import { decodeFrame, encodeFrame, type Frame } from '../../src/host/wire/frame.js'
 import { SignalSeal } from '../../src/network/signal-seal.js'
-import { readCode } from '../../src/pairing/code.js'
+import { readCode, writeCode } from '../../src/pairing/code.js'
 import { lifeInNote, noteOf } from '../../src/shared/note.js'
+import { createSignalingServer } from '../../src/signaling/index.js'
+import { readStateFile } from '../../src/signaling/rooms/state-file.js'
 import { type Body, readMessage, topicOf, writeMessage } from '../../src/signaling/transport/messages.js'
+import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 
 const incarnation = { counter: 3, nonce: 'nonce' }
 
@@ -78,5 +83,68 @@ describe('as in release 0.4.0', () => {
       const seal = new SignalSeal(new Uint8Array(32).fill(7))
       expect(readMessage(text, seal)).toEqual({ ...head, body: { type: 'hello' } })
     })
+  })
+})
+
+describe('as in release 0.5.0', () => {
+  it('a frame of wire 7 has these bytes, with each item that wire 6 lacks', () => {
+    const text = 'ByQBBHJvb20BBGZvcmsAA2FubgMFbm9uY2UDYm9iAQMFbm9uY2UEPgICAQIBAzysAj2sAgIEBTABBg=='
+    const frame: Frame = {
+      ...{ version: 7, lineage: { roomId: 'room', epoch: 1, forkId: 'fork' } },
+      ...{ from: 'ann', to: 'bob', fromIncarnation: incarnation, toIncarnation: incarnation },
+      items: [
+        { type: 'newcomer', instructions: [Uint8Array.of(1, 2), Uint8Array.of(3)] },
+        { type: 'askAnswers', session: 300 },
+        { type: 'answers', session: 300, body: Uint8Array.of(4, 5) },
+        { type: 'forgotten', body: Uint8Array.of(6) },
+      ],
+    }
+    expect(decodeFrame(new Uint8Array(Buffer.from(text, 'base64')))).toEqual({ ok: true, frame })
+    expect(Buffer.from(encodeFrame(frame)).toString('base64')).toBe(text)
+  })
+
+  it.each([
+    [
+      'invitation',
+      'actpass',
+      'AgABI0VniasABAG_vRbTXbfjnrvz1ptx15-CGKMr8AAACBAYICgwOEBIUFhgaHB4gIiQmKCosLjAyNDY4Ojw-AIBI0VniatM3o8BI0VniavNw1ABIAENuAAAAAAAAAAAAAAAAcNREMAAAgHDUiDGM2QHDZauXXcN',
+    ],
+    [
+      'answer',
+      'active',
+      'AgEBI0VniasBBAG_vRbTXbfjnrvz1ptx15-CGKMr8AAACBAYICgwOEBIUFhgaHB4gIiQmKCosLjAyNDY4Ojw-AIBI0VniatM3o8BI0VniavNw1ABIAENuAAAAAAAAAAAAAAAAcNREMAAAgHDUiDGM2QHDZbBvFJy',
+    ],
+  ] as const)('a pairing code of version 2 is read and written as an %s', async (kind, role, code) => {
+    const read = await readCode(code, kind)
+    expect(read).toMatchObject({ kind, id: '0123456789ab', isPacked: true })
+    expect(read.sdp.split('\r\n').filter((line) => /^a=(ice-[up]|fingerprint|setup|candidate)/.test(line))).toEqual([
+      'a=ice-ufrag:Ab+9',
+      'a=ice-pwd:0123456789abcdefghijK/',
+      'a=fingerprint:sha-256 00:08:10:18:20:28:30:38:40:48:50:58:60:68:70:78:80:88:90:98:A0:A8:B0:B8:C0:C8:D0:D8:E0:E8:F0:F8',
+      `a=setup:${role}`,
+      'a=candidate:0 1 udp 2130706431 01234567-89ab-4cde-8f01-23456789abcd.local 50000 typ host',
+      'a=candidate:1 1 udp 2130706175 2001:db8::1 50001 typ host',
+      'a=candidate:2 1 udp 1694498303 192.0.2.1 50002 typ srflx raddr 0.0.0.0 rport 0',
+      'a=candidate:3 1 udp 16776447 198.51.100.7 3478 typ relay raddr 0.0.0.0 rport 0',
+    ])
+    expect(await writeCode(read)).toBe(code)
+  })
+
+  it('a state file with a kept name is read, and the server writes that name again', async () => {
+    const stateFile = join(temporaryPath(), 'state')
+    const text =
+      '{"comitySignaling":1,"rooms":[["hall","4XDLEbNTr7Db10hScbxZjQ"]],"kept":[["hall","keeper-XKyoXB1My9GpHfjv3_w70w","127.0.0.1"]]}\n'
+    writeFileSync(stateFile, text)
+    const { rooms, kept } = JSON.parse(text)
+    expect(await readStateFile(stateFile)).toEqual({ ids: rooms, kept })
+    await (await createSignalingServer({ port: 0, host: '127.0.0.1', stateFile })).close()
+    expect(JSON.parse(readFileSync(stateFile, 'utf8'))).toMatchObject({ rooms, kept })
+  })
+
+  it('a transport carries a hello with an offer, and data for a further receiver', () => {
+    const text =
+      '{"comity":1,"from":"ann","browserId":"laptop","incarnation":3,"life":"first","number":7,"has":"room","claims":null,"body":{"type":"hello","linked":["bob"],"dialed":["cid"],"offer":["signal"]},"parts":[{"to":"other","stream":2,"offset":5,"text":"text","acknowledges":[4,6],"isUrgent":true}]}'
+    expect(readMessage(text, null)).toEqual(JSON.parse(text))
+    expect(writeMessage(JSON.parse(text), null)).toBe(text)
   })
 })

@@ -11,7 +11,7 @@ import { keptMessage } from '../../src/signaling/rooms/kept-names.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { buildRelease, isInHistory, type Release } from './builds.js'
 
-const keeping = ['0.3.0', '0.4.0'] as const
+const keeping = ['0.3.0', '0.4.0', '0.5.0'] as const
 const patiently = { timeout: 60_000 }
 const book = (room: today.Room): Promise<boolean> => room.store.compareAndSet('seat', { revision: 0 }, room.peerId)
 
@@ -50,7 +50,7 @@ describe.runIf(keeping.every(isInHistory))('[M7] beside a released build', { tim
 
     const onWaiting = vi.fn()
     const booked = old.join('hall', { ...options, onWaiting }).then((ben) => book(ben).finally(() => ben.leave()))
-    const told = expect.objectContaining({ reason: 'no-member', ...(release === '0.4.0' && { message: keptMessage }) })
+    const told = expect.objectContaining({ reason: 'no-member', ...(release !== '0.3.0' && { message: keptMessage }) })
     const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
     expect(await Promise.race([booked.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
     await keep()

@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import process from 'node:process'
 import type { Ballots } from '../../src/machine/ballot/state.js'
-import { rememberedMax } from '../../src/machine/barrier/limits.js'
+import { keptFor, rememberedMax } from '../../src/machine/barrier/limits.js'
 import type { Command, SessionId } from '../../src/machine/command.js'
 import { applyEntry, createMachine, encodeMachine } from '../../src/machine/machine.js'
 import { claimsOf, registered } from '../../src/machine/registry.js'
@@ -28,6 +28,8 @@ if (!/^\d+\.\d+\.\d+$/.test(version ?? '')) throw new Error('usage: test/release
 
 const { script, sessions } = roomOf(...peers)
 const lives: Record<Peer, number> = { ann: 1, bob: 1, cid: 1, dan: 1 }
+/** The indexes that get a snapshot besides the regular ones. */
+const marked = new Set<number>()
 const unused = new Set(registered.flatMap(([, { commands }]) => Object.keys(commands)))
 
 /** Returns the command's number, which names its request. */
@@ -333,13 +335,16 @@ function users(): void {
     ['ann', 'zoe'],
     ['bob', 'zoe'],
     ['cid', 'max'],
-  ] as const) {
-    const counter = ++lives[peerId]
-    const life = { peerId, incarnation: { counter, nonce: `nonce ${counter}` }, attempt: 1 }
-    const { opened } = script.apply({ type: 'open', ...life, browserId: peerId, user, state: null, tokenFloor: 0 })
-    if (!opened?.session) throw new Error(`${peerId} has no session`)
-    sessions[peerId] = opened.session
-  }
+  ] as const)
+    openAs(peerId, user)
+}
+
+function openAs(peerId: Peer, user: string): void {
+  const counter = ++lives[peerId]
+  const life = { peerId, incarnation: { counter, nonce: `nonce ${counter}` }, attempt: 1 }
+  const { opened } = script.apply({ type: 'open', ...life, browserId: peerId, user, state: null, tokenFloor: 0 })
+  if (!opened?.session) throw new Error(`${peerId} has no session`)
+  sessions[peerId] = opened.session
 }
 
 function barriersOfUsers(): void {
@@ -399,6 +404,50 @@ function ballotsOfUsers(): void {
   vote('ann', 'accept')
 }
 
+/** Max's page ends in a phase, before or after his arrival. He returns in time, too late, or only to the room. */
+function keptSeats(): void {
+  const plain = { parties: 2, share: null, timeout: null, stages: [], count: 'users' } as const
+  for (const how of ['closed', 'replaced', 'expired'] as const)
+    for (const hasArrived of [false, true])
+      for (const away of [keptFor - 1_000, keptFor]) {
+        const name = `kept ${how} ${hasArrived} ${away}`
+        const join = (peer: Peer): number => send(peer, { type: 'barrier.join', name, ...plain, lease })
+        const arrive = (peer: Peer, request: number): number =>
+          send(peer, { type: 'barrier.arrive', request, phase: 1, value: encodeValue(peer) })
+        const [zoe, max] = [join('ann'), join('cid')]
+        if (hasArrived) arrive('cid', max)
+        if (how === 'closed') script.close('cid', lives.cid)
+        if (how === 'expired') script.expire(sessions.cid, 6 * lease)
+        if (how === 'replaced') openAs('cid', 'max')
+        if (how === 'closed' && away === keptFor) marked.add(script.index)
+        arrive('ann', zoe)
+        pass(away)
+        if (how !== 'replaced') openAs('cid', 'max')
+        const back = join('cid')
+        arrive('cid', back)
+        send('cid', { type: 'barrier.release', request: back })
+        send('ann', { type: 'barrier.release', request: zoe })
+      }
+
+  // A kept arrival passes a phase at its time-out. A barrier with only kept seats takes other options.
+  const wait = (peer: Peer, name: string, options: Options<'barrier.wait'> = {}): number =>
+    send(peer, { type: 'barrier.wait', name, ...plain, value: encodeValue(peer), ...options })
+  wait('cid', 'kept until the time-out', { timeout: 1_000 })
+  wait('cid', 'kept with other options')
+  script.close('cid', lives.cid)
+  wait('ann', 'kept until the time-out', { timeout: 1_000 })
+  wait('ann', 'kept with other options', { parties: 1 })
+  pass(1_000)
+  openAs('cid', 'max')
+
+  // An arrival outlives its deadline while its user is in the room.
+  wait('cid', 'kept for long')
+  openAs('cid', 'max')
+  pass(keptFor)
+  marked.add(script.index)
+  wait('ann', 'kept for long')
+}
+
 /** One more barrier than a room remembers. It comes last, since each later snapshot has them all. */
 function remembered(): void {
   const alone = { parties: 1, share: null, timeout: null, stages: [], count: 'users' } as const
@@ -407,7 +456,7 @@ function remembered(): void {
 
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
-for (const story of [users, barriersOfUsers, ballotsOfUsers]) story()
+for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()
@@ -424,7 +473,7 @@ const entries = script.entries.map((entry): Recording['entries'][number] => {
   if (entry.type !== 'command') throw new Error('a recording has only commands')
   const digest = digestOf(state, applyEntry(state, entry))
   const { index, time, data } = entry
-  if (index % snapshotEvery === 0 || index === script.index)
+  if (index % snapshotEvery === 0 || marked.has(index) || index === script.index)
     snapshots.push({ index, data: base64(encodeMachine(state)) })
   return [time, base64(data), digest]
 })

@@ -43,7 +43,7 @@ async function rollOnce({ game, errors }: Opened, user: string): Promise<void> {
   expect(errors).toEqual([])
 }
 
-describe.each(['0.4.0'])('a game that release %s has stored', (release) => {
+describe.each(['0.4.0', '0.5.0'])('a game that release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`reducer-${release}/${name}`, import.meta.url))
   const games = JSON.parse(read('facts.json').toString()) as readonly GameFacts[]
 
@@ -144,4 +144,22 @@ describe.runIf(isInHistory('0.4.0'))('beside a page with the reducer of 0.4.0', 
       expect(errors).toMatchObject([{ reason: 'diverged' }])
     },
   )
+})
+
+describe.runIf(isInHistory('0.5.0'))('beside a page with the reducer of 0.5.0', () => {
+  it("today's reducer follows its actions, with their dice and through its checkpoints", async () => {
+    const { replicate: released } = await loadReleasedReducer('0.5.0')
+    const network = startNetwork()
+    const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
+    await rollOnce(old, 'zoe')
+    const today = await open(await network.page().join(roomName, { user: 'max' }), 'live')
+    await network.settle()
+    const told: string[] = []
+    today.game.onAction(({ user }) => told.push(user))
+    for (let i = 0; i < 70; i++) await rollOnce(old, 'zoe')
+    await network.settle()
+    expect(spell(today.game.confirmed)).toEqual(spell(old.game.confirmed))
+    expect(told).toEqual(Array(70).fill('zoe'))
+    expect(today.errors).toEqual([])
+  })
 })

@@ -222,7 +222,7 @@ describe('[F1] earlier releases', () => {
     })
   })
 
-  it.each(['0.3.0', '0.4.0'] as const)(
+  it.each(['0.3.0', '0.4.0', '0.5.0'] as const)(
     'peers of %s and of today share a room, also after its older founder has closed',
     async (release) => {
       const codes = new Codes()
@@ -364,6 +364,16 @@ describe('[F5] the version of the machine', () => {
     await story.pass(3_000)
     await story.settle(roundOf(second).wait())
     expect((await story.settle(later)).arrived).toHaveLength(2)
+  })
+
+  it('admits a page of 0.5.0 after a barrier has counted users', async () => {
+    const codes = new Codes()
+    const story = new Story('counted, then 0.5.0', codes.options)
+    const [first] = (await codes.open(story, {})) as [SimTab]
+    await story.settle(first.page.room.barrier('round', { parties: 1, count: 'users' }).wait())
+    const tabs = await codes.open(story, codeOf('0.5.0'))
+    expect(versionOf(story)).toBe(releases['0.5.0'].machineVersion)
+    await lockEach(story, [first, ...tabs])
   })
 
   it('admits a page of 0.4.0 after a page has named its user', async () => {
