@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { configDefaults, defineConfig } from 'vitest/config'
@@ -30,14 +31,21 @@ function findMocking(): string[] {
 
 const mocking = findMocking()
 
+const part = chosenPart()
+const cores = availableParallelism()
+/**
+ * One worker more than cores uses the time in which a test waits for a socket, a disk or a process. In `npm test` the
+ * package test uses that time.
+ */
+const unitWorkers = part === 'main' ? cores : cores + 1
+
 export default defineConfig({
   plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
-    // Vitest leaves a core to itself; it needs little of it, and simulations are long.
-    maxWorkers: '100%',
+    maxWorkers: unitWorkers,
     setupFiles: 'test/seed.ts',
     // Each project adds its own to these.
-    exclude: [...configDefaults.exclude, ...filesOutside(chosenPart())],
+    exclude: [...configDefaults.exclude, ...filesOutside(part)],
     projects: [
       {
         extends: true,
@@ -59,7 +67,15 @@ export default defineConfig({
       {
         // What users get: the packed tarball in their bundlers, in a real browser.
         extends: true,
-        test: { name: 'package', include: ['test/package/**/*.test.ts'], testTimeout, hookTimeout: testTimeout },
+        test: {
+          name: 'package',
+          include: ['test/package/**/*.test.ts'],
+          testTimeout,
+          hookTimeout: testTimeout,
+          // Each file runs browsers. Vitest wants a group of its own for another number of workers.
+          maxWorkers: cores,
+          sequence: { groupOrder: 1 },
+        },
       },
     ],
   },

@@ -1,14 +1,15 @@
 /**
- * `npm test`: every check in order, stopping at the first step that fails. The last line sums up what the test runners
- * reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts as one failure.
+ * `npm test`: the checks in stages, stopping after the first stage in which a step fails. The last line sums up what the
+ * test runners reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts
+ * as one failure.
  * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  */
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { npmCommand } from './processes.js'
+import { type Program, runTogether } from './steps.js'
 import { root } from './tree.js'
 
 interface Step {
@@ -19,8 +20,6 @@ interface Step {
   readonly env?: Readonly<Record<string, string>>
   /** Where the step leaves its JSON report. */
   readonly report?: string
-  /** `npm run test:more` leaves it out. */
-  readonly isMainOnly?: boolean
 }
 
 interface Count {
@@ -34,56 +33,67 @@ const isMore = process.argv.includes('--more')
 const part = isMore ? 'more' : 'main'
 const choice = isThorough ? { COMITY_TEST: 'all', COMITY_PART: '' } : { COMITY_PART: part }
 const reports = join(root, 'node_modules/.cache/comity/reports', isThorough ? 'all' : part)
-const unit = join(reports, 'unit.json')
-const packaged = join(reports, 'package.json')
-const browser = join(reports, 'browser.json')
+const unitReport = join(reports, 'unit.json')
+const packageReport = join(reports, 'package.json')
+const browserReport = join(reports, 'browser.json')
 
-const steps: readonly Step[] = [
-  { name: 'browsers', script: 'browsers' },
-  { name: 'types', script: 'types', isMainOnly: true },
-  { name: 'lint', script: 'lint', isMainOnly: true },
-  { name: 'unit and simulation tests', script: 'test:unit', args: vitestReport(unit), report: unit },
-  { name: 'build', script: 'build' },
-  {
-    name: 'package test',
-    script: 'test:package',
-    args: vitestReport(packaged),
-    env: { COMITY_BUILT: '1' },
-    report: packaged,
-  },
-  { name: 'browser tests', script: 'test:browser', env: { PLAYWRIGHT_JSON_OUTPUT_FILE: browser }, report: browser },
-]
+const install: Step = { name: 'browsers', script: 'browsers' }
+const types: Step = { name: 'types', script: 'types' }
+const lint: Step = { name: 'lint', script: 'lint' }
+const build: Step = { name: 'build', script: 'build' }
+const unit: Step = {
+  name: 'unit and simulation tests',
+  script: 'test:unit',
+  args: vitestReport(unitReport),
+  report: unitReport,
+}
+const packaged: Step = {
+  name: 'package test',
+  script: 'test:package',
+  args: vitestReport(packageReport),
+  env: { COMITY_BUILT: '1' },
+  report: packageReport,
+}
+const browser: Step = {
+  name: 'browser tests',
+  script: 'test:browser',
+  env: { PLAYWRIGHT_JSON_OUTPUT_FILE: browserReport },
+  report: browserReport,
+}
 
 rmSync(reports, { recursive: true, force: true })
 mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
 let skipped = 0
-for (const step of steps.filter(({ isMainOnly }) => !(isMore && isMainOnly))) {
-  const ok = run(step)
-  const count = step.report === undefined ? null : readReport(step.report)
-  passed += count?.passed ?? 0
-  failed += ok ? (count?.failed ?? 0) : Math.max(1, count?.failed ?? 0)
-  skipped += count?.skipped ?? 0
-  if (ok) continue
-  console.log(`\n${step.name}: failed (npm run ${step.script})`)
+for (const stage of stages()) {
+  const results = await runTogether(stage.map(programOf))
+  for (const [index, step] of stage.entries()) {
+    const ok = results[index]
+    const count = step.report === undefined ? null : readReport(step.report)
+    passed += count?.passed ?? 0
+    failed += ok ? (count?.failed ?? 0) : Math.max(1, count?.failed ?? 0)
+    skipped += count?.skipped ?? 0
+    if (!ok) console.log(`\n${step.name}: failed (npm run ${step.script})`)
+  }
+  if (!results.includes(false)) continue
   process.exitCode = 1
   break
 }
 console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
 
-function run({ name, script, args = [], env = {} }: Step): boolean {
-  console.log(`\n── ${name} ──`)
-  const started = performance.now()
-  const command = npmCommand(['run', '--silent', script, '--', ...args])
-  const { status, error } = spawnSync(...command, {
-    cwd: root,
-    stdio: ['ignore', 'inherit', 'inherit'],
-    env: { ...process.env, ...choice, ...env },
-  })
-  if (error) console.error(`npm did not start: ${error.message}`)
-  console.log(`── ${name}: ${status === 0 ? 'ok' : 'failed'}, ${((performance.now() - started) / 1000).toFixed(1)} s`)
-  return status === 0
+/**
+ * The steps of one stage run side by side. The package test reads `dist`, so it comes after the build. Tests that
+ * depend on time in a browser run alone: the browser tests, and the games among the package tests of `test:more`.
+ */
+function stages(): Step[][] {
+  if (isThorough) return [[install], [types, lint, build], [unit], [packaged], [browser]]
+  if (isMore) return [[install], [unit, build], [packaged], [browser]]
+  return [[install], [types, lint, build], [unit, packaged], [browser]]
+}
+
+function programOf({ name, script, args = [], env }: Step): Program {
+  return { name, command: npmCommand(['run', '--silent', script, '--', ...args]), env: { ...choice, ...env } }
 }
 
 function vitestReport(file: string): string[] {

@@ -15,7 +15,7 @@ concurrency:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     # As root on Debian, `npm test` installs Chromium, and `npm run test:more` Firefox, WebKit and Redis.
     container:
       image: node:20-bookworm
