@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root } from '../scripts/tree.js'
-import { filesOutside, findTestFiles, moreFiles } from './parts.js'
+import { filesOutside, findTestFiles, mainFiles } from './parts.js'
 
 const files = findTestFiles()
 
-it('each file that is listed for test:more exists', () => {
-  expect(moreFiles.filter((file) => !files.includes(file))).toEqual([])
+it('each file that is listed for npm test exists', () => {
+  expect(mainFiles.filter((file) => !files.includes(file))).toEqual([])
 })
 
 it('each test file is left out by exactly one part', () => {
@@ -15,9 +15,12 @@ it('each test file is left out by exactly one part', () => {
   expect(filesOutside(null)).toEqual([])
 })
 
-it('no file of npm test looks for Firefox, WebKit or Redis', () => {
+it('npm test runs the listed files and no other', () => {
+  expect(filesOutside('more').sort()).toEqual([...mainFiles].sort())
+})
+
+it('no file of npm test looks for Firefox, WebKit, Redis or mosquitto', () => {
   const looks = (file: string): boolean =>
-    /scripts\/(firefox|webkit|redis)\.js'/.test(readFileSync(join(root, file), 'utf8'))
-  // Its tests with Firefox run only in test:all.
-  expect(filesOutside('more').filter(looks)).toEqual(['test/browser/private.spec.ts'])
+    /scripts\/(firefox|webkit|redis|mosquitto)\.js'/.test(readFileSync(join(root, file), 'utf8'))
+  expect(mainFiles.filter(looks)).toEqual([])
 })

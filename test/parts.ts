@@ -1,5 +1,5 @@
 /**
- * The tests run in two parts: `npm test` needs only Chromium and takes minutes, and `npm run test:more` has the rest.
+ * The tests run in two parts: `npm test` is a chosen list that needs only Chromium, and `npm run test:more` has the rest.
  * Each file is in one part. `scripts/test.ts` names the part in COMITY_PART; without it, the runners see all files.
  */
 import { readdirSync } from 'node:fs'
@@ -7,129 +7,78 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { root } from '../scripts/tree.js'
 
-/** The files of `npm run test:more`, as paths from the repository's root. All other files are in `npm test`. */
-export const moreFiles: readonly string[] = [
-  // These need Firefox, WebKit or Redis.
-  'src/command/signal-redis.test.ts',
-  'src/signaling/rooms/backend.test.ts',
-  'src/signaling/redis/redis.test.ts',
-  'test/browser/mixed.spec.ts',
-  'test/browser/pairing.spec.ts',
-  'test/browser/redis.spec.ts',
-  'test/browser/webkit.spec.ts',
-  // These need mosquitto, or wait for the claims of foundings.
-  'src/nostr/nostr.test.ts',
-  'test/node/meeting.test.ts',
-  'test/node/outage.test.ts',
-  'test/recipes/meeting.test.ts',
-  // These play thousands of actions in simulated rooms.
-  'src/reducer/deploy.test.ts',
-  'src/reducer/merge.test.ts',
-  'src/reducer/model.test.ts',
-  'src/reducer/reducer.test.ts',
-  'src/reducer/reload.test.ts',
-  'src/reducer/space.test.ts',
-  // These let phones sleep for longer than two leases.
-  'src/reducer/online.test.ts',
-  'test/scenario/phones.test.ts',
-  // This compares the types of all releases.
-  'test/released/types/types.test.ts',
-  // These plant bugs in the simulator.
-  'test/simulation/linearizability.test.ts',
-  'test/simulation/planted-in-games.test.ts',
-  'test/simulation/planted.test.ts',
-  // The installs from git, and beside old versions of the optional packages.
-  'test/package/git.test.ts',
-  // The installed package with a keeper.
-  'test/package/documents.test.ts',
-  'test/package/peers.test.ts',
-  // `comity serve`.
-  'src/command/serve/serve.test.ts',
-  'test/package/serve.test.ts',
-  // Demos and examples.
-  'examples/hierarchy/hierarchy.test.ts',
-  'test/package/chess.test.ts',
-  'test/package/quiz.test.ts',
-  'src/command/demo/demo.test.ts',
-  'test/browser/board.spec.ts',
-  'test/browser/demo-pairing.spec.ts',
-  'test/browser/demo-private.spec.ts',
-  'test/browser/demo.spec.ts',
-  'test/browser/examples.spec.ts',
-  'test/browser/sections.spec.ts',
-  'test/browser/game.spec.ts',
-  'test/browser/notes.spec.ts',
-  'test/browser/offline-demo.spec.ts',
-  // These are slow. `npm test` has the unit tests of their subjects, and the main promises in scenarios and browsers.
-  'src/client/page/fuzz.test.ts',
-  'src/command/backup.test.ts',
-  'src/command/keep-outage.test.ts',
-  'src/command/keep.test.ts',
-  'src/machine/lock/extensions-model.test.ts',
-  'src/machine/semaphore/model.test.ts',
-  'src/machine/snapshot.test.ts',
-  'src/machine/waiting/cost.test.ts',
-  'src/raft/groups/chaos.test.ts',
-  'src/raft/groups/fuzz.test.ts',
-  'test/scenario/write-outcomes.test.ts',
-  'test/browser/write-outcomes.spec.ts',
-  'test/browser/barrier.spec.ts',
-  'test/browser/chaos.spec.ts',
-  'test/browser/faults.spec.ts',
-  'test/browser/frameworks.spec.ts',
-  'test/browser/freeze.spec.ts',
-  'test/browser/identity.spec.ts',
-  'test/browser/inspector.spec.ts',
-  'test/browser/leftovers.spec.ts',
-  'test/browser/lexical.spec.ts',
-  'test/browser/link/contract.spec.ts',
-  'test/browser/lives.spec.ts',
-  'test/browser/locks-limits.spec.ts',
-  'test/browser/many-rooms.spec.ts',
-  'test/browser/mesh.spec.ts',
-  'test/browser/orderly-ends.spec.ts',
-  'test/browser/recovery.spec.ts',
-  'test/browser/reducer.spec.ts',
-  'test/browser/roles.spec.ts',
-  'test/browser/server-relay.spec.ts',
-  'test/browser/transport.spec.ts',
-  'test/browser/unreached.spec.ts',
-  'test/browser/variables.spec.ts',
-  'test/browser/versions.spec.ts',
-  'test/browser/week.spec.ts',
-  'test/browser/yjs.spec.ts',
-  'test/node/containers.test.ts',
-  'test/node/threads.test.ts',
-  'test/released/keepers.test.ts',
-  'test/recipes/reloads.test.ts',
-  'test/scenario/carried-deletions.test.ts',
-  'test/scenario/channels.test.ts',
-  'test/scenario/deciding.test.ts',
-  'test/scenario/flush.test.ts',
-  'test/scenario/forgotten-votes.test.ts',
-  'test/scenario/handover.test.ts',
-  'test/scenario/hostile.test.ts',
-  'test/scenario/idle-holding.test.ts',
-  'test/scenario/idle.test.ts',
-  'test/scenario/keeper-outage.test.ts',
-  'test/scenario/kept-unmerged.test.ts',
-  'test/scenario/many-calls.test.ts',
-  'test/scenario/merged-primitives.test.ts',
-  'test/scenario/offline-typing.test.ts',
-  'test/scenario/orderly-ends.test.ts',
-  'test/scenario/roles.test.ts',
-  'test/scenario/sleepers.test.ts',
-  'test/scenario/slow-lines.test.ts',
-  'test/scenario/slow-links.test.ts',
-  'test/scenario/succession.test.ts',
-  'test/scenario/three.test.ts',
-  'test/scenario/tied-writes.test.ts',
-  'test/scenario/update.test.ts',
-  'test/scenario/yjs.test.ts',
-  'test/simulation/goodbyes.test.ts',
-  'test/simulation/nights.test.ts',
-  'test/simulation/primitives.test.ts',
-  'test/simulation/simulation.test.ts',
+/**
+ * The files of `npm test`, as paths from the repository's root. All other files are in `npm run test:more`.
+ * `npm test` has to stay within 5 minutes on two quiet cores, so only a new feature or entry adds a file here.
+ */
+export const mainFiles: readonly string[] = [
+  // The repository: this list, the docs and the protocol's rules.
+  'test/parts.test.ts',
+  'test/architecture.test.ts',
+  'test/docs.test.ts',
+  'test/snippets.test.ts',
+  'test/mutations/rules.test.ts',
+  'test/recipes/every-page.test.ts',
+  // Raft.
+  'src/raft/durability.test.ts',
+  'src/raft/elections/election.test.ts',
+  'src/raft/membership.test.ts',
+  'src/raft/reads/read-index.test.ts',
+  'src/raft/replication/replication.test.ts',
+  'src/raft/snapshots/snapshot.test.ts',
+  // The rules of each primitive, and what releases have recorded.
+  'src/machine/ballot/ballot.test.ts',
+  'src/machine/barrier/barrier.test.ts',
+  'src/machine/counter/counter.test.ts',
+  'src/machine/election/election.test.ts',
+  'src/machine/lock/lock.test.ts',
+  'src/machine/queue/queue.test.ts',
+  'src/machine/released.test.ts',
+  'src/machine/semaphore/semaphore.test.ts',
+  'src/machine/session/session.test.ts',
+  'src/machine/store/store.test.ts',
+  // The layers between a page and its log.
+  'src/client/join.test.ts',
+  'src/client/locks/locks.test.ts',
+  'src/client/store/fence.test.ts',
+  'src/host/history/merge.test.ts',
+  'src/host/leader/voters.test.ts',
+  'src/host/wire/handshake.test.ts',
+  'src/network/mesh.test.ts',
+  'src/tabs/identity.test.ts',
+  // Each feature and entry, as the manual prints it.
+  'test/recipes/ballots.test.ts',
+  'test/recipes/barriers.test.ts',
+  'test/recipes/calendars.test.ts',
+  'test/recipes/channels.test.ts',
+  'test/recipes/elections.test.ts',
+  'test/recipes/inspector.test.ts',
+  'test/recipes/keeper.test.ts',
+  'test/recipes/locks.test.ts',
+  'test/recipes/node.test.ts',
+  'test/recipes/pairing.test.ts',
+  'test/recipes/presence.test.ts',
+  'test/recipes/queues.test.ts',
+  'test/recipes/react.test.ts',
+  'test/recipes/readme.test.ts',
+  'test/recipes/reducer.test.ts',
+  'test/recipes/semaphore-counter.test.ts',
+  'test/recipes/store.test.ts',
+  'test/recipes/testing.test.ts',
+  'test/recipes/variables.test.ts',
+  'test/recipes/yjs.test.ts',
+  // Signaling and Nostr.
+  'src/nostr/refusals.test.ts',
+  'src/signaling/client/client.test.ts',
+  'src/signaling/server/server.test.ts',
+  // Locks and the store through failures, in the simulator.
+  'test/scenario/locks.test.ts',
+  'test/scenario/store.test.ts',
+  // The installed package.
+  'test/package/package.test.ts',
+  // The main job in Chromium: browsers share locks and keys, and outlive their leader.
+  'test/browser/room.spec.ts',
+  'test/browser/store.spec.ts',
 ]
 
 /** `main` is the part of `npm test`. Null stands for both parts. */
@@ -154,5 +103,5 @@ export function findTestFiles(): string[] {
 
 /** The test files that this part does not run. */
 export function filesOutside(part: Part): string[] {
-  return part === null ? [] : findTestFiles().filter((file) => moreFiles.includes(file) !== (part === 'more'))
+  return part === null ? [] : findTestFiles().filter((file) => mainFiles.includes(file) !== (part === 'main'))
 }
