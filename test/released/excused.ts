@@ -1,0 +1,16 @@
+import type { Release } from './builds.js'
+
+/**
+ * The tests of a release that fail with today's sources, as `FILE: TITLE`, each with its reason. A test belongs here
+ * only if a later release has contradicted it, or if it looks at more than a program can rely on.
+ */
+export const excused: Partial<Record<Release, Readonly<Record<string, string>>>> = {
+  '0.4.0': {
+    'test/recipes/barriers.test.ts: an arrival ends with a reload or leave()':
+      'Since 0.5.0 the arrival of a user outlives a reload.',
+    'test/recipes/reducer.test.ts: offers the state of a checkpoint that a merge has left out':
+      'Since 0.5.0 the merge has the actions of that checkpoint, so no state is left to offer.',
+    'test/recipes/reference.test.ts: has every error class with its code and fields, and every code':
+      'It allows no further field, and 0.5.0 has added `outcomeUnknown`.',
+  },
+}

@@ -1,0 +1,122 @@
+/**
+ * The recipes and examples of earlier releases, with their own tests, against today's sources. It takes minutes, so
+ * it runs only in `npm run test:all`: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
+ */
+import { execFile } from 'node:child_process'
+import { cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import process from 'node:process'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { JsonTestResults } from 'vitest/reporters'
+import { root } from '../../scripts/tree.js'
+import { isThorough } from '../thorough.js'
+import { checkOut, isBefore, isInHistory, type Release, releaseNames } from './builds.js'
+import { excused } from './excused.js'
+import { makeFolder, removeFolder } from './types/declarations.js'
+
+const inNode = ['test/recipes', 'test/snippets.test.ts', 'examples']
+const inPlaywright = ['examples', 'sections', 'notes'].map((name) => `test/browser/${name}.spec.ts`)
+const installed = ['chess', 'quiz'].map((name) => `test/package/${name}.test.ts`)
+const helpers = ['test/browser/examples.ts', 'test/browser/notes.ts', 'test/package/quiz-party.ts']
+/** Not copied from today's checkout. */
+const generated = /^(\..*|node_modules|dist|test-results|.*\.tgz)$/
+/** Bound for one run of tests, ms. A busy machine takes ten times as long as a quiet one. */
+const timeout = 3_600_000
+
+interface Outcome {
+  readonly hasFailed: boolean
+  readonly output: string
+}
+
+/** Resolves with the path of a copy of today's checkout below `folder`, which has the release's files at these paths. */
+async function mix(release: Release, paths: readonly string[], folder: string): Promise<string> {
+  const [old, tree] = [join(folder, 'release'), join(folder, 'tree')]
+  await mkdir(old)
+  await checkOut(release, old)
+  for (const name of await readdir(root))
+    if (!generated.test(name)) await cp(join(root, name), join(tree, name), { recursive: true })
+  for (const path of paths) {
+    await rm(join(tree, path), { recursive: true, force: true })
+    await rename(join(old, path), join(tree, path))
+  }
+  await symlink(join(root, 'node_modules'), join(tree, 'node_modules'), 'junction')
+  return tree
+}
+
+/** Runs a package's program in the tree, without the settings of this run of tests. */
+function run(tree: string, program: string, ...args: string[]): Promise<Outcome> {
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(VITEST|COMITY_|PLAYWRIGHT_JSON)/.test(name))
+  const options = { cwd: tree, env: { ...Object.fromEntries(inherited), NO_COLOR: '1' }, timeout, maxBuffer: 2 ** 28 }
+  return new Promise((resolve) => {
+    execFile(process.execPath, [join(root, 'node_modules', program), ...args], options, (error, stdout, stderr) =>
+      resolve({ hasFailed: error !== null, output: stdout + stderr }),
+    )
+  })
+}
+
+/** The message of each failure, by `FILE: TITLE`, or by `FILE` if the file fails as a whole. */
+function failuresIn(tree: string, { testResults }: JsonTestResults): Map<string, string> {
+  const failures = new Map<string, string>()
+  for (const { name, status, message, assertionResults } of testResults) {
+    const file = relative(tree, name).replaceAll('\\', '/')
+    const failed = assertionResults.filter((test) => test.status === 'failed')
+    if (status === 'failed' && (message || failed.length === 0)) failures.set(file, message)
+    for (const { title, failureMessages } of failed) failures.set(`${file}: ${title}`, `${failureMessages}`)
+  }
+  return failures
+}
+
+/** Runs Vitest for these paths, and expects that exactly the excused tests among them fail. */
+async function expectToPass(release: Release, tree: string, paths: readonly string[]): Promise<void> {
+  const report = join(tree, 'report.json')
+  await rm(report, { force: true })
+  const options = ['--maxWorkers=1', '--reporter=dot', '--reporter=json', `--outputFile.json=${report}`]
+  // Vitest takes a path for a part of a file's name.
+  const { output } = await run(tree, 'vitest/vitest.mjs', 'run', ...options, ...paths.map((path) => join(tree, path)))
+  const results = JSON.parse(await readFile(report, 'utf8').catch(() => expect.fail(output))) as JsonTestResults
+  const failures = failuresIn(tree, results)
+  const known = Object.keys(excused[release] ?? {}).filter((name) => paths.some((path) => name.startsWith(path)))
+  const unexcused = [...failures].filter(([name]) => !known.includes(name))
+  expect.soft(Object.fromEntries(unexcused), 'tests that fail').toEqual({})
+  const needless = known.filter((name) => !failures.has(name))
+  expect.soft(needless, 'excused tests that do not fail').toEqual([])
+  // The report lacks the errors that were thrown outside of a test.
+  expect.soft(/Unhandled Errors.*/s.exec(output)?.[0]).toBeUndefined()
+  const passed = results.testResults.filter((file) => file.assertionResults.some(({ status }) => status === 'passed'))
+  const idle = paths.filter((path) => !passed.some(({ name }) => join(name).startsWith(join(tree, path))))
+  expect(idle, 'paths without a test that has passed').toEqual([])
+}
+
+for (const release of releaseNames.filter((name) => !isBefore(name, '0.4.0'))) {
+  // Browsers take long, so only the examples of the previous release run in them.
+  const isPrevious = release === releaseNames.at(-1)
+
+  describe.runIf(isThorough && isInHistory(release))(`with today's sources, release ${release}`, { timeout }, () => {
+    let folder: string
+    let tree: string
+    beforeAll(async () => {
+      folder = await makeFolder()
+      const inBrowsers = isPrevious ? [...inPlaywright, ...installed, ...helpers] : []
+      tree = await mix(release, ['README.md', 'docs', ...inNode, ...inBrowsers], folder)
+    }, timeout)
+    afterAll(() => removeFolder(folder), timeout)
+
+    it('compiles its examples', async () => {
+      const config = { extends: './tsconfig.json', include: ['examples', 'src/**/*.d.ts'] }
+      await writeFile(join(tree, 'tsconfig.examples.json'), JSON.stringify(config))
+      for (const project of ['tsconfig.examples.json', 'examples/tsconfig.notes.json'])
+        expect(await run(tree, 'typescript/bin/tsc', '-p', project)).toEqual({ hasFailed: false, output: '' })
+    })
+
+    it('passes the tests of its recipes and examples in Node', () => expectToPass(release, tree, inNode))
+
+    if (!isPrevious) return
+
+    it('passes the tests of its examples in Chromium', async () => {
+      const { hasFailed, output } = await run(tree, '@playwright/test/cli.js', 'test', ...inPlaywright)
+      expect(hasFailed, output).toBe(false)
+    })
+
+    it('plays its games with the installed package', () => expectToPass(release, tree, installed))
+  })
+}
