@@ -25,7 +25,7 @@ function findMocking(): string[] {
   )
   const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))
   return tests.filter((file) =>
-    /\bvi\.(mock|stubGlobal)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
+    /\b(vi\.mock|vi\.stubGlobal|useQuickTime)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
   )
 }
 

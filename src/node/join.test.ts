@@ -7,6 +7,7 @@ import { createSignalingServer, type SignalingServerOptions } from '../signaling
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, forget, type NodeJoinOptions, type Room } from './index.js'
 import { createNodeRooms } from './rooms.js'
+import { useQuickTime } from './test-time.js'
 
 /** Joins as a process of its own would. */
 async function enter(options: NodeJoinOptions): Promise<Room> {
@@ -115,19 +116,24 @@ it('merges two rooms that were founded apart', async () => {
 })
 
 it("founds a room over a slow transport in one life, also with until: 'local'", async () => {
+  const hurry = useQuickTime()
   const subscribe = vi.fn(() => new Promise<void>((resolve) => setTimeout(resolve, 500)))
   const room = await enter({ signaling: { subscribe, publish: () => {} }, until: 'local' })
-  await room.ready
+  await hurry(room.ready)
   expect(subscribe).toHaveBeenCalledOnce()
 })
 
 it('says why it waits when it has neither WebRTC nor a relay', async () => {
+  const hurry = useQuickTime()
   const options = { signaling: (await serve({ relay: false })).url, webrtc: false }
   await enter(options)
-  const why = await new Promise<Waiting>((resolve) => {
+  const why = new Promise<Waiting>((resolve) => {
     void enter({ ...options, until: 'local', onWaiting: (found) => found.message && resolve(found) })
   })
-  expect(why).toMatchObject({ reason: 'unreachable', message: expect.stringContaining('npm install node-datachannel') })
+  expect(await hurry(why)).toMatchObject({
+    reason: 'unreachable',
+    message: expect.stringContaining('npm install node-datachannel'),
+  })
 })
 
 it.each([

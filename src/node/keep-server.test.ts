@@ -14,6 +14,7 @@ import { full } from '../storage/lmdb/faults.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
 import { KeptRoom } from './keep-room.js'
+import { type Hurry, useQuickTime } from './test-time.js'
 
 let directory: string
 let lines: string[]
@@ -140,6 +141,10 @@ describe('[M7] a server that keeps rooms', () => {
   describe('lets no page found a stored room again', () => {
     const forgetful = { limits: { roomLeftMs: 1, roomIdleMs: 1 } }
     const claim = async (room: Room) => room.store.compareAndSet('winner', { revision: 0 }, room.peerId)
+    let hurry: Hurry
+    beforeEach(() => {
+      hurry = useQuickTime()
+    })
 
     /** Resolves with the page's `join` once the page has heard why it waits. */
     async function waitingFor(why: string, visit: (name: string, more: NodeJoinOptions) => Promise<Room>) {
@@ -147,7 +152,7 @@ describe('[M7] a server that keeps rooms', () => {
       const joined = visit('minutes', { onWaiting })
       const told = { reason: 'no-member', missing: [], message: expect.stringContaining(why) }
       const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
-      expect(await Promise.race([joined.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
+      expect(await hurry(Promise.race([joined.then(() => 'founded'), heard.then(() => 'waits')]))).toBe('waits')
       return { joined }
     }
 
@@ -196,7 +201,7 @@ describe('[M7] a server that keeps rooms', () => {
       await ann.leave()
       await closed
       const { joined } = await waitingFor(why, visit).finally(breakDisk())
-      const ben = await joined
+      const ben = await hurry(joined)
       const onError = vi.fn()
       ben.addEventListener('error', onError)
       expect([await claim(ben), onError.mock.calls]).toEqual([false, []])
@@ -208,7 +213,7 @@ describe('[M7] a server that keeps rooms', () => {
       expect(await claim(ann)).toBe(true)
       await ann.leave()
       const mend = hangDisk()
-      const ben = await visit('minutes', { onWaiting: mend }).finally(mend)
+      const ben = await hurry(visit('minutes', { onWaiting: mend })).finally(mend)
       expect(await claim(ben)).toBe(false)
     })
 
@@ -284,17 +289,19 @@ describe('[M7] a server that keeps rooms', () => {
     })
 
     it('if no link to the keeper comes up', async () => {
+      const hurry = useQuickTime()
       const { visit } = await serve({}, { relay: false })
-      const errors = errorsOf(await visit('minutes'))
+      const errors = errorsOf(await hurry(visit('minutes')))
       await vi.waitFor(() => expect(errors).toContainEqual(expect.stringContaining('has not joined yet')), 10_000)
     })
   })
 
   it('founds and stores nothing for a page with create: false', async () => {
+    const hurry = useQuickTime()
     const { server, visit, allClosed } = await serve({ limits: { lingerMs: 1 } })
     const heard = vi.fn()
     const room = await visit('minutes', { create: false, until: 'local', onWaiting: heard })
-    await vi.waitFor(() => expect(heard).toHaveBeenCalledWith({ reason: 'no-member', missing: [] }), patiently)
+    await hurry(vi.waitFor(() => expect(heard).toHaveBeenCalledWith({ reason: 'no-member', missing: [] }), patiently))
     await room.leave()
     await allClosed()
     expect(server.metrics()).toMatchObject({ keptRooms: 0, registrations: 0 })
