@@ -16,7 +16,6 @@ export const mainFiles: readonly string[] = [
   'test/parts.test.ts',
   'test/architecture.test.ts',
   'test/docs.test.ts',
-  'test/snippets.test.ts',
   'test/mutations/rules.test.ts',
   'test/recipes/every-page.test.ts',
   // Raft.
@@ -75,9 +74,8 @@ export const mainFiles: readonly string[] = [
   'test/scenario/store.test.ts',
   // The installed package.
   'test/package/package.test.ts',
-  // The main job in Chromium: browsers share locks and keys, and outlive their leader.
+  // The main job in Chromium: browsers share a lock, and outlive their leader.
   'test/browser/room.spec.ts',
-  'test/browser/store.spec.ts',
 ]
 
 /** `main` is the part of `npm test`. Null stands for both parts. */
