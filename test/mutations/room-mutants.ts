@@ -469,11 +469,19 @@ const clocks: readonly RoomMutant[] = [
     cites: ['C3', 'M3'],
   },
   {
-    file: 'host/leader/candidates.ts',
+    file: 'host/leader/leadership.ts',
     tests: { files: ['test/scenario/stalls.test.ts'], title: '[C3][M3]' },
     name: 'a peer that has stalled restarts its count of the silence of voters',
-    find: 'this.#seenAt.set(peerId, postponed(seenAt, stoppedAt, now))',
-    replace: 'this.#seenAt.set(peerId, now)',
+    find: 'if (elapsedAtMost(stoppedAt, now) > absentAfter) {',
+    replace: 'this.#candidates.restart(); if (elapsedAtMost(stoppedAt, now) > absentAfter) {',
+    cites: ['C3', 'M3'],
+  },
+  {
+    file: 'host/leader/leadership.ts',
+    tests: { files: ['test/scenario/endings.test.ts'], title: 'in a room hidden' },
+    name: 'a leader whose timers fire once a second never finds a voter silent',
+    find: 'elapsedAtMost(stoppedAt, now) > absentAfter',
+    replace: 'absentAfter > 0',
     cites: ['C3', 'M3'],
   },
   {
@@ -1130,9 +1138,9 @@ const membership: readonly RoomMutant[] = [
   },
   {
     ...autopilot,
-    name: 'silence takes a room of three to two',
-    find: 'if (isOfSilence && after < 3 && !isPairOf(configuration, leader)) return false',
-    replace: '',
+    name: 'two voters keep the silent third',
+    find: 'if (hasGoodSize(after)) return true',
+    replace: 'if (hasGoodSize(after)) return after !== 2 || !leaving.some((peerId) => isSilent(situation, peerId))',
     cites: ['M3'],
   },
   {

@@ -300,17 +300,22 @@ describe('[F5] the version of the machine', () => {
     await lockEach(story, tabs)
   })
 
-  it('stays while an older member is away, so that it can return', async () => {
+  it('stays while an older member is away and not yet removed, so that it can return', async () => {
     const codes = new Codes()
     const story = new Story('older and away', codes.options)
     const older = { canApply: baseVersion - 1 }
     const [old, ...others] = (await codes.open(story, older, {}, {})) as [SimTab, SimTab, SimTab]
     old.crash()
-    await story.pass(3 * lease)
+    await story.pass(lease / 2)
     await lockEach(story, others)
     expect(versionOf(story)).toBe(older.canApply)
     old.reload()
     await story.until(() => old.page.room.status === 'ready', 15_000, 'the older one back')
+    old.crash()
+    await story.until(() => versionOf(story) === baseVersion, 3 * lease, 'the rise after its removal')
+    old.reload()
+    await story.until(() => old.page.room.status === 'failed', 15_000, 'a typed end')
+    expect(old.page.room.error).toMatchObject({ name: 'IncompatiblePeerError' })
   })
 
   it('admits a page of 0.3.0 until a page names its user, and refuses that user beside such a page', async () => {

@@ -19,7 +19,7 @@ import type { HostContext } from '../context.js'
 import type { Departures } from '../members/departures.js'
 import type { PageConditions } from '../members/page-condition.js'
 import type { Peer } from '../wire/peers.js'
-import { Candidates, leaseOf } from './candidates.js'
+import { absentAfter, Candidates, leaseOf } from './candidates.js'
 import { bestHeir, betterLeader, Handover, type PossibleLeader } from './handover.js'
 import { LastLed } from './last-led.js'
 import { MachineUpgrade } from './machine-upgrade.js'
@@ -108,8 +108,8 @@ export class Leadership {
 
   /**
    * This host's own time has a gap, from `stoppedAt` until now (C3). If it was away for a lease, or
-   * cannot tell for how long, it starts as a new leader. A shorter gap only does not count as
-   * silence of the others. Starting anew each time would mean that a machine that stalls every few
+   * cannot tell for how long, it starts as a new leader. A shorter gap only does not count towards
+   * the leases of the others. Starting anew each time would mean that a machine that stalls every few
    * seconds never removes a silent member.
    */
   paused(stoppedAt: Instant): void {
@@ -118,8 +118,11 @@ export class Leadership {
       this.#startAfresh()
       return
     }
-    this.#candidates.resume(stoppedAt)
-    this.#silenceActedAt = postponed(this.#silenceActedAt, stoppedAt, now)
+    // M3: a short gap counts as silence of members. Where timers fire once a second, all time lies in such gaps.
+    if (elapsedAtMost(stoppedAt, now) > absentAfter) {
+      this.#candidates.resume(stoppedAt)
+      this.#silenceActedAt = postponed(this.#silenceActedAt, stoppedAt, now)
+    }
     this.#check.restart()
     this.leases.resume(stoppedAt)
   }

@@ -70,7 +70,7 @@ it.each([
   ['removes a silent voter of three', 'Kk A B-s', 'AK|'],
   ['removes a silent voter of five, right after another', 'Kk A B C D-s !', 'ABK|C'],
   ['removes none without a quorum', 'Kk A-s B-s', null],
-  ['changes nothing as a follower', 'A Kk B-s', null],
+  ['does not hasten a removal as a follower', 'A Kk B-s !', null],
 ])('[M7] a keeper %s', (_title, text, expected) => {
   expect(next(text)).toBe(expected)
 })
@@ -179,9 +179,9 @@ describe('a table of situations', () => {
     ],
     ['with five voters, losing a second one does not stop the room', 'A B C-|D E', 'ABCDE|'],
     ['with three voters one may be away, with two none', 'A B-|C', 'ABC|'],
-    ['[M3] a voter that was silent for a lease is replaced, since three remain', 'A B C-s|D', 'ABD|'],
-    ['[M3] a silent voter is not replaced by a peer that never votes', 'A B C-s|Dl', null],
-    ['[M3] a silent voter is not replaced by another tab of a voting browser', 'A1 B2 C3-s|D1', null],
+    ['[M3] a voter that was silent for a lease is replaced', 'A B C-s|D', 'ABD|'],
+    ['[M3] a silent voter is not replaced by a peer that never votes', 'A B C-s|Dl', 'AB|D'],
+    ['[M3] a silent voter is not replaced by another tab of a voting browser', 'A1 B2 C3-s|D1', 'AB|D'],
     ['[M3] of five voters a silent one is removed together with a surplus one', 'A B C D E-s', 'ABC|D'],
     ['[M3] of five voters a silent one is removed together with its replacement', 'A B C D E-s|F', 'ABCDF|'],
     ['[M3] a silent voter stays while another voter is away', 'A B C D- E-s', null],
@@ -212,7 +212,10 @@ describe('a table of situations', () => {
     ['[M3] of two silent voters one is replaced, and the other waits', 'A B C D-s E-s|F', 'ABCEF|'],
     ['[M3] a silent learner is removed at once', 'A B C|D-s!', 'ABC|'],
     ['[M2][M3] of two voters the silent one waits for the lease as well', 'A B-s!', null],
-    ['[M3] silence never reduces a room to fewer than three voters', 'A B C-s', null],
+    ['[M3] two voters that hear each other drop the silent third', 'A B C-s', 'AB|'],
+    ['[M3] the silent third waits for the lease too', 'A B C-s!', null],
+    ['[M3] the silent third stays while the second is away', 'A B- C-s', null],
+    ['[M3] the silent third does not wait for a replacement that is behind', 'A B C-s|Db', 'AB|D'],
     ['a silent learner is removed', 'A B C|D-s', 'ABC|'],
     ['if too many vote, one stops', 'A1 B1', 'A|B'],
     ['the leader is not the one that stops', 'B1 A1', 'B|A'],
@@ -396,7 +399,7 @@ describe('in random situations', () => {
         const isOfSilence = (peerId: PeerId) => candidates.get(peerId)?.silent && !candidates.get(peerId)?.gone
         const ofSilence = left.filter((peerId) => isOfSilence(peerId) && !members.includes(peerId))
         expect(ofSilence.length).toBeLessThanOrEqual(given.mayRemoveSilent ? 1 : 0)
-        if (ofSilence.length > 0 && was.size !== 2) expect(step.voters.length).toBeGreaterThanOrEqual(3)
+        if (ofSilence.length > 0 && was.size !== 2) expect(step.voters.length).toBeGreaterThanOrEqual(2)
         // M4: an even number remains only after a member that is gone, or a silent one that another
         // silent one follows. Relieving an unfit leader keeps the number.
         const isGone =

@@ -159,10 +159,6 @@ function resigned(situation: Situation): Configuration[] {
   return ways.map((way) => exchanged(configuration, { leaving: [], ...way }))
 }
 
-function isPairOf({ voters }: Configuration, leader: PeerId): boolean {
-  return voters.length === 2 && voters.includes(leader)
-}
-
 /** A leader that is a resident (L4) leaves as soon as another voter is there to go on. */
 function retired(situation: Situation): Configuration[] {
   const { configuration, candidates, leader } = situation
@@ -247,12 +243,9 @@ function isAllowed(situation: Situation, exchange: Exchange): boolean {
   const before = configuration.voters.length
   const after = sizeAfter(situation, exchange)
   if (after < 1 || after > Math.max(before, votersMax)) return false
+  if (hasGoodSize(after)) return true
   // M7: a keeper treats a silent voter as gone, or the next lid that closes would cost the quorum.
   const isOfSilence = !isKeeper(situation, leader) && leaving.some((peerId) => candidates.get(peerId)?.gone !== true)
-  // M3: one of two goes on alone only by the rule for two (M2). With three voters, the silence
-  // could be caused by this leader's own links.
-  if (isOfSilence && after < 3 && !isPairOf(configuration, leader)) return false
-  if (hasGoodSize(after)) return true
   // A voter that is gone is removed even if an even number remains. So is a silent one if another
   // silent one can follow a lease later (M3).
   const isFollowed = configuration.voters.some((peerId) => !stopping.includes(peerId) && isSilent(situation, peerId))
@@ -261,7 +254,7 @@ function isAllowed(situation: Situation, exchange: Exchange): boolean {
 
 /**
  * M4: an even number of voters needs a larger majority for no benefit. Two are an exception: two
- * browsers (M2), or one step of a longer change.
+ * browsers (M2), what a silent voter leaves of three (M3), or one step of a longer change.
  */
 function hasGoodSize(voters: number): boolean {
   return voters % 2 === 1 || voters === 2
