@@ -73,7 +73,7 @@ export const mainFiles: readonly string[] = [
   'test/scenario/locks.test.ts',
   'test/scenario/store.test.ts',
   // The installed package.
-  'test/package/package.test.ts',
+  'test/package/installed.test.ts',
   // The main job in Chromium: browsers share a lock, and outlive their leader.
   'test/browser/room.spec.ts',
 ]

@@ -195,18 +195,11 @@ process.stdout.write(first + late)`,
 })
 
 describe('in a browser, without any configuration', () => {
-  it.each([
-    ['the newest Vite', () => ours('vite')],
-    ['Vite 5', () => consumer.own('vite')],
-  ])(
-    'two browsers share a lock in %s: development server and build',
-    async (_, vite) => {
-      await shareLock(browser, await consumer.viteDev(vite()))
-      await consumer.run(vite(), 'build')
-      await shareLock(browser, await consumer.serve('dist'))
-    },
-    busy,
-  )
+  it('two browsers share a lock in Vite 5: development server and build', { timeout: busy }, async () => {
+    await shareLock(browser, await consumer.viteDev(consumer.own('vite')))
+    await consumer.run(consumer.own('vite'), 'build')
+    await shareLock(browser, await consumer.serve('dist'))
+  })
 
   it('takes a lock in an esbuild bundle with splitting', async () => {
     const options = ['--bundle', '--splitting', '--format=esm', '--minify', '--outdir=esbuild']
@@ -286,17 +279,6 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
 it('the tutorial leads from an empty folder through its steps in order', () => followTutorial(tarball, browser), busy)
 
 describe('in Node', () => {
-  it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing', 'comity/node'])(
-    '%s can be imported',
-    async (name) => {
-      const imported = await consumer.node(
-        `const module = await import('${name}'); console.log(Object.keys(module).length)`,
-      )
-      expect(imported.status, imported.text).toBe(0)
-      expect(Number(imported.stdout)).toBeGreaterThan(0)
-    },
-  )
-
   it('has a Node peer that works without the optional packages, and names the one that it lacks', async () => {
     const { status, stdout, text } = await consumer.node(`
       const { join } = await import('comity/node')
