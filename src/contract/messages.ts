@@ -50,7 +50,14 @@ export type Call =
    * A command of the kind `write` (`machine/define.ts`). Answered when its entry is applied. `id` names
    * it in `traces`. `trace`: what an earlier host of this page has told of it (S2).
    */
-  | { readonly type: 'write'; readonly command: Command; readonly id?: number; readonly trace?: WriteTrace }
+  | {
+      readonly type: 'write'
+      readonly command: Command
+      readonly id?: number
+      readonly trace?: WriteTrace
+      /** How many `lost` events of this host the page had heard when it made the write. */
+      readonly losses?: number
+    }
   /**
    * The state of a primitive under a name. With `local` it is answered at once, from this peer's
    * own state.

@@ -81,6 +81,8 @@ export class RoomConnection {
   #status: HostStatus | null = null
   #lastHandle = 0
   #lastCall = 0
+  /** The number of `lost` events of the present host. */
+  #losses = 0
   #condition: PageCondition | null = null
   #ended: ComityError | null = null
 
@@ -167,6 +169,7 @@ export class RoomConnection {
   attach(port: HostPort): void {
     this.channels.detach()
     this.#port = port
+    this.#losses = 0
     this.channels.attached()
     port.onevent = (event) => {
       if (this.#port === port) this.#handle(event)
@@ -258,7 +261,7 @@ export class RoomConnection {
         else reject(errorOf(reply.failure))
       }
       port
-        .call<T>(write ? { ...call, id } : call)
+        .call<T>(write ? { ...call, id, losses: this.#losses } : call)
         .then(settle, (error: unknown) => settle({ ok: false, failure: broken(error) }))
     })
   }
@@ -363,6 +366,7 @@ export class RoomConnection {
       case 'answered':
       case 'lost':
       case 'lock.revoked':
+        if (event.type === 'lost') this.#losses += 1
         this.#requests.get(event.handle)?.handleEvent(event)
         break
       case 'watched':

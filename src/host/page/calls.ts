@@ -119,7 +119,7 @@ export class PageSide {
       session: this.#session,
       endedSessions: this.#endedSessions,
       inquiry: this.#inquiry,
-      isExcluding: () => this.#requests.isExcluding,
+      requests: this.#requests,
       wrote: options.wrote,
     })
     this.#lease = new OwnLease(

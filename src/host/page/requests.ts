@@ -31,6 +31,10 @@ export class PageRequests {
   readonly #session: OwnSession
   readonly #requests = new Map<LockHandle, Request>()
   readonly #byNumber = new Map<number, Request>()
+  /** The number of `lost` events so far. */
+  #losses = 0
+  /** A page that has heard fewer `lost` events than this still relies on a hold that has expired. */
+  lossesToHear = 0
 
   constructor(context: HostContext, session: OwnSession) {
     this.#context = context
@@ -88,12 +92,9 @@ export class PageRequests {
     return this.#byNumber.get(number)?.handle ?? null
   }
 
-  /** True if the page holds a lock, permits, a leadership or a task. The turns of `store.update` do not count. */
+  /** True if the page has a hold that keeps other pages out. */
   get isExcluding(): boolean {
-    for (const { state, command, names } of this.#requests.values()) {
-      const isExclusive = /^(lock|semaphore|election|queue)\./.test(command.type)
-      if (state === 'held' && isExclusive && ![...names][0]?.startsWith('comity:update:')) return true
-    }
+    for (const request of this.#requests.values()) if (excludes(request)) return true
     return false
   }
 
@@ -231,6 +232,8 @@ export class PageRequests {
     if (name !== undefined && !request.names.delete(name)) return
     const isPart = name !== undefined && request.names.size > 0
     if (!isPart) this.#forget(request)
+    this.#losses += 1
+    if (reason === 'expired' && excludes(request)) this.lossesToHear = this.#losses
     this.#context.emit({ type: 'lost', handle: request.handle, reason, ...(isPart && { name }) })
   }
 
@@ -250,6 +253,12 @@ export class PageRequests {
     if (number !== null) this.#byNumber.delete(number)
     for (const about of this.#requests.values()) if (about.of === handle) this.#forget(about)
   }
+}
+
+/** True for a held lock, permits, a leadership or a task. The turns of `store.update` do not count. */
+function excludes({ state, command }: Request): boolean {
+  const isTurn = 'names' in command && command.names[0]?.startsWith('comity:update:')
+  return state === 'held' && /^(lock|semaphore|election|queue)\./.test(command.type) && !isTurn
 }
 
 function isDropped({ state }: Request, { reason }: Extract<MachineEvent, { type: 'lost' }>): boolean {

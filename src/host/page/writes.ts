@@ -12,14 +12,14 @@ import type { Late } from '../../shared/late.js'
 import type { HostContext } from '../context.js'
 import type { EndedSession, EndedSessions } from './ended-sessions.js'
 import type { Inquiry } from './inquiry.js'
+import type { PageRequests } from './requests.js'
 import { type Gate, type OwnSession, unknownOutcome } from './session.js'
 
 export interface WritesParts {
   readonly session: Pick<OwnSession, 'id' | 'resume' | 'submit'>
   readonly endedSessions: Pick<EndedSessions, 'known'>
   readonly inquiry: Late<Inquiry>
-  /** True if the page has a hold that keeps other pages out, such as a lock. */
-  isExcluding(): boolean
+  readonly requests: Pick<PageRequests, 'isExcluding' | 'lossesToHear'>
   /** A write was answered. */
   wrote(): void
 }
@@ -27,6 +27,8 @@ export interface WritesParts {
 interface Write {
   readonly id: number
   readonly reply: (reply: Reply<Outcome>) => void
+  /** Asked while the write has never had a number: it may have waited behind others for longer than a lease. */
+  readonly hasLostHold: () => boolean
   trace: WriteTrace
   /** The write comes from an earlier host, or has had a number. So it is checked before it is sent. */
   isInDoubt: boolean
@@ -52,11 +54,16 @@ export class PageWrites {
     this.#parts = parts
   }
 
-  submit({ id = 0, command, trace }: Extract<Call, { type: 'write' }>, reply: Write['reply']): void {
-    const { session } = this.#parts
-    const needsHold = isFenced(command) || (overwrites(command) && this.#parts.isExcluding())
+  submit({ id = 0, command, trace, losses = 0 }: Extract<Call, { type: 'write' }>, reply: Write['reply']): void {
+    const { session, requests } = this.#parts
+    const madeIn = session.id
+    const isUnguarded = overwrites(command) && !isFenced(command)
+    // The worker may know of a loss that the page had not heard of when it made the write.
+    const hasExpired = (): boolean => isUnguarded && losses < requests.lossesToHear
+    const needsHold = isFenced(command) || (isUnguarded && requests.isExcluding) || hasExpired()
+    const hasLostHold = (): boolean => hasExpired() || (needsHold && madeIn !== null && madeIn !== session.id)
     const write: Write = {
-      ...{ id, reply, isInDoubt: trace !== undefined, isTraced: trace !== undefined },
+      ...{ id, reply, hasLostHold, isInDoubt: trace !== undefined, isTraced: trace !== undefined },
       trace: trace ?? { history: this.#history, needsHold, sent: null },
     }
     this.#open.add(write)
@@ -103,7 +110,7 @@ export class PageWrites {
 
   #gate(write: Write): Gate {
     if (!this.#open.has(write)) return 'drop'
-    const result = write.isInDoubt ? this.#resultOf(write) : null
+    const result = write.isInDoubt ? this.#resultOf(write) : write.hasLostHold() ? lostHold : null
     if (result === 'pending') return 'wait'
     if (result) {
       this.#settle(write, result)
