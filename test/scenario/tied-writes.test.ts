@@ -1,7 +1,8 @@
 /** The keys of one transaction stay consistent through a merge, and carried writes keep their order. */
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { abroad, allInOne, lease, ready, set, storeOf, visit } from './apart.js'
+import { isThorough } from '../thorough.js'
+import { abroad, allInOne, get, lease, ready, set, storeOf, visit } from './apart.js'
 import { Story, withLease } from './story.js'
 
 /** An office and Ann, who has the office's keys and then works on alone. */
@@ -67,19 +68,90 @@ describe('[N4] a transaction whose key a later write has replaced', () => {
     await meet()
     expect([(await keysByRevision(story, office, 'item')).length, listedBy(ann)]).toEqual([201, []])
   })
+})
 
-  it('is listed whole if it is tied to more than one command can take', async () => {
-    const { story, office, ann, meet } = await apart('too large')
-    for (let i = 0; i < 6; i++) {
-      const then = [
-        { set: `page ${i}`, value: ''.padEnd(50_000) },
-        { set: 'pages', value: i + 1 },
-      ]
-      await story.settle(ann.page.room.store.transact({ then }))
+describe('[N4] notes that share an index, with more bytes than a transaction takes', () => {
+  /** Ann writes each note in a transaction with the index. */
+  async function withNotes(count: number, bytes: number) {
+    const room = await apart('notes')
+    const { story, office, ann } = room
+    const add = (i: number) =>
+      ann.page.room.store.transact({
+        then: [
+          { set: `note ${i}`, value: new Uint8Array(bytes) },
+          { set: 'notes', value: i + 1 },
+        ],
+      })
+    await story.settle(Promise.all(Array.from({ length: count }, (_, i) => add(i))), 60_000)
+    const copied = () => [...story.hostOf(office).host.machine.store.items.keys()].filter((key) => /^note /.test(key))
+    const begin = async () => {
+      room.connect()
+      await story.until(() => Boolean(ann.browser.merges?.ended.length), 60_000)
     }
+    const meet = async () => {
+      await room.meet()
+      // Of two voters, the follower applies an entry first.
+      await get(story, office, 'notes')
+    }
+    return { ...room, copied, begin, meet }
+  }
+
+  it.each([[150, 2_000], isThorough ? [250, 65_000] : [20, 65_000]])(
+    'are carried: %i of %i bytes',
+    { timeout: 120_000 },
+    async (count, bytes) => {
+      const { story, office, ann, copied, meet } = await withNotes(count, bytes)
+      await meet()
+      expect([copied().length, await get(story, office, 'notes'), listedBy(ann)]).toEqual([count, count, []])
+    },
+  )
+
+  it('cross a slow line once each way, while the other group keeps its lock', { timeout: 120_000 }, async () => {
+    const { story, office, ann, copied, begin, meet } = await withNotes(30, 50_000)
+    const lock = await story.acquire(office, 'door')
+    story.sim.ether.narrow(ann.browser.id, 250)
+    await begin()
+    await story.until(() => ann.browser.merges?.ended.length === 0, 300_000)
     await meet()
-    expect(await keysByRevision(story, office, '')).toEqual(['title'])
-    expect(ann.page.room.unmerged.current.map(({ reason }) => reason)).toEqual(Array(7).fill('limit'))
+    expect([copied().length, listedBy(ann), lock.state]).toEqual([30, [], 'held'])
+    // A repeated command would hold up a write for 48 s, the time of 1.5 MB on this line.
+    for (let i = 0; i < 15; i++) {
+      await story.settle(office.page.room.counter('count').add(), 2_000)
+      await story.pass(4_000)
+    }
+  })
+
+  /** From the end of Ann's history until after the carry, ms. */
+  const instants = isThorough ? Array.from({ length: 40 }, (_, i) => 25 * i) : [0, 300, 450, 1_000]
+
+  it('are all there or all missing, whenever their page crashes', { timeout: 120_000 }, async () => {
+    const counts = new Set<number>()
+    for (const instant of instants) {
+      const { story, office, ann, copied, begin, meet } = await withNotes(150, 2_000)
+      await begin()
+      await story.pass(instant)
+      ann.crash()
+      await story.pass(1_000)
+      counts.add(copied().length)
+      expect(story.hostOf(office).host.machine.store.items.has('notes')).toBe(copied().length > 0)
+      ann.reload()
+      await meet()
+      expect([copied().length, listedBy(ann)]).toEqual([150, []])
+    }
+    expect(counts).toEqual(new Set([0, 150]))
+  })
+
+  it('are all copied or all listed, whenever the other group writes the index', { timeout: 120_000 }, async () => {
+    const results = new Set<string>()
+    for (const instant of instants) {
+      const { story, office, ann, copied, begin, meet } = await withNotes(150, 2_000)
+      await begin()
+      await story.pass(instant)
+      await set(story, office, 'notes', 'of the office')
+      await meet()
+      results.add(`${copied().length} copied, ${listedBy(ann).length} listed, ${await get(story, office, 'notes')}`)
+    }
+    expect(results).toEqual(new Set(['0 copied, 151 listed, of the office', '150 copied, 0 listed, of the office']))
   })
 })
 

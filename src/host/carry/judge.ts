@@ -15,7 +15,7 @@ import { doubtedWriters, hasForgotten } from './doubts.js'
 import { forgottenMark, forgottenOf, isMark, marksOf } from './marks.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
-import { isTooLarge, joinTied } from './ties.js'
+import { joinTied } from './ties.js'
 import { type RoomLog, unmatchedCalls } from './unmatched-calls.js'
 
 /** The writes of one old entry, or of several that are tied. They are carried together or not at all. */
@@ -108,7 +108,7 @@ export class Judge {
       // An older log of this browser has listed a part of the revision.
       const isTorn = all.some((change) => !this.#isOpen(change) && !hasResult(store, change))
       let reason = isTorn ? 'conditional' : this.#objection(machine, writes, isUntouched)
-      if (!reason && (overfull(after) || isTooLarge(writes))) reason = 'limit'
+      if (!reason && overfull(after)) reason = 'limit'
       const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
       if (waits) reason = 'pending'
       if (!round.add(reason ? twins : [...twins, ...news])) break

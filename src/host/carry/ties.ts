@@ -5,7 +5,7 @@
 
 import type { MergeRecords, Tie } from '../../contract/merges.js'
 import type { CarriedChange } from '../../machine/store/command.js'
-import { itemSize, transactionBytesMax, transactionOpsMax } from '../../machine/store/limits.js'
+import { transactionOpsMax } from '../../machine/store/limits.js'
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 
 /** Most code units of the stored ties: 10,000 ties of two short keys. Each worker reads them at its start. */
@@ -24,7 +24,10 @@ export function keepTies(ties: Set<Tie>, records: Pick<MergeRecords, 'update'> |
   else void records.update(({ ties: stored = [] }) => ({ ties: latest([...stored, ...added]) })).then(drop, drop)
 }
 
-/** Joins the revisions that ties connect, also by way of other keys. A group takes the place of its last revision. */
+/**
+ * Joins the revisions that ties connect, also by way of other keys. A group takes the place of its last revision.
+ * It is one command whatever its size: a group that fits the store is smaller than the largest frame.
+ */
 export function joinTied(revisions: readonly (readonly CarriedChange[])[], ties: readonly Tie[]): CarriedChange[][] {
   const parents = new Map<string, string>()
   const rootOf = (key: string): string => {
@@ -47,15 +50,6 @@ export function joinTied(revisions: readonly (readonly CarriedChange[])[], ties:
     groups.set(root, group)
   }
   return [...groups.values()]
-}
-
-/** Whether ties have joined more bytes than one transaction takes. The deletion of a reducer has no such limit. */
-export function isTooLarge(writes: readonly CarriedChange[]): boolean {
-  const [first] = writes
-  if (!first || reducerPrefixOf(first.key) || writes.every(({ dots }) => dots[0].join() === first.dots[0].join()))
-    return false
-  const bytes = writes.reduce((sum, { key, value }) => sum + itemSize(key, value ?? new Uint8Array()), 0)
-  return bytes > transactionBytesMax
 }
 
 /**

@@ -48,6 +48,8 @@ const retryAfter = 500
  * as an entry, and 1 MiB takes about this long there and back at 500 kbit/s.
  */
 const retryLargeAfter = 35_000
+/** That time counts for each so many bytes: a full window and one transaction. Only a carry of tied keys has more (N4). */
+const retryLargeBytes = 2 * windowBytes
 /**
  * A session that opens within this time of its request shows that the log is current, ms: two round
  * trips of a slow line. After a longer download only an echo shows that.
@@ -294,7 +296,7 @@ export class OwnSession {
     const usual = Math.max(retryAfter, patience)
     if (raft.leader === null || !peers.isTransferring(raft.leader, usual)) return usual
     const bytes = this.#sent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
-    return bytes > partBytesMin ? retryLargeAfter : usual
+    return bytes > partBytesMin ? retryLargeAfter * Math.ceil(bytes / retryLargeBytes) : usual
   }
 
   applied(applied: Applied): void {
