@@ -321,6 +321,7 @@ export class HostParts {
     const options: ChannelsOptions = {
       life: self.incarnation.counter,
       links: linksForChannels(this.neighbours),
+      present: () => [...this.context.machine.sessions.values()].map(({ peerId }) => peerId),
       now: () => clock.now().monotonic,
       emit: (news) => emit({ type: 'channel', news }),
     }

@@ -42,8 +42,9 @@ export interface Channel<T = Value> {
    */
   readonly listen: (listener: ChannelListener<T>, options?: { signal?: AbortSignal }) => Unsubscribe
   /**
-   * Sends a value to the `peers` of this moment. Resolves when each target has called its listeners
-   * or has no stream. Await it to send no faster than the targets read.
+   * Sends a value to the `peers` of this moment, and right after `join` also to those that this page
+   * is still finding. Resolves when each target has called its listeners or has no stream. Await it
+   * to send no faster than the targets read.
    *
    * Rejects with `TypeError`, `RoomLeftError`, and `LimitExceededError`: for more than 32 MiB
    * encoded, or if the page's unsettled messages would be more than 4,096 or 64 MiB.
@@ -98,11 +99,15 @@ function createChannel<T>(scope: Scope, name: string): Channel<T> {
         signal?.throwIfAborted()
         let stop: (() => void) | undefined
         let isSettled = false
-        const abort = channels.send(name, to, body, (delivered) => {
+        const settle = (delivered: readonly string[], found: readonly string[] = []): void => {
           isSettled = true
           stop?.()
-          resolve({ delivered, unknown: to.filter((peerId) => !delivered.includes(peerId)) })
-        })
+          resolve({
+            delivered,
+            unknown: [...new Set([...to, ...found])].filter((peerId) => !delivered.includes(peerId)),
+          })
+        }
+        const abort = channels.send(name, to, body, settle, { name, to: options?.to === undefined ? null : to })
         if (!signal || isSettled) return
         stop = whenAborted(signal, () => {
           abort()

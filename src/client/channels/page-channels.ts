@@ -1,5 +1,5 @@
 /** The channels of a page, for all its handles: its listeners, its streams and its unsettled messages. */
-import type { ChannelNews, ChannelNotice } from '../../contract/channels.js'
+import type { ChannelNews, ChannelNotice, Sought } from '../../contract/channels.js'
 import { channelsMax, messageBytesMax, type StreamEnd, unsettledBytesMax, unsettledMax } from '../../shared/channel.js'
 import { decodeValue } from '../../shared/value.js'
 import { ChannelError, LimitExceededError } from '../errors.js'
@@ -11,6 +11,8 @@ interface Stream {
   readonly peer: ChannelPeer
   readonly controller: AbortController
 }
+
+type Settle = (delivered: readonly string[], found?: readonly string[]) => void
 
 const endings: Readonly<Record<StreamEnd, string>> = {
   stopped: 'no longer listens',
@@ -24,10 +26,12 @@ export class PageChannels {
   readonly #notify: (notice: ChannelNotice) => void
   readonly #streams = new Map<number, Stream>()
   readonly #listening = new Map<number, { readonly name: string; readonly listeners: Set<ChannelListener<unknown>> }>()
-  readonly #unsettled = new Map<number, (delivered: readonly string[]) => void>()
+  readonly #unsettled = new Map<number, Settle>()
   #unsettledBytes = 0
   #number = 0
   #isUsed = false
+  /** The searches that the host has not ended. Null without a host. */
+  #searches: number | null = null
 
   constructor(notify: (notice: ChannelNotice) => void) {
     this.#notify = notify
@@ -35,8 +39,16 @@ export class PageChannels {
 
   /** From now on the worker looks for the pages that listen. */
   use(): void {
-    if (!this.#isUsed) this.#notify({ type: 'use' })
+    if (this.#isUsed) return
     this.#isUsed = true
+    this.search()
+  }
+
+  /** The page may lack streams of peers in reach, as when its room has just become ready. */
+  search(): void {
+    if (!this.#isUsed || this.#searches === null) return
+    this.#searches += 1
+    this.#notify({ type: 'use' })
   }
 
   /** For the inspector. */
@@ -70,28 +82,27 @@ export class PageChannels {
     }
   }
 
-  /** Calls `settle` once, with the peers that have the message. Returns a function that drops what is unsent. */
-  send(
-    name: string,
-    to: readonly string[],
-    body: Uint8Array,
-    settle: (delivered: readonly string[]) => void,
-  ): () => void {
+  /**
+   * Calls `settle` once, with the peers that have the message. Returns a function that drops what is unsent.
+   * During a search, `sought` takes the place of `to`.
+   */
+  send(name: string, to: readonly string[], body: Uint8Array, settle: Settle, sought?: Sought): () => void {
     const { length } = body
     checkLimit('bytes in an encoded message', length, 'messageBytes', messageBytesMax)
-    const streams = [...this.#streams].filter(([, one]) => one.name === name && to.includes(one.peer.peerId))
+    const known = [...this.#streams].filter(([, one]) => one.name === name && to.includes(one.peer.peerId))
+    const streams = this.#searches ? sought : undefined
     const message = ++this.#number
-    if (streams.length === 0) settle([])
+    if (!streams && known.length === 0) settle([])
     else {
       checkLimit('unsettled messages', this.#unsettled.size + 1, 'unsettledMessages', unsettledMax)
       checkLimit('bytes of unsettled messages', this.#unsettledBytes + length, 'unsettledBytes', unsettledBytesMax)
       this.#unsettledBytes += length
-      this.#unsettled.set(message, (delivered) => {
+      this.#unsettled.set(message, (delivered, found) => {
         this.#unsettled.delete(message)
         this.#unsettledBytes -= length
-        settle(delivered)
+        settle(delivered, found)
       })
-      this.#notify({ type: 'send', message, streams: streams.map(([stream]) => stream), body })
+      this.#notify({ type: 'send', message, streams: streams ?? known.map(([stream]) => stream), body })
     }
     return () => this.#notify({ type: 'abort', message })
   }
@@ -112,17 +123,20 @@ export class PageChannels {
   /** Tells a new host what this page listens to. */
   attached(): void {
     for (const [listening, { name }] of this.#listening) this.#notify({ type: 'listen', listening, name })
-    if (this.#isUsed) this.#notify({ type: 'use' })
+    this.#searches = 0
+    this.search()
   }
 
   /** The host is gone, and with it all streams. */
   detach(): void {
+    this.#searches = null
     for (const stream of this.#streams.keys()) this.hear({ type: 'ended', stream, reason: 'lost' })
     for (const settle of this.#unsettled.values()) settle([])
   }
 
   hear(news: ChannelNews): void {
-    if (news.type === 'settled') this.#unsettled.get(news.message)?.(news.delivered)
+    if (news.type === 'settled') this.#unsettled.get(news.message)?.(news.delivered, news.found)
+    else if (news.type === 'searched') this.#searches &&= this.#searches - 1
     else if (news.type === 'message') {
       const listeners = this.#listening.get(news.listening)?.listeners
       if (listeners) deliver(listeners, news.body, news.from)

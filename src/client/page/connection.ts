@@ -385,6 +385,7 @@ export class RoomConnection {
         this.fail(event.failure)
         break
       case 'status':
+        if (event.status.phase === 'ready' && this.#status?.phase !== 'ready') this.channels.search()
         this.#status = event.status
         for (const listener of this.#listeners) listener.status?.(event.status)
         break

@@ -35,15 +35,18 @@ export class Stream {
   /** Its number on the wire, and the one that this peer's page knows. */
   readonly number: number
   readonly handle: number
+  /** The name of the channel. */
+  readonly name: string
   readonly unsent: Outgoing[] = []
   /** The bytes of `unsent[0]` that have left. */
   offset = 0
   readonly untaken: Outgoing[] = []
 
-  constructor(association: Association, number: number, handle: number) {
+  constructor(association: Association, number: number, handle: number, name: string) {
     this.association = association
     this.number = number
     this.handle = handle
+    this.name = name
   }
 }
 

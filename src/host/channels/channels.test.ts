@@ -13,6 +13,7 @@ function listeningWorker() {
   const answers = new Map<string, Packet>()
   const channels = new Channels({
     life: 1,
+    present: () => [],
     now: () => 0,
     emit: (one) => news.push(one),
     links: {

@@ -10,7 +10,8 @@ import { channelsMax, type StreamEnd } from '../../shared/channel.js'
 import type { Body, Packet } from '../wire/channel-packet.js'
 import type { ChannelItem } from '../wire/frame.js'
 import { Arrivals } from './arrivals.js'
-import { Association, answerWithin, type Outgoing, pieceMin, Stream } from './association.js'
+import { Association, answerWithin, pieceMin, Stream } from './association.js'
+import { Delivery } from './delivery.js'
 import { type ChannelLinks, Routes, resetOf } from './routes.js'
 import { Surveys } from './surveys.js'
 
@@ -18,6 +19,8 @@ export interface ChannelsOptions {
   /** The counter of this peer's incarnation. */
   readonly life: number
   readonly links: ChannelLinks
+  /** The peers that have a session. A newcomer may know of them before it has a route to them. */
+  readonly present: () => readonly PeerId[]
   /** Monotonic time, ms. */
   readonly now: () => number
   readonly emit: (news: ChannelNews) => void
@@ -40,11 +43,13 @@ export class Channels {
   readonly #listening = new Map<number, string>()
   /** By their handles. */
   readonly #streams = new Map<number, Stream>()
-  /** Aborts an unsettled message of the page, by its number. */
-  readonly #aborts = new Map<number, () => void>()
+  /** The unsettled messages of the page, by their numbers and in their order. */
+  readonly #deliveries = new Map<number, Delivery>()
   /** The senders whose acknowledgements are held back (`Arrivals.mustWait`). */
   readonly #held = new Set<Association>()
   #serial = 0
+  /** The searches for listening pages that are under way. */
+  #searches = 0
   #checkedAt = Number.NEGATIVE_INFINITY
   #isUsed = false
   /** The page does not answer, so other pages are not told that it listens. */
@@ -59,7 +64,7 @@ export class Channels {
     switch (notice.type) {
       case 'use':
         this.#isUsed = true
-        this.#check()
+        this.#search()
         break
       case 'listen':
         this.#listening.set(notice.listening, notice.name)
@@ -76,7 +81,7 @@ export class Channels {
         this.#send(notice)
         break
       case 'abort':
-        this.#aborts.get(notice.message)?.()
+        this.#deliveries.get(notice.message)?.abort()
         break
       case 'survey': {
         const { emit, links } = this.#options
@@ -125,6 +130,18 @@ export class Channels {
   /** Call this regularly. */
   tick(): void {
     if (this.#options.now() - this.#checkedAt >= checkEvery) this.#check()
+  }
+
+  #search(): void {
+    const { emit, links, present, now } = this.#options
+    const end = (): void => {
+      emit({ type: 'searched' })
+      if (--this.#searches === 0) for (const delivery of this.#deliveries.values()) delivery.close()
+    }
+    const others = present().filter((peerId) => peerId !== links.self)
+    this.#check()
+    this.#searches += 1
+    this.#surveys.begin(end, others, now())
   }
 
   #check(): void {
@@ -196,6 +213,12 @@ export class Channels {
       known.hurry()
       return
     }
+    // An odd id is that of the lower peer. The other peer's `open` may have taken a slower route, and be
+    // outdated. If that peer has lost the association instead, it answers the probe with a reset.
+    if (known && known.id % 2 === 1 && this.#options.links.self < from) {
+      known.probe()
+      return
+    }
     if (known) this.#end(known, 'lost')
     const association = this.#create(from, id, neighbour)
     if (!association) return
@@ -226,10 +249,11 @@ export class Channels {
     let isAnswerDue = body.type === 'probe'
     if (body.type === 'listen') {
       if (stream || streams.size >= channelsMax) return false
-      const added = new Stream(association, body.stream, ++this.#serial)
+      const added = new Stream(association, body.stream, ++this.#serial, body.name)
       streams.set(added.number, added)
       this.#streams.set(added.handle, added)
       emit({ type: 'stream', stream: added.handle, name: body.name, peerId })
+      for (const delivery of this.#deliveries.values()) delivery.offer(added)
     } else if (body.type === 'piece') {
       const isWanted = this.#listening.has(body.stream) && !this.#isUnresponsive
       const message = isWanted ? this.#arrivals.add(association, body, now()) : 'unfinished'
@@ -255,26 +279,16 @@ export class Channels {
     this.#surveys.advance(this.#options.now)
   }
 
-  #send({ message: number, streams: handles, body }: Extract<ChannelNotice, { type: 'send' }>): void {
-    const streams = handles.flatMap((handle) => this.#streams.get(handle) ?? [])
-    const delivered: PeerId[] = []
-    let unsettled = streams.length
-    const finish = () => {
-      this.#aborts.delete(number)
-      this.#options.emit({ type: 'settled', message: number, delivered })
-    }
-    const message: Outgoing = {
-      body,
-      settle: (peerId, isDelivered) => {
-        if (isDelivered) delivered.push(peerId)
-        if (--unsettled === 0) finish()
-      },
-    }
-    this.#aborts.set(number, () => {
-      for (const stream of streams) stream.association.abort(stream, message)
+  #send({ message, streams, body }: Extract<ChannelNotice, { type: 'send' }>): void {
+    const sought = 'name' in streams ? streams : null
+    const delivery = new Delivery(body, sought, (delivered, found) => {
+      this.#deliveries.delete(message)
+      this.#options.emit({ type: 'settled', message, delivered, found })
     })
-    if (streams.length === 0) finish()
-    for (const stream of streams) stream.association.add(stream, message)
+    this.#deliveries.set(message, delivery)
+    if ('name' in streams) for (const stream of this.#streams.values()) delivery.offer(stream)
+    else for (const stream of streams.flatMap((handle) => this.#streams.get(handle) ?? [])) delivery.add(stream)
+    if (!sought || this.#searches === 0) delivery.close()
   }
 
   #taken(): void {

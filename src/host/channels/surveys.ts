@@ -11,6 +11,8 @@ const openWithin = 3_000
 interface Survey {
   /** For each peer that has not answered, the probe that it was sent. */
   readonly probes: Map<PeerId, { readonly association: Association; readonly number: number } | null>
+  /** Peers that have had no association yet, and since when they are awaited, ms. */
+  readonly awaited: Map<PeerId, number>
   readonly reached: PeerId[]
   readonly end: (reached: readonly PeerId[]) => void
 }
@@ -23,10 +25,11 @@ export class Surveys {
     this.#associations = associations
   }
 
-  /** A later `advance` calls `end` with the peers that have answered. */
-  begin(end: Survey['end']): void {
+  /** A later `advance` calls `end` with the peers that have answered. A route to each `expected` peer may still come. */
+  begin(end: Survey['end'], expected: readonly PeerId[] = [], now = 0): void {
     this.#open.add({
       probes: new Map([...this.#associations.keys()].map((peerId) => [peerId, null])),
+      awaited: new Map(expected.flatMap((peerId) => (this.#associations.has(peerId) ? [] : [[peerId, now]]))),
       reached: [],
       end,
     })
@@ -35,7 +38,11 @@ export class Surveys {
   /** Call it after each change of the associations. `now`: monotonic time, ms. */
   advance(now: () => number): void {
     for (const survey of this.#open) {
-      const { probes, reached } = survey
+      const { probes, awaited, reached } = survey
+      for (const [peerId, since] of awaited) {
+        if (this.#associations.has(peerId)) probes.set(peerId, null)
+        if (probes.has(peerId) || now() - since >= openWithin) awaited.delete(peerId)
+      }
       for (const [peerId, probe] of probes) {
         const association = this.#associations.get(peerId)
         if (!association?.isOpen) {
@@ -46,7 +53,7 @@ export class Surveys {
           reached.push(peerId)
         }
       }
-      if (probes.size > 0) continue
+      if (probes.size + awaited.size > 0) continue
       this.#open.delete(survey)
       survey.end(reached)
     }
