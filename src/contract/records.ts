@@ -266,8 +266,10 @@ export type Losses = Omit<Reset, 'cause'>
 export interface Shared extends Losses {
   /** The successor. */
   readonly lineage: Lineage
-  /** The histories that have ended for this page, the last one last. */
+  /** The histories that have ended for this page, the last one last. The successor is not among them. */
   readonly left: readonly Lineage[]
+  /** The browsers that the page's last peer has seen in the successor, and not in its own history. */
+  readonly browsers?: readonly string[]
   /** The last index that the two have in common. */
   readonly upTo: number
 }

@@ -26,6 +26,7 @@ import type { HostOptions } from './options.js'
 import type { PageSide } from './page/calls.js'
 import type { Shutdown } from './shutdown.js'
 import type { Turns } from './turns.js'
+import { sameLineage } from './wire/frame.js'
 import type { Peers } from './wire/peers.js'
 
 export interface HistoryActionsParts {
@@ -37,7 +38,7 @@ export interface HistoryActionsParts {
   readonly stateMachine: Pick<StateMachine, 'ahead' | 'machine'>
   readonly clusterClock: Pick<ClusterClock, 'stored'>
   readonly writeQueue: Pick<WriteQueue, 'addExtra' | 'addToNext'>
-  readonly peers: Pick<Peers, 'flush'>
+  readonly peers: Pick<Peers, 'all' | 'flush' | 'strangers'>
   readonly conditions: Pick<PageConditions, 'entered'>
   readonly inherited: Pick<InheritedLosses, 'entered' | 'with'>
   readonly page: Pick<PageSide, 'enteredNewHistory' | 'open'>
@@ -120,7 +121,13 @@ export class HistoryActions implements OwnHistoryActions {
       return inherited.with(own, index)
     }
     const lost = lostSince(partsAt)
-    const shared = sharedWith(successor, history.left, partsAt, lostSince(1))
+    // A browser with tabs in both histories will show nothing about the successor.
+    const browsers = peers
+      .strangers()
+      .filter(({ lineage }) => sameLineage(lineage, successor))
+      .map(({ browserId }) => browserId)
+      .filter((id) => !peers.all().some(({ browserId }) => browserId === id))
+    const shared = { ...sharedWith(successor, history.left, partsAt, lostSince(1)), browsers }
     const tasks = [...queue.in(logged).tasks.keys()]
     const calls = {
       logged: callsIn(log).filter(({ command: { type } }) => type === 'semaphore.resize' || type === 'queue.retry'),

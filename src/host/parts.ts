@@ -395,6 +395,7 @@ export class HostParts {
     } = this.options
     return new OwnHistory(this.context, {
       ...{ lineage: stored.lineage, expectedRoomId, left: shared?.left ?? [], randomText, tokenFloor },
+      successorBrowsers: shared?.browsers,
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
       create: this.options.create ?? false,
       actions: this.historyActions,

@@ -56,6 +56,8 @@ export interface OwnHistoryOptions {
   readonly expectedRoomId: string | null
   /** The histories that ended for earlier peers of this page. */
   readonly left: readonly Lineage[]
+  /** The browsers that the page's last peer has seen in the history for which it left its own. */
+  readonly successorBrowsers: readonly string[] | undefined
   /** Returns a new random id for each history that this peer begins (N3). */
   readonly randomText: () => string
   /** The room's settings if this peer founds it anew. */
@@ -292,11 +294,13 @@ export class OwnHistory {
    * N2: a signaling server or this browser may still name a room that has merged into another one.
    */
   #hasWaitedWith(lineage: Lineage): boolean {
-    const { expectedRoomId, left } = this.#options
+    const { expectedRoomId, left, successorBrowsers } = this.#options
     const isLeft = left.some((one) => sameLineage(one, lineage))
     const isOther = expectedRoomId !== null && expectedRoomId !== lineage.roomId
     if (!isLeft && !isOther) return true
-    const { now } = this.#context
+    const { now, peers } = this.#context
+    // A browser of the expected history follows a leader of another one, so the expected one has ended too.
+    if (peers.all().some(({ browserId, joined }) => joined && successorBrowsers?.includes(browserId))) return true
     const since = this.#unexpected?.since ?? now
     // Any other history is preferred to one that has ended.
     if (!isLeft || !this.#unexpected) this.#unexpected = { lineage, since }

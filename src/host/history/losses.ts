@@ -18,7 +18,7 @@ export class InheritedLosses {
     const shared = this.#shared
     if (!shared || [shared.lineage, ...shared.left.slice(-1)].some((one) => sameLineage(lineage, one))) return null
     this.#shared = null
-    const { lineage: _lineage, left: _left, upTo: _upTo, ...losses } = shared
+    const { lineage: _lineage, left: _left, browsers: _browsers, upTo: _upTo, ...losses } = shared
     return isNothing(losses) ? null : losses
   }
 
@@ -68,7 +68,8 @@ function newest<T extends Dated>(own: readonly T[], shared: readonly T[], from: 
 export function sharedWith(lineage: Lineage, left: readonly Lineage[], partsAt: number, losses: Losses): Shared {
   const isOlder = ({ revision }: Dated) => revision < partsAt
   return {
-    ...{ lineage, left, upTo: partsAt - 1 },
+    // A page that has left a history for a fork goes back to it if the fork ends.
+    ...{ lineage, left: left.filter((one) => !sameLineage(one, lineage)), upTo: partsAt - 1 },
     store: losses.store.filter(isOlder),
     deleted: losses.deleted.filter(isOlder),
     counters: losses.counters.filter(isOlder),

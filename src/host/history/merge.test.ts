@@ -189,6 +189,37 @@ describe('[N3] a peer without a quorum', () => {
     merge.heard(stranger(fork), claimOf(fork))
     expect(left).toEqual([{ lineage: fork, partsAt: 4 }])
   })
+
+  it('tells a stranger as soon as it has one', () => {
+    write()
+    merge.tick()
+    follow()
+    merge.tick()
+    expect(context.core.reads).toHaveLength(1)
+  })
+
+  it.each([
+    [true, ['me', 'ann'], 1],
+    [true, ['me', 'ann', 'bob'], 0],
+    [false, ['me', 'ann'], 0],
+  ])('has heard a leader: %s, and of the voters %j ann has left: leaves %i times at once', (joined, voters, times) => {
+    write()
+    Object.assign(context.peers, { joined })
+    context.core.configuration = { ...context.core.configuration, voters }
+    merge.noteArchived(['ann'])
+    merge.heard(stranger(fork), claimOf(fork))
+    expect(left).toHaveLength(times)
+  })
+
+  it('and without a log leaves at once when no member is there to admit it', () => {
+    context.core.lastIndex = 0
+    context.linked.set('ann', { counter: 1, nonce: 'n' })
+    merge.heard(stranger(fork), claimOf(fork))
+    expect(left).toEqual([])
+    context.linked.clear()
+    merge.heard(stranger(fork), claimOf(fork))
+    expect(left).toMatchObject([{ lineage: fork }])
+  })
 })
 
 describe('[N2] a peer of the older room without a quorum', () => {

@@ -71,10 +71,10 @@ export class HistoryMerge {
     if (raft.hasQuorum) this.#quorumSeenAt = now
     if (peers.strangers().length === 0 || this.#isLooking) return
     if (this.#toldAt && elapsedAtMost(this.#toldAt, now) < tellEvery) return
+    if (!raft.hasQuorum && !this.#isAlone) return
     this.#toldAt = now
-    if (raft.hasQuorum) {
-      if (!this.#isEnding) raft.read(claimRead)
-    } else if (this.#isAlone) this.#tell(false)
+    if (!raft.hasQuorum) this.#tell(false)
+    else if (!this.#isEnding) raft.read(claimRead)
   }
 
   /**
@@ -133,14 +133,28 @@ export class HistoryMerge {
   }
 
   get #isAlone(): boolean {
-    return this.#isLooking || elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
+    return this.#isLooking || this.#isLeftBehind || elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
+  }
+
+  /**
+   * True if no election is worth waiting for. A leader that ends its history closes its links, so
+   * its last messages may not arrive.
+   */
+  get #isLeftBehind(): boolean {
+    const { raft, peers } = this.#context
+    if (raft.lastIndex === 0) return !peers.all().some(({ joined }) => joined)
+    // A peer that has heard no leader in this life may know only former voters.
+    return peers.joined && this.#hasLostVoters()
   }
 
   /** True if the voters that are not archived are no quorum, or if this peer cannot reach them. */
   #isDeserted(): boolean {
-    const { raft, self } = this.#context
     // The node of a closed tab reaches other browsers only through a page of its own history.
-    if (self.resident) return true
+    return this.#context.self.resident || this.#hasLostVoters()
+  }
+
+  #hasLostVoters(): boolean {
+    const { raft, self } = this.#context
     // A crash can leave this identity listed and in use.
     this.noteArchived(this.#actions.archived().filter((peerId) => peerId !== self.peerId))
     const { voters, outgoing } = raft.configuration
