@@ -272,10 +272,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   async dismiss(ids: readonly string[]): Promise<void> {
     if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
       throw new TypeError('ids: expected an array with ids of room.unmerged')
-    await this.#scope.ask(
-      { type: 'dismiss', ids: ids.filter((id) => !this.#shared.unmerged.awaitsReducer(id)) },
-      'wait',
-    )
+    await this.#scope.ask({ type: 'dismiss', ids: this.#shared.unmerged.hide(ids) }, 'wait')
   }
 
   export(options?: unknown): Promise<Uint8Array<ArrayBuffer>> {

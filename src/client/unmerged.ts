@@ -1,6 +1,6 @@
 /** The page's side of `room.unmerged` (N5). */
 import type { UnmergedRecord } from '../contract/merges.js'
-import { isCopyId } from '../shared/reducer-copy.js'
+import { deletedPrefix, isCopyId } from '../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import type { Loadable } from './observable.js'
 import type { RoomConnection } from './page/connection.js'
@@ -42,6 +42,10 @@ export class PageUnmerged {
   #readers = 0
   /** The copies that their reducers cannot merge. */
   readonly #givenUp = new Set<string>()
+  /** The copies that the app has dismissed before their reducers have seen them. They stay on the disk. */
+  readonly #hidden = new Set<string>()
+  /** The prefixes of the reducers that are loading. */
+  readonly #holds = new Set<{ readonly key: string }>()
   readonly #warnLater: () => void
 
   constructor(connection: RoomConnection, warn: (text: string) => void) {
@@ -56,7 +60,16 @@ export class PageUnmerged {
 
   observe(scope: Scope): Loadable<readonly Unmerged[]> {
     return scope.observe<readonly Unmerged[]>('unmerged', [], (value) => {
-      const stop = this.follow((list) => value.set(list))
+      let shown: readonly Unmerged[] | undefined
+      const stop = this.follow((list) => {
+        const waiting = list.filter(({ id }) => this.awaitsReducer(id))
+        if (!shown && [...this.#holds].some((hold) => waiting.some(({ key }) => key === hold.key))) return
+        const hidden = waiting.filter(({ id, key }) => this.#hidden.has(id) || key === deletedPrefix)
+        const next = list.filter((item) => !hidden.includes(item))
+        if (next.length === shown?.length && next.every((item, i) => item === shown?.[i])) return
+        shown = next
+        value.set(next)
+      })
       this.#readers++
       return () => {
         this.#readers--
@@ -70,6 +83,25 @@ export class PageUnmerged {
     this.#feeds.add(listener)
     if (this.#list) listener(this.#list)
     return () => this.#feeds.delete(listener)
+  }
+
+  /** The app's list does not load while it has a pending copy with this key, until the result is called. */
+  hold(key: string): () => void {
+    const hold = { key }
+    this.#holds.add(hold)
+    return () => this.#holds.delete(hold) && this.#tell()
+  }
+
+  /** Takes the pending copies among these off the app's list. Returns the other ids. */
+  hide(ids: readonly string[]): string[] {
+    for (const id of ids) if (this.awaitsReducer(id)) this.#hidden.add(id)
+    this.#tell()
+    return ids.filter((id) => !this.awaitsReducer(id))
+  }
+
+  /** Names the ended store that has left this write. */
+  originOf(id: string): string | undefined {
+    return this.#records.find((record) => record.id === id)?.from
   }
 
   /** Leaves a reducer's copy to the app: this page shows it as `changed`, and may dismiss it. */
@@ -100,7 +132,11 @@ export class PageUnmerged {
     if (news.length === 0 && list.length === this.#list?.length) return
     this.#list = list
     if (news.some(({ id }) => !this.awaitsReducer(id))) this.#warnLater()
+    this.#tell()
+  }
+
+  #tell(): void {
     // A feed may give a copy up, so that the later feeds need a newer list.
-    for (const feed of [...this.#feeds]) feed(this.#list)
+    for (const feed of [...this.#feeds]) if (this.#list) feed(this.#list)
   }
 }

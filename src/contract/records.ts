@@ -183,6 +183,8 @@ export interface HostStatus {
   readonly role: Role
   /** The voters that this peer does not reach, while there is no quorum. */
   readonly missing: readonly PeerId[]
+  /** Names the history that this peer has applied (N2, N3). Undefined while it has no copy of the room. */
+  readonly history?: string | undefined
   /** The peer has just started or woken up, and looks for the others (N6). */
   readonly isLooking?: true
   /** This peer has no copy of the room, and is linked only to peers that have none either (N1). */

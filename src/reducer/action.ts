@@ -22,6 +22,8 @@ export interface Action {
   readonly kind: ActionKind
   /** Its `Content`, encoded. */
   readonly bytes: Uint8Array
+  /** It was also written to another history, which may have accepted it. So its author is told of no refusal. */
+  readonly mayBeElsewhere?: boolean
 }
 
 /** An action in its place in a game. */
@@ -32,7 +34,7 @@ export interface Played extends Action {
 }
 
 export interface Content<A> {
-  /** What `reduce` gets; for `dismiss`, the ids. */
+  /** What `reduce` gets. For `dismiss` it is the ids, or null to spend the dice of a refused action. */
   readonly value: A
   /** For `online`: the users, and how many such changes its page had seen. */
   readonly online?: readonly [users: readonly string[], seen: number]
@@ -55,6 +57,20 @@ export function isObserver(author: string): boolean {
 
 export function isAccepted(outcome: Outcome): boolean {
   return outcome === 'same' || outcome === 'changed'
+}
+
+/** Release 0.5.0 takes this for a dismissal of nothing, so it can share the game. */
+export function spendsDice(action: Action): boolean {
+  return action.kind === 'dismiss' && contentOf(action).value === null
+}
+
+/** The number for `kind` and `mayBeElsewhere` in the store. Release 0.5.0 reads an unknown one as `app`. */
+export function kindCodeOf({ kind, mayBeElsewhere }: Action): number {
+  return kind === 'app' && mayBeElsewhere ? actionKinds.length : actionKinds.indexOf(kind)
+}
+
+export function readKindCode(code: number): Pick<Action, 'kind' | 'mayBeElsewhere'> {
+  return { kind: actionKinds[code] ?? 'app', mayBeElsewhere: code === actionKinds.length }
 }
 
 /** The caller's object is neither kept nor frozen. Throws `TypeError` or `LimitExceededError`. */

@@ -1,19 +1,21 @@
 /** Follows a reducer's keys and this browser's copies of them, and finds the game that the page has to show. */
 import type { Room } from '../client/room.js'
 import type { SharedRoom } from '../client/room-handle.js'
+import type { Change } from '../client/store/watch.js'
 import type { Played } from './action.js'
 import { Copies } from './copies.js'
+import { type DeletedList, type Deletion, emptyList, newTo, readList, withList } from './deleted.js'
 import { type Fault, isFault, ReducerError } from './errors.js'
-import { prefixOf } from './format.js'
+import { headKey, partsWithin, prefixOf, readHead } from './format.js'
 import { Game } from './game.js'
 import { Mirror } from './mirror.js'
 import type { Engine } from './rules.js'
-import { outdatedError, touchOf } from './transactions.js'
+import { outdatedError, readMirror, touchOf } from './transactions.js'
 
 /** The mirror keeps its points for one to two times this long, ms: more than a batch takes to arrive. */
 const forgetEvery = 3_000
-/** A checkpoint that has become unreadable is reported after this long, ms. An import writes its keys one by one. */
-const partsWithin = 3_000
+/** Most other games whose deletions one review adds to the room's list: a transaction has 128 comparisons. */
+const othersMax = 100
 
 export interface View<S> {
   /** It has this page's version. During a fault it is the last one before that. */
@@ -24,10 +26,12 @@ export interface View<S> {
   readonly hasSpentCopy: boolean
   /** Set while this page must write nothing. */
   readonly fault: Fault | null
+  /** For a plan from copies: the room's list of deleted games that it rests on, and what it adds to that list. */
+  readonly deleted?: { readonly list: DeletedList; readonly added: readonly Deletion[] }
 }
 
 export interface FollowerPort<S, A> {
-  readonly room: Pick<Room, 'store'>
+  readonly room: Pick<Room, 'store' | 'status'>
   readonly peer: Pick<SharedRoom, 'unmerged' | 'connection'>
   readonly engine: Engine<S, A>
   readonly writer: string
@@ -47,13 +51,17 @@ export class Follower<S, A> {
   readonly #reported = new Set<string>()
   /** Called after each change. `isOver`: the watch has ended or begun again, so it may never bring a revision. */
   readonly #waiting = new Set<(isOver: boolean) => void>()
-  /** False before the first whole state, and while the watch is within a transaction or a resync. */
+  /** False before the first whole state, and after the end. */
   #isWhole = false
   #isEnded = false
   #review: Promise<unknown> = Promise.resolve()
   #nextReview: Promise<Game<S> | null> | null = null
   /** When the mirror last forgot its old points, ms of monotonic time. */
   #forgotAt = 0
+  /** The room's list of deleted games. It is read only while the browser has copies. */
+  #list: DeletedList = emptyList
+  /** Settles when the last read of `#list` has. */
+  #listRead: Promise<void> = Promise.resolve()
 
   constructor(port: FollowerPort<S, A>) {
     const { peer, engine, writer } = port
@@ -75,34 +83,48 @@ export class Follower<S, A> {
   /** Resolves when the room is left, and rejects when the signal aborts or the room fails. */
   async follow(signal: AbortSignal): Promise<void> {
     const { room, peer, loading } = this.#port
-    const { mirror } = this
     const unfollow = peer.unmerged.follow((writes) => {
-      if (this.copies.take(writes)) this.#update([], false)
+      if (this.copies.take(writes)) this.refresh()
     })
+    // An app that reads `room.unmerged` once has to find the copies that cannot be merged.
+    const release = peer.unmerged.hold(this.#prefix)
+    let changes: Change[] = []
     let isFirst = true
     try {
       for await (const change of room.store.watch(this.#prefix, { from: 0, signal })) {
-        this.#isWhole = false
-        if (change.type === 'resync') mirror.clear()
-        else if (change.type === 'delete') mirror.delete(change.key.slice(this.#prefix.length))
-        else mirror.set(change.key.slice(this.#prefix.length), change.value, change.revision)
+        changes.push(change)
         if (!change.last) continue
-        const latest = this.#commit()
+        // The list has to be as new as the game that the mirror gets.
+        if (!this.copies.isEmpty && (change.resync || changes.some((one) => this.#isOtherHead(one)))) this.#readList()
+        await this.#listRead
+        const latest = this.#commit(changes)
+        changes = []
         if (isFirst) {
           // The clock goes on from the game's last action.
           this.view = this.#look()
           await loading()
+          await this.#listRead
         }
-        isFirst = false
         this.#isWhole = !signal.aborted
         this.#update(latest, change.resync === true)
+        if (isFirst && this.view.hasSpentCopy && room.status === 'ready') void this.review().then(release)
+        else if (isFirst) release()
+        isFirst = false
       }
     } finally {
       unfollow()
+      release()
       this.#isWhole = false
       this.#isEnded = true
       for (const look of this.#waiting) look(true)
     }
+  }
+
+  /** Reads the room's list of deleted games, and then looks at the copies again. */
+  refresh(): void {
+    if (this.copies.isEmpty) return
+    this.#readList()
+    void this.#listRead.then(() => this.#update([], false))
   }
 
   /**
@@ -119,10 +141,11 @@ export class Follower<S, A> {
     return this.#nextReview
   }
 
-  /** The game was deleted at this revision. Resolves when this page has seen that. This browser's copies go too. */
+  /** The game was deleted at this revision. Resolves when this page has seen that. */
   deleted(revision: number): Promise<void> {
     const { parts, batches } = this.mirror
-    for (const id of this.copies.ids) this.copies.end(id, 'merged')
+    // A copy that `migrate` fails on would keep the new game from loading.
+    if (this.view.fault) for (const id of this.copies.ids) this.copies.end(id, 'merged')
     return new Promise((resolve) => {
       const look = (isOver: boolean): void => {
         if (!isOver && [...parts.values(), ...batches.values()].some((key) => key.revision <= revision)) return
@@ -135,8 +158,27 @@ export class Follower<S, A> {
     })
   }
 
-  #commit(): readonly Played[] {
-    const latest = this.mirror.commit()
+  #readList(): void {
+    const keep = (list: DeletedList): void => {
+      this.#list = list
+    }
+    // The watch tells of a room that has ended.
+    this.#listRead = readList(this.#port.room.store, { consistency: 'local' }).then(keep, () => {})
+  }
+
+  #isOtherHead(change: Change): boolean {
+    if (change.type === 'resync' || change.key !== this.#prefix + headKey) return false
+    return change.type === 'delete' || readHead(change.value)?.id !== this.mirror.head?.id
+  }
+
+  #commit(changes: readonly Change[]): readonly Played[] {
+    const { mirror } = this
+    for (const change of changes) {
+      if (change.type === 'resync') mirror.clear()
+      else if (change.type === 'delete') mirror.delete(change.key.slice(this.#prefix.length))
+      else mirror.set(change.key.slice(this.#prefix.length), change.value, change.revision)
+    }
+    const latest = mirror.commit()
     const now = this.#port.peer.connection.clock.now().monotonic
     if (now >= this.#forgotAt + forgetEvery) {
       this.#forgotAt = now
@@ -171,42 +213,66 @@ export class Follower<S, A> {
     const { game } = mirror.history
     // A game of format 1 counts as version 0, and the mirror has migrated it.
     const isOld = game.ids.length > 0 && (mirror.head?.version ?? 0) < version
-    if (!isOld && copies.ids.length === 0) return { ...still, game, fault: null }
+    if (!isOld && copies.isEmpty) return { ...still, game, fault: null }
     try {
       const settled = mirror.settled()
-      const merged = copies.mergeInto(settled, mirror)
-      const isPlan = isOld || merged.game !== settled
-      return { game: isPlan ? merged.game : game, isPlan, hasSpentCopy: merged.spent.size > 0, fault: null }
+      const { game: merged, spent, added } = copies.mergeInto(settled, mirror, this.#list)
+      const isPlan = isOld || merged !== settled
+      const hasSpentCopy = spent.size > 0 || (merged === settled && copies.lists.size > 0)
+      const deleted = isPlan && !copies.isEmpty && { deleted: { list: this.#list, added } }
+      return { game: isPlan ? merged : game, isPlan, hasSpentCopy, fault: null, ...deleted }
     } catch (fault) {
       if (!isFault(fault)) throw fault
       return { ...still, fault }
     }
   }
 
-  async #read(): Promise<Mirror<S, A>> {
-    const { room, engine, writer } = this.#port
-    const mirror = new Mirror({ engine, writer, diverged: () => {} })
-    for (const { key, value, revision } of await room.store.entries(this.#prefix, { whenNoQuorum: 'wait' }))
-      mirror.set(key.slice(this.#prefix.length), value, revision)
-    mirror.commit()
-    return mirror
-  }
-
   async #readAndEnd(): Promise<Game<S> | null> {
     const { copies } = this
-    const { room } = this.#port
-    const asked = copies.ids
-    const stored = await this.#read()
-    if (stored.fault || Math.max(stored.head?.version ?? 0, copies.version) > this.#port.engine.version) return null
+    const { room, engine, writer } = this.#port
+    const [asked, askedLists] = [copies.ids, [...copies.lists]]
+    const [stored, list] = await Promise.all([
+      readMirror(room.store, engine, writer),
+      copies.isEmpty ? emptyList : readList(room.store),
+    ])
+    if (stored.fault || Math.max(stored.head?.version ?? 0, copies.version) > engine.version) return null
     const game = stored.settled()
-    const spent = [...copies.mergeInto(game, stored).spent].filter(([id]) => asked.includes(id))
+    const merged = copies.mergeInto(game, stored, list)
+    const spent = [...merged.spent].filter(([id]) => asked.includes(id))
+    const lists = merged.game === game ? askedLists : []
+    const news = newTo(
+      list,
+      lists.flatMap(([, deletions]) => deletions),
+    )
+    const free = await this.#freeNames(news)
+    const added = news.filter(({ name }) => name === engine.name || free.includes(name))
     // This tab may still be in the copy's own history. Without a later write, the copy that this history
     // leaves when it ends would count as the deleted one.
-    const touch = spent.some(([, as]) => as === 'merged') && touchOf(this.#prefix, stored)
-    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait' })).succeeded) return null
+    let touch = spent.some(([, as]) => as === 'merged') ? touchOf(this.#prefix, stored) : null
+    if (lists.length > 0 && (added.length > 0 || news.length === 0)) {
+      const heads = free.map((name) => ({ key: prefixOf(name) + headKey, revision: 0 }))
+      const own = { key: this.#prefix + headKey, revision: stored.parts.get(headKey)?.revision ?? 0 }
+      touch = withList({ ...touch, compare: [own, ...heads, ...(touch?.compare ?? [])] }, list, added)
+    }
+    // The watch does not tell of a change of the list.
+    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait' })).succeeded)
+      return lists.length > 0 ? this.#readAndEnd() : null
     for (const [id, as] of spent) copies.end(id, as)
-    if (spent.length > 0) this.#update([], false)
-    return copies.ids.length === 0 ? game : null
+    for (const [id] of lists) copies.endList(id, added.length === news.length)
+    if (lists.length > 0 && !copies.isEmpty) this.refresh()
+    else if (spent.length + lists.length > 0) this.#update([], false)
+    return copies.ids.length === 0 && merged.game === game ? game : null
+  }
+
+  /** The other games among these of which neither the room nor this browser has a state, so that no reducer has to end one. */
+  async #freeNames(deletions: readonly Deletion[]): Promise<string[]> {
+    const { room, engine } = this.#port
+    const all = [...new Set(deletions.map(({ name }) => name))]
+    const names = all.filter((name) => name !== engine.name && !this.copies.isWaiting(name)).slice(0, othersMax)
+    const heads = await Promise.all(
+      names.map((name) => room.store.get(prefixOf(name) + headKey, { whenNoQuorum: 'wait' })),
+    )
+    return names.filter((_, i) => !heads[i])
   }
 
   #reportOnce(error: Fault): void {

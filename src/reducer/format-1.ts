@@ -33,6 +33,10 @@ const headSchema = v.object({
 /** `chain` is that of its head, since `room.unmerged` can list the parts of several checkpoints. */
 const partSchema = v.object({ chain: natural, index: natural, bytes: bytesSchema })
 
+export function isOldHead(value: Value): boolean {
+  return v.is(headSchema, value)
+}
+
 /** Null unless it is a batch of format 1. `name` is the reducer's, from which its dice follow. */
 export function readOldBatch(value: Value, name: string): Batch | null {
   if (!v.is(batchSchema, value)) return null

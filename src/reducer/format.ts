@@ -8,13 +8,15 @@
  */
 import * as v from 'valibot'
 import type { Value } from '../shared/value.js'
-import { actionKinds, contentOf, outcomes, type Played } from './action.js'
+import { contentOf, kindCodeOf, outcomes, type Played, readKindCode } from './action.js'
 
 export const headKey = 'state/head'
 export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
 export const pastKeys: readonly string[] = ['past/0', 'past/1', 'past/2']
 /** Largest part of a checkpoint, bytes: a value of the store has at most 64 KiB. */
 export const partBytes = 60 * 1024
+/** The time in which an import writes a game's keys, or an app deletes them one by one, ms: several round trips. */
+export const partsWithin = 3_000
 /** The gate while batches may be written. It is as long as a closed one, so that a full store takes either. */
 export const openGate = '-'.repeat(13)
 
@@ -89,8 +91,9 @@ export function readHead(value: Value): Head | null {
 }
 
 export function encodeBatch({ actions, ...rest }: Batch): Value {
-  const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
-    return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
+  const played = actions.map((action) => {
+    const { author, count, time, outcome, dice, bytes } = action
+    return [author, count, time, kindCodeOf(action), outcomes.indexOf(outcome), dice, bytes]
   })
   return { ...rest, user: actions[0]?.user ?? '', played }
 }
@@ -100,7 +103,7 @@ export function readBatch(value: Value): Batch | null {
   if (!v.is(batchSchema, value)) return null
   const { game, version, writer, user, shift, saw, after, result } = value
   const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
-    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
+    const judged = { ...readKindCode(kind), outcome: outcomes[outcome] ?? 'refused' }
     return { author, count, user, time, version, dice, bytes, ...judged }
   })
   try {

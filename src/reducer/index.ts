@@ -3,6 +3,7 @@ import { checkObject, checkText, typeOf } from '../client/arguments.js'
 import type { ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { encodeValue } from '../shared/value.js'
+import { mergeWhileClosed } from './closed.js'
 import { pack, unpack } from './data.js'
 import { GameError } from './errors.js'
 import { prefixOf } from './format.js'
@@ -15,10 +16,12 @@ export type { ConfirmedAction, DroppedAction, DropReason, Replicated } from './r
 export type { ActionContext, Rules } from './rules.js'
 
 export interface ReplicateOptions<S, A> extends Rules<S, A> {
+  // biome-ignore lint/suspicious/noExplicitAny: only the app knows the shapes of its earlier versions
+  readonly migrateAction?: (action: any, from: number) => A
   /**
    * Returns the action for a change of the users that are online, which it gets in the order of their arrival.
    * The room applies one such action for each change. A user counts as gone 5 s after its last page has left
-   * the room, so a reload is no change.
+   * the room, so a reload is no change. An action that `reduce` refuses is offered again after the next accepted one.
    */
   readonly online?: (users: string[]) => A
   /**
@@ -28,11 +31,17 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
   readonly onError?: (error: ComityError) => void
 }
 
+/** Options without a function that returns an action. They also fit a page that dispatches only some of the actions. */
+type PlainOptions<S, A> = Omit<ReplicateOptions<S, A>, 'migrateAction' | 'online'>
+
 /** Longest name, in code units. Each key of a checkpoint's transaction repeats it. */
 const nameMax = 100
 
 /** Most open results for one room and name whose `reduce` has one source text. More mean a call in each render. */
 const twinsMax = 8
+
+/** Most closed reducers of a room whose rules a page keeps for a merge: about as many games as a store holds. */
+const closedMax = 1_300
 
 /** An open reducer, with what it was made from. */
 interface Opened {
@@ -44,6 +53,8 @@ interface Opened {
 }
 
 const open = new WeakMap<object, Set<Opened>>()
+/** For each room and name of a closed reducer, the function that ends its merging. */
+const closed = new WeakMap<object, Map<string, () => void>>()
 
 /**
  * Returns the state machine of this name in the room. Every page applies the same actions in the
@@ -53,7 +64,12 @@ const open = new WeakMap<object, Set<Opened>>()
  * the hook of `comity/react`. Throws `TypeError` for a wrong argument, and `LimitExceededError` for a name of more
  * than 100 code units or an `initial` of more than 200 KiB.
  */
-export function replicate<S, A>(room: ReducerRoom, name: string, options: ReplicateOptions<S, A>): Replicated<S, A> {
+export function replicate<S, A>(
+  room: ReducerRoom,
+  name: string,
+  given: ReplicateOptions<S, A> | PlainOptions<S, A>,
+): Replicated<S, A> {
+  const options: ReplicateOptions<S, A> = given
   const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
   if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
   const prefix = prefixOf(checkText(name, 'name', 'reducerName', nameMax))
@@ -77,7 +93,17 @@ export function replicate<S, A>(room: ReducerRoom, name: string, options: Replic
   // Names a cycle before `pack` follows it.
   encodeValue(initial, 'options.initial')
   const engine = new Engine(name, { ...options, reduce, initial: unpack(pack(initial, 'options.initial')) as S })
-  const replica = new Replica({ room, peer, engine, online, onError, onClosed: () => all.delete(opened) })
+  const merging = closed.get(room) ?? new Map<string, () => void>()
+  closed.set(room, merging)
+  merging.get(name)?.()
+  const onClosed = (isByCall: boolean): void => {
+    all.delete(opened)
+    merging.get(name)?.()
+    merging.delete(name)
+    if (isByCall) merging.set(name, mergeWhileClosed(room, peer, engine))
+    for (const [oldest, end] of merging) if (merging.size > closedMax && merging.delete(oldest)) end()
+  }
+  const replica = new Replica({ room, peer, engine, online, onError, onClosed })
   const opened: Opened = { name, version, reduce, replica }
   all.add(opened)
   return replica

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
+import type { Room } from '../index.js'
 import { encodeContent } from './action.js'
 import { Game } from './game.js'
-import { type ActionContext, replicate } from './index.js'
+import type { ActionContext, replicate } from './index.js'
 import { merge } from './merge.js'
 import { Engine } from './rules.js'
-import { list, Table, words } from './test-pages.js'
+import { apart, list, Table, words } from './test-pages.js'
 
-const apart = { partition: 'continue', continueAfter: 2_000 } as const
 const office = ['ada', 'ben', 'cy'] as const
 
 /** Ada and Ben keep the majority, and Cy goes on alone. */
@@ -212,6 +212,20 @@ describe('if both have acted', () => {
     expect(merge(engine, here, there)?.point.state).toEqual(['a', 'b', 'saved', 'c'])
   })
 
+  it('a game with a verdict is spent if the room has more actions than it could append', () => {
+    const engine = new Engine('game', list)
+    const actionOf = (author: string, count: number, value: string) =>
+      ({ author, count, user: author, time: 0, version: 0, kind: 'app', bytes: encodeContent({ value }) }) as const
+    const [here, there] = [0, 1].map(() => Object.assign(new Game(engine), { ids: ['one'] })) as Game<string[]>[]
+    if (!here || !there) throw new Error('no games')
+    const seat = actionOf('cy', 0, 'seat')
+    there.drop(seat, 'refused', 'taken')
+    for (const action of [seat, actionOf('ada', 0, 'a')]) here.add(engine.step(here.point, action))
+    expect(merge(engine, here, there)?.point.state).toEqual(['a'])
+    here.recent = []
+    expect(merge(engine, here, there)).toBe(here)
+  })
+
   it('an action that is dispatched during the merge follows the actions that its page has seen', async () => {
     const { table, players } = await split(list, ['first'])
     const [ada, , cy] = players
@@ -257,24 +271,16 @@ describe('if both have acted', () => {
   })
 })
 
-it('a copy waits in room.unmerged until its reducer runs, and no dismiss deletes it', async () => {
-  const { table, players } = await split(list, ['first'])
-  const [ada, , cy] = players
-  await table.play(cy, ['alone'])
-  cy.game.close()
-  await table.meet()
-  await table.run(cy.room.unmerged.loaded)
-  expect(cy.room.unmerged.current).toMatchObject([{ key: 'reducer/game/', reason: 'pending' }])
-  await table.run(cy.room.dismiss(cy.room.unmerged.current.map(({ id }) => id)))
-  replicate(cy.room, 'game', list)
-  await table.meet()
-  expect([ada.game.current, cy.room.unmerged.current]).toEqual([['first', 'alone'], []])
-})
+describe('a game whose keys one group has deleted itself', () => {
+  const erase = async (table: Table, { room }: { room: Room }) => {
+    const keys = await table.run(room.store.entries('reducer/game/'))
+    await table.run(room.store.transact({ then: keys.map(({ key }) => ({ delete: key })) }))
+    await table.network.advance(100)
+  }
 
-describe('a game that one group has deleted', () => {
   it('stays deleted if the other group has not acted, and a rematch takes its place', async () => {
     const { table, players } = await split(list, words(5))
-    await table.run(players[2].game.delete())
+    await erase(table, players[2])
     await table.play(players[2], ['rematch'])
     await table.meet()
     for (const { game } of players) expect(game.current).toEqual(['rematch'])
@@ -283,7 +289,7 @@ describe('a game that one group has deleted', () => {
   it('stays if the other group has acted, and the rematch is listed', async () => {
     const { table, players } = await split(list, ['first'])
     const [ada, , cy] = players
-    await table.run(cy.game.delete())
+    await erase(table, cy)
     await table.play(cy, ['rematch'])
     await table.play(ada, ['second'])
     await table.meet()
@@ -297,7 +303,7 @@ describe('a game that one group has deleted', () => {
     const { table, players } = await split(list, ['first'])
     const [ada, , cy] = players
     await table.play(cy, ['second'])
-    await table.run(ada.game.delete())
+    await erase(table, ada)
     await table.meet()
     expect([cy.game.current, cy.game.unmergedStates(cy.room.unmerged.current)]).toEqual([[], [['first', 'second']]])
   })

@@ -20,7 +20,7 @@ import {
   type StoredBatch,
   stateKeys,
 } from './format.js'
-import { readOldBatch, readOldGame } from './format-1.js'
+import { isOldHead, readOldBatch, readOldGame } from './format-1.js'
 import { Game, type Past } from './game.js'
 import { History, type HistoryOptions } from './history.js'
 import type { Point } from './point.js'
@@ -37,6 +37,8 @@ export class Mirror<S, A> {
   history: History<S, A>
   /** Null if the game has not begun, or has format 1. */
   head: Head | null = null
+  /** True if the store has a head without a state, as while an app deletes the keys one by one. The game has not begun. */
+  isTorn = false
   /** Set while the keys give no game. The last history stays, and nothing is written. */
   fault: Fault | null = null
   /** The keys of the checkpoint, without their prefix. */
@@ -144,7 +146,9 @@ export class Mirror<S, A> {
 
   #readBase(): Game<S> {
     const { engine, diverged } = this.#options
-    const stored = this.parts.get(headKey)?.value
+    const found = this.parts.get(headKey)?.value
+    this.isTorn = !this.parts.has('state/0') && (readHead(found) !== null || isOldHead(found))
+    const stored = this.isTorn ? undefined : found
     const parts = this.#valuesOf(stateKeys)
     const head = readHead(stored)
     this.head = head

@@ -33,9 +33,9 @@ type Page = Member & { readonly user: string }
 
 export class OnlineWatch {
   readonly #port: OnlinePort
-  /** The users of the game when this page could last see them. */
+  /** The users of the game when this page could last see them. A new game goes on from those of the deleted one. */
   #known: readonly string[] = []
-  /** For each of them that is absent, since when, ms of monotonic time. */
+  /** For each of them that is absent, since when, ms of monotonic time. It is `-Infinity` once that was reported. */
   #absent = new Map<string, number>()
   /** The peers whose present sessions the game has counted. If their user is gone, the leader has found them silent. */
   #counted: readonly string[] = []
@@ -51,14 +51,16 @@ export class OnlineWatch {
   look(): void {
     const { room, peer, report } = this.#port
     const { clock, status } = peer.connection
-    const known = this.#port.known()
+    const listed = this.#port.known()
+    const known = listed?.length ? listed : this.#known
     const now = clock.now().monotonic
     const pages = room.members.current.filter((one): one is Page => one.user !== undefined && !one.keeper)
     this.#timer?.cancel()
-    this.#noteAbsent(known ?? this.#known, pages, now)
+    this.#noteAbsent(known, pages, now)
     // Without a majority the members are out of date.
-    if (room.status !== 'ready' || !known) return
-    for (const [user, since] of this.#absent) if (now - since > staleAfter) this.#absent.set(user, now)
+    if (room.status !== 'ready' || !listed) return
+    for (const [user, since] of this.#absent)
+      if (since > -Infinity && now - since > staleAfter) this.#absent.set(user, now)
     const leads = status?.role === 'leader'
     const goneAt = (user: string): number =>
       leads || !pages.some((page) => page.user === user) ? (this.#absent.get(user) ?? Infinity) + goneAfter : Infinity
@@ -66,12 +68,14 @@ export class OnlineWatch {
     const arrived = linked.filter(({ peerId, self }) => leads || self || !this.#counted.includes(peerId))
     const staying = known.filter((user) => goneAt(user) > now)
     const users = [...new Set([...staying, ...arrived.map(({ user }) => user)])]
-    const isChanged = users.length !== known.length || users.some((user, i) => user !== known[i])
+    const isChanged = users.length !== listed.length || users.some((user, i) => user !== listed[i])
     this.#changedAt = isChanged ? (this.#changedAt ?? now) : null
-    const place = leads ? 0 : 1 + linked.findIndex(({ self }) => self)
+    // After a deletion each page reports at once, so that no action of its app comes first.
+    const place = leads || known.length > listed.length ? 0 : 1 + linked.findIndex(({ self }) => self)
     const at = this.#changedAt === null ? Math.min(...known.map(goneAt)) : this.#changedAt + place * stagger
     if (at <= now) {
       this.#changedAt = null
+      for (const user of known) if (!staying.includes(user)) this.#absent.set(user, -Infinity)
       report(users)
     } else if (at < Infinity) this.#timer = clock.after(at - now, () => this.look())
   }

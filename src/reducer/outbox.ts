@@ -4,6 +4,7 @@
  * no action waits for the answer to an earlier one.
  */
 import { OutcomeUnknownError } from '../client/errors.js'
+import type { RoomConnection } from '../client/page/connection.js'
 import { type Action, idOf, isAccepted, type Played } from './action.js'
 import type { Authors } from './authors.js'
 import { ActionRefusedError, isOutcomeUnknown } from './errors.js'
@@ -32,6 +33,8 @@ export interface Pending<S> {
   stage: 'unsent' | 'sent' | 'written'
   /** True if an earlier write of it may have been applied. */
   isInDoubt: boolean
+  /** The history of its first write. */
+  history: string | undefined
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
@@ -39,6 +42,7 @@ export interface Pending<S> {
 export interface OutboxPort<S> {
   /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
   stored(): Game<S> | null
+  status(): RoomConnection['status']
   /** Whether a batch may be written now. Begins the game if it has no head. */
   open(): boolean
   /** Resolves with false if the game's head has changed, so that nothing was written. */
@@ -92,13 +96,23 @@ export class Outbox<S> {
       if (bytes > batchBytesMax && batch.length > 0) break
       batch.push(one)
     }
-    if (batch.length === 0) void this.#port.review()
-    if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
+    const status = this.#port.status()
+    // A write that waits for a majority may end up in a new history. The read waits in its place.
+    const isHeld = status?.phase !== 'ready' && batch.some(({ isInDoubt }) => isInDoubt)
+    if (batch.length === 0 || isHeld) void this.#port.review()
+    if (isHeld || batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
     for (const one of batch) {
+      if (this.mayBeElsewhere(one)) one.action = { ...one.action, mayBeElsewhere: true }
+      one.history ??= status?.history
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'
     }
     void this.#write(batch)
+  }
+
+  /** True if the action was written to another history than the present one. */
+  mayBeElsewhere({ action, history }: Pending<S>): boolean {
+    return action.mayBeElsewhere === true || (history !== undefined && history !== this.#port.status()?.history)
   }
 
   /** The store may have lost writes, as in a merge. All pending actions are written again. */
@@ -163,10 +177,10 @@ export class Outbox<S> {
     if (this.#writes === 0) void this.#recover(error)
   }
 
-  /** Rejects all dispatches. `isCertain`: no write of them has been applied, or will be. */
+  /** Rejects all dispatches. `isCertain`: no write of them has been applied in this history, or will be. */
   end(error: unknown, isCertain = false): void {
     this.repeat()
-    if (isCertain) for (const one of this.pending) one.isInDoubt = false
+    if (isCertain) for (const one of this.pending) one.isInDoubt = this.mayBeElsewhere(one)
     this.#reject(() => true, error)
   }
 
@@ -174,7 +188,8 @@ export class Outbox<S> {
     const round = this.#round
     this.#writes += 1
     try {
-      const isWritten = await this.#port.write(batch.map(({ predicted }) => predicted as Result<S>))
+      const results = batch.map(({ action, predicted }) => ({ ...(predicted as Result<S>), ...action }))
+      const isWritten = await this.#port.write(results)
       if (!isWritten) this.#failure ??= {}
       else if (round === this.#round) for (const one of batch) one.stage = 'written'
     } catch (error) {
@@ -242,7 +257,9 @@ function refusalOf<S>(
   if (!wasRefused) return null
   const notice = notices.find((one) => idOf(one.action) === idOf(action))
   if (notice) return new ActionRefusedError(notice.message)
-  return played?.refusal ?? predicted?.refusal ?? new ActionRefusedError('reduce has refused the action')
+  const refusal = played?.refusal ?? predicted?.refusal ?? new ActionRefusedError('reduce has refused the action')
+  if (!(played ?? action).mayBeElsewhere) return refusal
+  return unknown(`it was on its way when the room split, and only this group has refused it (${refusal.message})`)
 }
 
 function unknown(why: string): OutcomeUnknownError {

@@ -1,5 +1,5 @@
 /** A state with all that the result of the next action depends on. */
-import { type Action, contentOf, isAccepted, type Outcome } from './action.js'
+import { type Action, contentOf, isAccepted, type Outcome, spendsDice } from './action.js'
 import { mixText } from './hash.js'
 
 export interface Point<S> {
@@ -9,9 +9,9 @@ export interface Point<S> {
   readonly time: number
   /** Gives each game its own dice. Empty until a page has written the game in format 2. */
   readonly seed: string
-  /** By the hash of a user: how many of its accepted actions have drawn. The user that drew last comes last. */
+  /** By the hash of a user: how many of its actions have drawn. The user that drew last comes last. */
   readonly draws: ReadonlyMap<number, number>
-  /** The users of the last `online` action, and the number of such actions. */
+  /** The users of the last accepted `online` action, and the number of such actions, with refused ones. */
   readonly online: readonly [users: readonly string[], seen: number]
 }
 
@@ -38,7 +38,9 @@ export function isSuperseded(before: Point<unknown>, action: Action): boolean {
 /** The point after an action, except for its state and hash. */
 export function advance<S>(before: Point<S>, action: Action, outcome: Outcome, hasDrawn: boolean): Point<S> {
   const users = action.kind === 'online' && contentOf(action).online?.[0]
-  const point = users ? { ...before, online: [users, before.online[1] + 1] as const } : before
+  const [known, seen] = before.online
+  const point = users ? { ...before, online: [isAccepted(outcome) ? users : known, seen + 1] as const } : before
+  if (spendsDice(action)) return { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
   if (!isAccepted(outcome) || action.kind === 'dismiss') return point
   const draws = hasDrawn ? drawn(point.draws, mixText(0, action.user)) : point.draws
   return { ...point, time: Math.max(point.time, action.time), draws }

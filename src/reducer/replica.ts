@@ -6,11 +6,19 @@ import type { PagePeer } from '../client/page/peer.js'
 import type { TextStorage } from '../client/page/platform.js'
 import type { Room } from '../client/room.js'
 import type { Unmerged } from '../client/unmerged.js'
-import { type Action, type ActionKind, type Content, encodeContent, observerMark, type Played } from './action.js'
+import {
+  type Action,
+  type ActionKind,
+  type Content,
+  contentOf,
+  encodeContent,
+  observerMark,
+  type Played,
+} from './action.js'
 import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
 import { Dropped } from './dropped.js'
-import { isOutcomeUnknown, isStoreFull } from './errors.js'
+import { ActionRefusedError, isOutcomeUnknown, isStoreFull } from './errors.js'
 import { Follower, type View } from './follower.js'
 import { batchKey, encodeBatch, type Head, prefixOf } from './format.js'
 import { outdatedMessage } from './game.js'
@@ -39,7 +47,8 @@ export interface Setup<S, A> {
   readonly engine: Engine<S, A>
   readonly online: ((users: string[]) => A) | undefined
   readonly onError: (error: ComityError) => void
-  readonly onClosed: () => void
+  /** `isByCall`: the app has called `close()`, and the page may stay in the room. */
+  readonly onClosed: (isByCall: boolean) => void
 }
 
 export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> {
@@ -62,6 +71,12 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #shown: readonly unknown[] = []
   /** Settles when the last dispatch has. */
   #lastDispatch: Promise<void> = Promise.resolve()
+  /** The calls that wait for a deletion, or null without one. Each gets the error of that deletion, if it has failed. */
+  #held: ((error: unknown) => void)[] | null = null
+  /** How many of them are dispatches. */
+  #heldActions = 0
+  /** When the adopted actions were dispatched whose pages had not loaded, ms of wall time. */
+  readonly #unstamped = new WeakMap<Pending<S>, number>()
   #head: Head | null = null
   #batches = 0
   /** The highest position in a key of this page. A merge can lower that of the game. */
@@ -93,16 +108,18 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#writer = new Writer({
       ...{ room, clock, engine, mirror, draw, prefix: this.#prefix, name: this.#name },
       mayWrite: () => this.#mayWrite,
-      plan: () => (this.#follower.view.isPlan ? this.#follower.view.game : null),
+      view: () => this.#follower.view,
       hasPending: () => this.#outbox.pending.length > 0,
       seed: () => this.#saved.seed(draw),
       wrote: (error) => {
         if (error) this.#refused(error)
         this.#serve()
       },
+      overtaken: () => this.#follower.refresh(),
     })
     this.#outbox = new Outbox(this.#name, {
       stored: () => (this.#mayWrite && !this.#follower.view.isPlan ? mirror.history.game : null),
+      status: () => peer.connection.status,
       open: () => this.#writer.openHead() !== null,
       write: (actions) => this.#write(actions),
       review: () => this.#review(),
@@ -126,7 +143,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   get pending(): number {
-    return this.#outbox.dispatched
+    return this.#outbox.dispatched + this.#heldActions
   }
 
   get outdated(): boolean {
@@ -139,7 +156,20 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   dispatch(value: A): Promise<void> {
-    return this.#submit('app', { value })
+    const held = this.#held
+    if (!held) return this.#submit('app', { value })
+    return new Promise((resolve, reject) => {
+      this.#checkSpace()
+      const copy = contentOf<A>({ bytes: encodeContent({ value }) }).value
+      this.#heldActions += 1
+      held.push((cause) => {
+        this.#heldActions -= 1
+        if (!cause) resolve(this.dispatch(copy))
+        else if (!isOutcomeUnknown(cause)) reject(cause)
+        else reject(new ActionRefusedError('the action was for a new game, and delete() has failed', { cause }))
+      })
+      this.#show()
+    })
   }
 
   async dismiss(ids: readonly string[]): Promise<void> {
@@ -157,11 +187,26 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   async delete(): Promise<void> {
-    const { room, engine } = this.#setup
-    await this.#lastDispatch
-    this.#stop.signal.throwIfAborted()
-    if (this.outdated) throw this.#follower.view.fault
-    await this.#follower.deleted(await deleteGame(room.store, this.#prefix, engine.version))
+    const { room, peer, engine } = this.#setup
+    if (this.#held) return new Promise((resolve) => this.#held?.push(() => resolve(this.delete())))
+    const held: ((error: unknown) => void)[] = []
+    let failure: unknown
+    this.#held = held
+    try {
+      await this.#lastDispatch
+      this.#stop.signal.throwIfAborted()
+      const { game, fault } = this.#follower.view
+      if (this.outdated) throw fault
+      const id = nameOf(peer.platform.randomAuthor())
+      await this.#follower.deleted(await deleteGame(room.store, engine, game, id))
+    } catch (error) {
+      failure = error
+      throw error
+    } finally {
+      this.#held = null
+      for (const call of held) call(failure)
+      this.#show()
+    }
   }
 
   now(): number {
@@ -178,7 +223,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   close(): void {
     this.#writer.close()
-    this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'))
+    this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'), true)
   }
 
   get #mayWrite(): boolean {
@@ -207,8 +252,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       const { game, fault } = this.#follower.view
       this.#stop.signal.throwIfAborted()
       if (fault) throw fault
-      if (this.#outbox.pending.length >= pendingMax)
-        throw new LimitExceededError(`this page has ${pendingMax} pending actions`, 'pendingActions', pendingMax)
+      this.#checkSpace()
       const action = { ...id, kind, user: room.user, version: engine.version, time: 0, bytes: encodeContent(content) }
       const unsent = {
         game: game.ids[0] ?? null,
@@ -216,6 +260,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         predicted: null,
         stage: 'unsent',
         isInDoubt: false,
+        history: undefined,
       } as const
       let ended = (): void => {}
       const end = (isKept: boolean): void => {
@@ -228,15 +273,19 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         reject: (error) => {
           // The next page sends an action that was on its way when this one ended.
           end(this.#stop.signal.aborted && isOutcomeUnknown(error))
+          // The outbox is in the middle of a change.
+          if (kind === 'app') queueMicrotask(() => this.#spendDice(error))
           reject(error)
         },
       }
       const before = this.#outbox.pending.at(-1)?.predicted?.point ?? this.#basis
       const refusal = before && this.#predict(before, one).refusal
-      if (refusal && kind === 'app') throw refusal
-      this.#lastDispatch = new Promise((resolve) => {
+      if (refusal && kind === 'app') this.#spendDice(refusal)
+      if (refusal) throw refusal
+      const last = new Promise<void>((resolve) => {
         ended = resolve
       })
+      if (kind !== 'online') this.#lastDispatch = last
       this.#outbox.add(one)
       this.#save(one)
       this.#flushSoon()
@@ -244,9 +293,22 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     })
   }
 
+  #checkSpace(): void {
+    if (this.#outbox.pending.length + this.#heldActions >= pendingMax)
+      throw new LimitExceededError(`this page has ${pendingMax} pending actions`, 'pendingActions', pendingMax)
+  }
+
+  /** If `reduce` has drawn and then refused, the user's next try gets other dice. The refused action stays out. */
+  #spendDice(refusal: unknown): void {
+    // Without it the next try has the same dice, and spends them.
+    if (this.#setup.engine.refusedDraws.has(refusal as object)) this.#submit('dismiss', { value: null }).catch(() => {})
+  }
+
   #save(one: Pending<S>): void {
     if (one.action.kind === 'online') return
-    this.#saved.put(one, this.#follower.view.game.position, this.#setup.peer.connection.clock.now().wall)
+    const { clock, status } = this.#setup.peer.connection
+    const history = one.history ?? status?.history
+    this.#saved.put({ ...one, history }, this.#follower.view.game.position, clock.now().wall)
   }
 
   /** Takes over an action of an earlier page. No dispatch waits for it, so `dropped` tells if it fails. */
@@ -264,20 +326,22 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         if (this.#stop.signal.aborted || this.#follower.view.fault) return
         if (action.kind !== 'app') return this.#saved.remove(action)
         const isOld = action.version < engine.version
+        const isUnknown = isOutcomeUnknown(error) || (isOld && this.#outbox.mayBeElsewhere(one))
         this.#dropped.add({
           action,
           message,
-          reason: isOutcomeUnknown(error) ? 'unknown' : isOld ? 'outdated' : 'refused',
+          reason: isUnknown ? 'unknown' : isOld ? 'outdated' : 'refused',
         })
       },
     }
+    if (one.action.time === 0) this.#unstamped.set(one, saved.savedAt)
     this.#outbox.add(one)
   }
 
   #watchOnline(online: (users: string[]) => A): OnlineWatch {
     const { room, peer } = this.#setup
-    const author = observerMark + this.#name.slice(1)
-    /** The users of the last report that has failed. They are not reported again. */
+    let next = { author: observerMark + this.#name.slice(1), count: 0 }
+    /** The users of the last report that has failed, and the point that it met. It is offered again at another one. */
     let failed = ''
     const watch = new OnlineWatch({
       room,
@@ -288,15 +352,22 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       },
       report: (users) => {
         const { authors, point } = this.#follower.view.game
-        const key = JSON.stringify([users, point.online])
+        const { hash, time } = this.#outbox.pending.at(-1)?.predicted?.point ?? point
+        const key = JSON.stringify([users, point.online[0], hash, time])
         if (key === failed) return
+        // A merge or a deletion has taken this author's reports away, and `onAction` tells no id twice.
+        if (authors.next(next.author) !== next.count)
+          next = { author: observerMark + nameOf(peer.platform.randomAuthor()).slice(1), count: 0 }
         try {
           const content = { value: online([...users]), online: [users, point.online[1]] } as const
           encodeContent(content)
+          const { length } = this.#outbox.pending
           // Another page may report the change first, and `reduce` may refuse it. Both are no fault.
-          this.#submit('online', content, { author, count: authors.next(author) }).catch((error) => {
+          this.#submit('online', content, next).catch((error) => {
             if (isStoreFull(error)) failed = key
           })
+          if (this.#outbox.pending.length > length) next = { ...next, count: next.count + 1 }
+          else failed = key
         } catch (error) {
           failed = key
           report(error)
@@ -316,16 +387,20 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#head = mirror.head
     const expected = this.#outbox.settle(mirror.history.game).at(-1)?.predicted?.point ?? before
     if (isResync) this.#outbox.repeat()
+    // The page may be in another group now.
+    if (isResync) for (const { resolve } of this.#outbox.take(({ action }) => action.kind === 'online')) resolve()
     if (isResync && before) void this.#clock.read()
     const isRead = fault?.reason === 'outdated' && copies.ids.length === 0
     if (fault) this.#outbox.end(fault, isRead)
     const isOld = ({ action }: Pending<S>): boolean => action.version < engine.version && !game.authors.has(action)
-    const old = this.#outbox.take(isOld)
+    // Until the migration is stored, an earlier write of such an action can still arrive.
+    const old = view.isPlan ? [] : this.#outbox.take(isOld)
     for (const { action, reject } of old) reject(new Error(outdatedMessage(action.version, engine.version)))
     const isSame = (other: Point<S> | null): boolean => other !== null && isSamePoint(other, game.point, room.user)
     // A checkpoint makes this page compute some states again, and the app should not see those as new.
     this.#basis = before && isSame(before) ? { ...game.point, state: before.state } : game.point
-    this.#dropped.show(game.notices, room.user)
+    // The next plan may drop other actions, so only the stored notices are final.
+    if (!view.isPlan || !before) this.#dropped.show((view.isPlan ? mirror.history.game : game).notices, room.user)
     if (isSame(expected) && !view.isPlan && !isResync) this.#show()
     else this.#predictAll()
     if (before) this.#announcer.tell(latest, before, game.point)
@@ -342,13 +417,19 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   #predict(before: Point<S>, one: Pending<S>): Result<S> {
     const { engine, peer } = this.#setup
-    if (!one.predicted && one.action.time === 0) one.action = { ...one.action, time: this.now() }
+    if (!one.predicted && one.action.time === 0) {
+      const { wall } = peer.connection.clock.now()
+      // The room's clock is never faster than the wall's, so the action is at least that old.
+      const age = Math.max(0, wall - (this.#unstamped.get(one) ?? wall))
+      one.action = { ...one.action, time: Math.max(0, Math.floor(this.now() - age)) }
+    }
     const seed = before.seed || this.#saved.seed(() => nameOf(peer.platform.randomAuthor()))
     const point = before.seed ? before : { ...before, seed }
     // A merge that is not stored yet may have the action already.
-    one.predicted = this.#follower.view.game.authors.has(one.action)
-      ? { ...one.action, outcome: 'same', dice: null, point, refusal: null }
-      : engine.step(point, one.action)
+    one.predicted =
+      this.#follower.view.game.authors.has(one.action) || one.action.version < engine.version
+        ? { ...one.action, outcome: 'same', dice: null, point, refusal: null }
+        : engine.step(point, one.action)
     return one.predicted
   }
 
@@ -417,7 +498,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#serve()
   }
 
-  #end(error: unknown): void {
+  #end(error: unknown, isByCall = false): void {
     if (this.#stop.signal.aborted) return
     this.#stop.abort(error)
     this.#outbox.end(error)
@@ -427,7 +508,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#announcer.end()
     this.#show()
     this.end(error)
-    this.#setup.onClosed()
+    this.#setup.onClosed(isByCall)
   }
 }
 

@@ -16,10 +16,12 @@ export interface ConfirmedAction<S, A> {
 /**
  * Why an action has no effect.
  *
- * - `refused`: in a merge or after a reload, `reduce` has refused it, or has left the state unchanged.
+ * - `refused`: in a merge or after a reload, `reduce` has refused it, or has left the state unchanged. Or another
+ *   group has deleted the game.
  * - `outdated`: it was made for an older `version`, and `migrateAction` has not converted it.
  * - `diverged`: a page with other rules under the same `version` had to judge it.
- * - `unknown`: it was pending during a reload, and the game no longer remembers whether it was applied.
+ * - `unknown`: it was pending during a reload, and the game no longer remembers whether it was applied, or another
+ *   group may have applied it.
  */
 export type DropReason = 'refused' | 'outdated' | 'diverged' | 'unknown'
 
@@ -58,7 +60,7 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
    * `outdated` page, with `TypeError` for an action that cannot be stored, and with `LimitExceededError` for an action of
    * more than 56 KiB, a state of more than 200 KiB, more than 10,000 pending actions, or a full store.
    * None of these changes the state. Rejects with `RoomLeftError` after `close()` or `leave()`, or
-   * with `OutcomeUnknownError` if the action was on its way then.
+   * with `OutcomeUnknownError` if the action was on its way then, or at a split after which this group has refused it.
    */
   dispatch(action: A): Promise<void>
   /**
@@ -68,7 +70,8 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
   dismiss(ids: readonly string[]): Promise<void>
   /**
    * Removes the game from the room, after this page's earlier actions. Open pages go back to `initial`, and
-   * the next action begins a new game with other dice. Waits for a majority. Rejects with `GameError`
+   * the next action begins a new game with other dice. Waits for a majority, and later dispatches of this page wait
+   * for it. They reject if it fails. Rejects with `GameError`
    * on an `outdated` page, with `RoomLeftError`, or with `OutcomeUnknownError`, after which it can be repeated.
    */
   delete(): Promise<void>

@@ -12,6 +12,11 @@ export interface ActionContext {
   readonly user: string
   /** `now()` of that page at the dispatch, ms. Never less than that of an earlier action. */
   readonly time: number
+  /**
+   * `now()` of that page at the dispatch, ms, also if a merge or a reload has put the action behind later ones.
+   * Comity always gives it. It is optional only for a test that calls `reduce` with a context of its own.
+   */
+  readonly madeAt?: number
   /** A number from 0 up to 1. Each call gives the next one. */
   readonly random: () => number
 }
@@ -41,8 +46,8 @@ export interface Rules<S, A> {
    * It is needed only for an action whose result cannot be kept: in a merge, after a crash, or for one
    * that was pending during the reload. Without it, or if it throws, that action goes to `dropped`.
    */
-  // biome-ignore lint/suspicious/noExplicitAny: only the app knows the shapes of its earlier versions
-  readonly migrateAction?: (action: any, from: number) => A
+  // biome-ignore lint/suspicious/noExplicitAny: as above. With `A` as its result, these rules would not fit a narrower `A`
+  readonly migrateAction?: (action: any, from: number) => any
 }
 
 /** What has become of an action. After a refusal, `point` has the state from before it. */
@@ -59,6 +64,8 @@ export class Engine<S, A> {
   readonly name: string
   readonly version: number
   readonly initial: Point<S>
+  /** The refusals of `reduce` that came after a call of `random()`. */
+  readonly refusedDraws: WeakSet<object> = new WeakSet()
   readonly #rules: Rules<S, A>
 
   /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it. */
@@ -77,7 +84,8 @@ export class Engine<S, A> {
 
   /** `dice`: the seed of `random()`, if the action has drawn before. */
   run(before: Point<S>, action: Action, dice: Played['dice'] = null): Result<S> {
-    if (action.kind === 'dismiss') return { ...action, outcome: 'same', dice: null, point: before, refusal: null }
+    if (action.kind === 'dismiss')
+      return { ...action, outcome: 'same', dice: null, point: advance(before, action, 'same', false), refusal: null }
     const { reduce } = this.#rules
     let drawn: Played['dice'] = null
     let draw: (() => number) | undefined
@@ -86,7 +94,7 @@ export class Engine<S, A> {
       draw ??= randomOf(String(drawn))
       return draw()
     }
-    const context = { user: action.user, time: Math.max(before.time, action.time), random }
+    const context = { user: action.user, time: Math.max(before.time, action.time), madeAt: action.time, random }
     try {
       const state = callPure(() => reduce(before.state, contentOf<A>(action).value, context))
       const hash = checkResult(state)
@@ -94,6 +102,7 @@ export class Engine<S, A> {
       const point = { ...advance(before, action, outcome, drawn !== null), state, hash }
       return { ...action, outcome, dice: drawn, point, refusal: null }
     } catch (error) {
+      if (drawn !== null && error instanceof ActionRefusedError) this.refusedDraws.add(error)
       const point = advance(before, action, 'refused', false)
       return { ...action, outcome: 'refused', dice: null, point, refusal: error as ComityError }
     }

@@ -23,9 +23,18 @@ const recordSchema = v.object({
   position: natural,
   /** The wall time of the dispatch, ms. It orders the actions of different pages. */
   savedAt: v.number(),
+  /** The history that the page was in. Release 0.5.0 has not saved it. */
+  history: v.optional(v.string()),
 })
 
-export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt'>
+export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history'> & { readonly savedAt: number }
+
+/** The beginning of the keys of all rooms and games. */
+const savedPrefix = 'comity:actions:'
+/** Most code units of all those keys and their values: a fifth of what Chromium and Firefox give a site. */
+const savedMax = 1024 * 1024
+/** The keys are measured again after so many code units, since other games and tabs save too: about 100 small actions. */
+const measureEvery = 32 * 1024
 
 export class Saved {
   readonly #storage: () => TextStorage | null
@@ -33,18 +42,20 @@ export class Saved {
   readonly #report: (error: GameError) => void
   #seed: string | null = null
   #hasFailed = false
+  /** How many code units may be saved before the keys are measured again. Null if they are full, until one is removed. */
+  #allowance: number | null = 0
 
   /** `storage` returns null if the page saves nothing, and may throw. `room` is the room's local name. */
   constructor(storage: () => TextStorage | null, room: string, name: string, report: (error: GameError) => void) {
     this.#storage = storage
     // `forget` deletes the keys that begin like this, up to the reducer's prefix.
-    this.#prefix = `comity:actions:${room.length}:${room}:${prefixOf(name)}`
+    this.#prefix = `${savedPrefix}${room.length}:${room}:${prefixOf(name)}`
     this.#report = report
   }
 
   /** The actions of this user that earlier pages have left, and those of other tabs, each page's in their order. */
   actionsOf(user: string): SavedAction[] {
-    const keys = this.#attempt((storage) => Array.from({ length: storage.length }, (_, i) => storage.key(i) ?? ''))
+    const keys = this.#attempt(keysOf)
     const records = (keys ?? []).flatMap((key) => (key.startsWith(this.#prefix) && this.#read(key)) || [])
     records.sort((a, b) => a.savedAt - b.savedAt)
     const authors = [...new Set(records.map(({ action }) => action.author))]
@@ -55,22 +66,30 @@ export class Saved {
   }
 
   /** Reports the first failure after a success. */
-  put({ action, game }: Pick<SavedAction, 'action' | 'game'>, position: number, savedAt: number): void {
+  put(
+    { action, game, history }: Pick<SavedAction, 'action' | 'game' | 'history'>,
+    position: number,
+    savedAt: number,
+  ): void {
     const bytes = btoa(Array.from(action.bytes, (byte) => String.fromCharCode(byte)).join(''))
     try {
-      this.#storage()?.setItem(
-        this.#prefix + idOf(action),
-        JSON.stringify({ ...action, bytes, game, position, savedAt }),
-      )
+      const storage = this.#storage()
+      const key = this.#prefix + idOf(action)
+      const value = JSON.stringify({ ...action, bytes, game, position, savedAt, history })
+      if (storage) this.#reserve(storage, key.length + value.length)
+      storage?.setItem(key, value)
       this.#hasFailed = false
     } catch (cause) {
-      const message = `localStorage has not saved a pending action, so a reload before the room has confirmed it would drop it. Free some space, or allow this site to store data (${cause})`
+      const remedy =
+        this.#allowance === null ? 'Wait for earlier actions' : 'Free some space, or allow this site to store data'
+      const message = `localStorage has not saved a pending action, so a reload before the room has confirmed it would drop it. ${remedy} (${cause})`
       if (!this.#hasFailed) this.#report(new GameError('unsaved', message, { cause }))
       this.#hasFailed = true
     }
   }
 
   remove(action: Action): void {
+    this.#allowance ??= 0
     this.#attempt((storage) => storage.removeItem(this.#prefix + idOf(action)))
   }
 
@@ -89,12 +108,26 @@ export class Saved {
     this.#attempt((storage) => storage.removeItem(this.#prefix))
   }
 
-  #read(key: string): (SavedAction & { readonly savedAt: number }) | undefined {
+  /** Throws a `RangeError` if so many more code units would leave the app too little of the storage. */
+  #reserve(storage: TextStorage, size: number): void {
+    if (this.#allowance !== null && size > this.#allowance) {
+      const keys = keysOf(storage).filter((key) => key.startsWith(savedPrefix))
+      const free = keys.reduce((left, key) => left - key.length - (storage.getItem(key)?.length ?? 0), savedMax)
+      this.#allowance = size > free ? null : Math.min(free, size + measureEvery)
+    }
+    if (this.#allowance === null) throw new RangeError(`pending actions may take ${savedMax} characters in all`)
+    this.#allowance -= size
+  }
+
+  #read(key: string): SavedAction | undefined {
     return this.#attempt((storage) => {
-      const { game, position, savedAt, ...stamp } = v.parse(recordSchema, JSON.parse(storage.getItem(key) ?? ''))
+      const { game, position, savedAt, history, ...stamp } = v.parse(
+        recordSchema,
+        JSON.parse(storage.getItem(key) ?? ''),
+      )
       const action = { ...stamp, bytes: Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0)) }
       contentOf(action)
-      return { action, game, sentAt: position, savedAt }
+      return { action, game, sentAt: position, savedAt, history }
     })
   }
 
@@ -107,4 +140,8 @@ export class Saved {
       return undefined
     }
   }
+}
+
+function keysOf(storage: TextStorage): string[] {
+  return Array.from({ length: storage.length }, (_, i) => storage.key(i) ?? '')
 }

@@ -55,7 +55,10 @@ it('delete() removes all keys, and open pages begin again', async () => {
   await table.run(Promise.all([ada.game.dispatch('b'), ada.game.delete()]))
   expect(ada.game.current).toEqual([])
   await table.network.advance(5_000)
-  expect([...(await table.run(ada.room.store.entries()))]).toMatchObject([{ key: 'reducer/game/note' }])
+  expect([...(await table.run(ada.room.store.entries()))]).toMatchObject([
+    { key: 'reducer/%deleted/state/0' },
+    { key: 'reducer/game/note' },
+  ])
   await table.play(ben, ['a'])
   await table.play(ada, ['b'])
   expect([ada.game.current, ada.heard]).toEqual([
@@ -75,7 +78,7 @@ it('an action that was pending during the deletion does not begin a new game', a
   await table.run(ada.game.delete())
   await table.meet()
   expect(await late).toMatchObject({ message: expect.stringContaining('the game was deleted') })
-  expect([cy.game.current, [...(await table.run(ada.room.store.entries()))]]).toEqual([[], []])
+  expect([cy.game.current, [...(await table.run(ada.room.store.entries('reducer/game/')))]]).toEqual([[], []])
 })
 
 /** Leaves the store less than 1,000 free bytes. */

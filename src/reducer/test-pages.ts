@@ -23,6 +23,9 @@ export const list: ReplicateOptions<string[], string> = {
   },
 }
 
+/** The options of `join` with which a group goes on by itself after 2 s. */
+export const apart = { partition: 'continue', continueAfter: 2_000 } as const
+
 export function words(count: number, stem = 'w'): string[] {
   return Array.from({ length: count }, (_, i) => stem + i)
 }

@@ -1,25 +1,20 @@
 /** The transactions by which a page changes a reducer's keys. */
 import type { Store } from '../client/store/store.js'
 import type { Operation, Transaction } from '../client/store/transaction.js'
+import { Authors } from './authors.js'
 import { encodeCheckpoint } from './checkpoint.js'
+import { deletionOf, readList, withList } from './deleted.js'
 import { GameError } from './errors.js'
-import {
-  type Head,
-  headKey,
-  isBatchKey,
-  isCheckpointKey,
-  openGate,
-  pastKeys,
-  readHead,
-  type StoredBatch,
-  stateKeys,
-} from './format.js'
+import { type Head, headKey, openGate, pastKeys, prefixOf, type StoredBatch, stateKeys } from './format.js'
 import type { Game } from './game.js'
 import type { Covered } from './history.js'
-import type { Mirror } from './mirror.js'
+import { Mirror } from './mirror.js'
+import type { Engine } from './rules.js'
 
 /** Most keys that one transaction deletes: it has 128 operations. A covered batch that stays has no effect. */
 const deletedMax = 100
+/** The same for a replacement, whose transaction may also have the list of deleted games. */
+const replacedMax = 40
 
 type Keys = Pick<Mirror<unknown, unknown>, 'head' | 'parts' | 'batches'>
 
@@ -51,9 +46,10 @@ export function checkpointOf<S>(prefix: string, keys: Keys, covered: Covered<S>,
 export function rewriteOf<S>(prefix: string, keys: Keys, game: Game<S>, pastParts?: number): Transaction {
   const key = prefix + headKey
   const whole = Object.assign(game.clone(), { past: null })
+  const batches = [...keys.batches.values()].slice(0, keys.head ? replacedMax : deletedMax)
   return {
     compare: [keys.head ? { key, value: keys.head } : { key, revision: keys.parts.get(headKey)?.revision ?? 0 }],
-    then: [{ set: key, value: headOf(game) }, ...operationsOf(prefix, whole, [...keys.batches.values()], pastParts)],
+    then: [{ set: key, value: headOf(game) }, ...operationsOf(prefix, whole, batches, pastParts)],
   }
 }
 
@@ -70,24 +66,48 @@ export function touchOf(prefix: string, { parts, batches }: Keys): Transaction |
 }
 
 /**
- * Deletes all keys of the game. Resolves with the revision of the last deletion, or with 0 if it had none.
- * Rejects with a `GameError` if the game has a higher version.
+ * Deletes all keys of the game, and adds it to the room's list of deleted games. `shown` is the game that the page
+ * shows, which may be that of a merge or of an ended history. `id` is random. Resolves with the revision of the last deletion, or with 0 if
+ * the game had no key. Rejects with a `GameError` if the game has a higher version.
  */
-export async function deleteGame(store: Store, prefix: string, version: number): Promise<number> {
+export async function deleteGame<S, A>(
+  store: Store,
+  engine: Engine<S, A>,
+  shown: Game<S>,
+  id: string,
+): Promise<number> {
+  const prefix = prefixOf(engine.name)
   for (let deletedAt = 0; ; ) {
-    const entries = await store.entries(prefix, { whenNoQuorum: 'wait' })
-    const stored = entries.find(({ key }) => key === prefix + headKey)
-    const own = entries.map(({ key }) => key.slice(prefix.length))
-    const keys = [...own.filter(isCheckpointKey), ...own.filter(isBatchKey)]
+    const [mirror, list] = await Promise.all([readMirror(store, engine, ''), readList(store)])
+    const { head, parts, batches, fault } = mirror
+    const keys = [...parts.keys(), ...batches.keys()]
     // A head that follows the deletion is that of a new game.
-    if (keys.length === 0 || (deletedAt > 0 && stored)) return deletedAt
-    const head = readHead(stored?.value)
-    if (head && head.version > version) throw outdatedError(head.version, version)
-    const compare = [{ key: prefix + headKey, revision: stored?.revision ?? 0 }]
+    if (deletedAt > 0 && (keys.length === 0 || parts.has(headKey))) return deletedAt
+    if (head && head.version > engine.version) throw outdatedError(head.version, engine.version)
+    const stored = fault ? { ids: head ? [head.id] : [], authors: new Authors() } : mirror.forced(() => true).game
+    const hasMore =
+      shown.ids.some((id) => !stored.ids.includes(id)) ||
+      shown.authors.records.some(([author, next]) => next > stored.authors.next(author))
+    const games = [stored, ...(hasMore ? [shown] : [])].filter(({ ids }) => ids.length > 0)
+    const added = games.map((game, i) => deletionOf(id + i, engine.name, game))
+    if (keys.length + added.length === 0) return 0
+    const compare = [{ key: prefix + headKey, revision: parts.get(headKey)?.revision ?? 0 }]
     const then = keys.slice(0, deletedMax).map((key) => ({ delete: prefix + key }))
-    const { succeeded, revision } = await store.transact({ compare, then }, { whenNoQuorum: 'wait' })
+    const transaction =
+      deletedAt === 0 && added.length > 0 ? withList({ compare, then }, list, added) : { compare, then }
+    const { succeeded, revision } = await store.transact(transaction, { whenNoQuorum: 'wait' })
     if (succeeded) deletedAt = revision
   }
+}
+
+/** Reads the keys of the game from the majority. */
+export async function readMirror<S, A>(store: Store, engine: Engine<S, A>, writer: string): Promise<Mirror<S, A>> {
+  const prefix = prefixOf(engine.name)
+  const mirror = new Mirror({ engine, writer, diverged: () => {} })
+  for (const { key, value, revision } of await store.entries(prefix, { whenNoQuorum: 'wait' }))
+    mirror.set(key.slice(prefix.length), value, revision)
+  mirror.commit()
+  return mirror
 }
 
 export function outdatedError(stored: number, own: number): GameError {

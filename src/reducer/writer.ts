@@ -11,8 +11,10 @@ import type { Transaction } from '../client/store/transaction.js'
 import type { Clock, Timer } from '../shared/instant.js'
 import type { Action } from './action.js'
 import { freeze } from './data.js'
+import { withList } from './deleted.js'
 import { isOutcomeUnknown, isStoreFull } from './errors.js'
-import { type Head, openGate, pastKeys, type StoredBatch } from './format.js'
+import type { View } from './follower.js'
+import { type Head, openGate, partsWithin, pastKeys, type StoredBatch } from './format.js'
 import type { Game } from './game.js'
 import { mixText } from './hash.js'
 import type { Covered, History } from './history.js'
@@ -58,8 +60,7 @@ export interface WriterPort<S, A> {
   readonly name: string
   /** False until the reducer has loaded, and while it has a fault. */
   mayWrite(): boolean
-  /** The game that has to replace the stored one, or null. */
-  plan(): Game<S> | null
+  view(): View<S>
   hasPending(): boolean
   /** The seed for a game that has none. */
   seed(): string
@@ -67,6 +68,8 @@ export interface WriterPort<S, A> {
   draw(): string
   /** A write has ended. `error`: the store has refused it, and no action can be written without it. */
   wrote(error?: unknown): void
+  /** A replacement has failed, since the game or the list of deleted games has changed. */
+  overtaken(): void
 }
 
 /** A transaction, for a limit on the keys of the past, and from when it is due, ms of monotonic time. */
@@ -92,6 +95,9 @@ export class Writer<S, A> {
   #isBusy = false
   /** The history for which the last job was made. The watch has yet to bring its result. */
   #doneFor: History<S, A> | null = null
+  /** The revision of the list of deleted games for which it was made. */
+  #doneWith: number | undefined
+  #tornTimer: Timer | undefined
   /** The head that this page is writing for a game that has none. */
   #founding: Head | null = null
   /** The gates that this page has closed without finishing. */
@@ -105,9 +111,17 @@ export class Writer<S, A> {
 
   /** The head under which a batch may be written now, or null. Begins the game if it has no head. */
   openHead(): Head | null {
-    const { mirror, mayWrite, plan } = this.#port
-    if (!mayWrite() || plan() || this.#squeezed.length > 0) return null
+    const { clock, mirror, mayWrite, wrote } = this.#port
+    if (!mayWrite() || this.#plan || this.#squeezed.length > 0) return null
     if (mirror.head) return mirror.head.gate === openGate && !this.#isFull ? mirror.head : null
+    if (mirror.isTorn) {
+      // An app that deletes the keys one by one would delete a new head too.
+      const now = clock.now().monotonic
+      const left = since(this.#seenAt, mirror.history, now) + partsWithin - now
+      this.#tornTimer?.cancel()
+      if (left > 0) this.#tornTimer = clock.after(left, () => wrote())
+      if (left > 0) return null
+    }
     if (this.#isFree) {
       // The batch follows at once, so the first action takes one round trip too.
       const game = this.#seeded(mirror.history.game)
@@ -142,16 +156,23 @@ export class Writer<S, A> {
 
   /** The page stops following the game. It leaves a checkpoint if it can. */
   close(): void {
-    const { room, prefix, mirror, mayWrite, plan } = this.#port
+    const { room, prefix, mirror, mayWrite } = this.#port
     this.#timer?.cancel()
     const { certain } = mirror.history
-    if (!mirror.head || certain.batches.length === 0 || !mayWrite() || plan() || room.status !== 'ready') return
+    if (!mirror.head || certain.batches.length === 0 || !mayWrite() || this.#plan || room.status !== 'ready') return
     // Without it the next page that opens the game writes one.
     room.store.transact(checkpointOf(prefix, mirror, certain)).catch(() => {})
   }
 
+  /** The game that has to replace the stored one, or null. */
+  get #plan(): Game<S> | null {
+    const { game, isPlan } = this.#port.view()
+    return isPlan ? game : null
+  }
+
   get #isFree(): boolean {
-    return !this.#isBusy && this.#doneFor !== this.#port.mirror.history
+    const { mirror, view } = this.#port
+    return !this.#isBusy && (this.#doneFor !== mirror.history || this.#doneWith !== view().deleted?.list.revision)
   }
 
   get #isFull(): boolean {
@@ -161,17 +182,22 @@ export class Writer<S, A> {
 
   /** True if no batch can be written before this page's next job. */
   get #isNeeded(): boolean {
-    const { mirror, plan } = this.#port
-    return mirror.head?.gate !== openGate || plan() !== null || this.#squeezed.length > 0 || this.#isFull
+    return this.#port.mirror.head?.gate !== openGate || this.#plan !== null || this.#squeezed.length > 0 || this.#isFull
   }
 
   #next(now: number): Job | null {
-    const { prefix, mirror, plan, hasPending, draw } = this.#port
+    const { prefix, mirror, view, hasPending, draw } = this.#port
     const { head, history } = mirror
-    const isPlanned = plan() !== null || this.#squeezed.length > 0
+    const isPlanned = this.#plan !== null || this.#squeezed.length > 0
     const rewrite = (at: number): Job => ({
       at,
-      make: (parts) => rewriteOf(prefix, mirror, this.#target(), parts),
+      make: (parts) => {
+        const { deleted } = view()
+        const transaction = rewriteOf(prefix, mirror, this.#target(), parts)
+        return deleted
+          ? withList(transaction, deleted.list, deleted.added.length > 0 ? deleted.added : null)
+          : transaction
+      },
       isRewrite: true,
     })
     if (!head) return isPlanned ? rewrite(now) : null
@@ -220,8 +246,8 @@ export class Writer<S, A> {
   }
 
   #target(): Game<S> {
-    const { engine, mirror, plan } = this.#port
-    const game = this.#seeded(plan() ?? mirror.settled())
+    const { engine, mirror } = this.#port
+    const game = this.#seeded(this.#plan ?? mirror.settled())
     for (const action of this.#squeezed.flatMap(({ actions }) => actions))
       if (action.count === game.authors.next(action.author)) game.add(engine.step(game.point, action))
     return game
@@ -236,7 +262,7 @@ export class Writer<S, A> {
   }
 
   async #run({ make, isRewrite }: Job): Promise<void> {
-    const { room, clock, prefix, mirror, wrote } = this.#port
+    const { room, clock, prefix, mirror, view, wrote, overtaken } = this.#port
     const { history, head } = mirror
     const squeezed = [...this.#squeezed]
     const isNeeded = this.#isNeeded
@@ -244,6 +270,7 @@ export class Writer<S, A> {
       room.store.transact(ops, { whenNoQuorum: 'wait' })
     this.#isBusy = true
     this.#doneFor = history
+    this.#doneWith = view().deleted?.list.revision
     this.#founding = null
     let refusal: unknown
     try {
@@ -253,6 +280,7 @@ export class Writer<S, A> {
         return transact(make(pastKeys.filter((key) => mirror.parts.has(key)).length || 1))
       })
       if (isRewrite && succeeded) this.#tries = 0
+      else if (isRewrite) overtaken()
       if (isRewrite) this.#release(squeezed, ({ resolve }) => resolve(succeeded))
     } catch (thrown) {
       const error = withRemedy(thrown)

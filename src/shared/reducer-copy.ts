@@ -15,6 +15,9 @@ export type ReducerCopy = {
   basis: number
 }
 
+/** The prefix of the room's list of deleted games. No reducer has it, since a `%` in a name becomes `%25`. */
+export const deletedPrefix = 'reducer/%deleted/'
+
 /** Returns `reducer/NAME/` for a key that a reducer writes, and null for any other key. */
 export function reducerPrefixOf(key: string): string | null {
   return /^(reducer\/[^/]*\/)(?:log\/\w{8}-\w{12}-\w{7}|state\/head|(?:state|past)\/[0-3])$/.exec(key)?.[1] ?? null

@@ -131,7 +131,8 @@ describe('after a merge', () => {
     const { ada, cy } = await apart()
     await cy.game.dispatch('roll')
     const [state, offerToRestore] = [cy.game.current, vi.fn()]
-    await ada.game.delete()
+    const keys = await ada.room.store.entries('reducer/race/')
+    await ada.room.store.transact({ then: keys.map(({ key }) => ({ delete: key })) })
     await evaluate(block('unmergedStates'), { ...cy, offerToRestore })
     await meet()
     expect([offerToRestore.mock.calls, cy.room.unmerged.current]).toEqual([[[state]], []])

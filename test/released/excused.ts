@@ -13,4 +13,8 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
     'test/recipes/reference.test.ts: has every error class with its code and fields, and every code':
       'It allows no further field, and 0.5.0 has added `outcomeUnknown`.',
   },
+  '0.5.0': {
+    'test/recipes/reducer.test.ts: the state of a game that could not be merged is offered':
+      'It deletes the game, and the actions of a deleted game now go into `dropped`.',
+  },
 }

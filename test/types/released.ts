@@ -1,5 +1,6 @@
 /** Programs of different releases that use one type, which all have to compile. Never run. */
-import type { ReducerError } from '../../src/reducer/index.js'
+import type { Room } from '../../src/index.js'
+import { type ReducerError, type ReplicateOptions, type Rules, replicate } from '../../src/reducer/index.js'
 import {
   createSignalingServer,
   defaultSignalingLimits,
@@ -37,6 +38,29 @@ export function readsAs040(provider: ComityProvider, events: ProviderEvents, lim
   // @ts-expect-error no such limit
   limits.document
   return [limits.documents, limits.documentBytes / 2, server.turnCredentialMs]
+}
+
+type Wide = 'move' | 'chat'
+
+export function dispatchesSomeActionsOf040(
+  room: Room,
+  rules: Rules<number, Wide>,
+  all: ReplicateOptions<number, Wide>,
+) {
+  const narrow: Rules<number, 'chat'> = rules
+  const spread = replicate<number, 'chat'>(room, 'game', { ...rules, onError() {} })
+  return [spread, ...[rules, all, narrow].map((given) => replicate<number, 'chat'>(room, 'game', given))]
+}
+
+export function namesWrongActionsOf050(room: Room, { initial, reduce }: Rules<number, Wide>) {
+  // @ts-expect-error `online` has to return an action
+  replicate<number, Wide>(room, 'game', { initial, reduce, online: () => 'jump' })
+  // @ts-expect-error `migrateAction` has to return an action
+  replicate<number, Wide>(room, 'game', { initial, reduce, migrateAction: () => 'jump' })
+}
+
+export function testsItsRulesOf050(rules: Rules<number, Wide>): number {
+  return rules.reduce(0, 'move', { user: 'ada', time: 0, random: () => 0 })
 }
 
 export function namesEachFaultOf040({ reason }: ReducerError): number {

@@ -100,7 +100,8 @@ export class RoomStatus {
   }
 
   #sendStatus(): void {
-    const { raft, now } = this.#context
+    const { raft, now, machine } = this.#context
+    const history = machine.roomId === null ? undefined : `${machine.roomId} ${machine.branches.at(-1)?.forkId}`
     const isLooking = this.#context.lookout?.isLooking || undefined
     // N6: the silence of the others counts from when this peer woke up.
     if (isLooking ? !this.#status?.isLooking : raft.hasQuorum) this.#quorumSeenAt = now
@@ -115,6 +116,7 @@ export class RoomStatus {
       before.raftLeader === leader &&
       before.term === term &&
       before.role === role &&
+      before.history === history &&
       before.isLooking === isLooking &&
       before.isAmongNewcomers === isAmongNewcomers &&
       before.missing.join() === missing.join()
@@ -127,6 +129,7 @@ export class RoomStatus {
       term,
       role,
       missing,
+      history,
       ...(isLooking && { isLooking }),
       ...(isAmongNewcomers && { isAmongNewcomers }),
     }
