@@ -33,13 +33,23 @@ const bugs: [name: string, rule: string, planted: OpenGame][] = [
     withMembers((game) => ({ dispatch: (action: Step) => game.dispatch(action).then(() => game.dispatch(action)) })),
   ],
   [
+    'an action loses its moment',
+    'changed-moment',
+    (room, name, options) =>
+      replicate(room, name, {
+        ...options,
+        reduce: (state, step, context) => options.reduce(state, step, { ...context, madeAt: context.time }),
+      }),
+  ],
+  ['a deleted game stays', 'deletion-undone', withMembers(() => ({ delete: async () => {} }))],
+  [
     'a deploy judges past actions again',
     'changed-result',
     (room, name, options) => {
       const migrate = (state: Match): Match => ({
         jokers: 0,
         ...state,
-        rows: state.rows.map(([id, , die]) => [id, 9, die]),
+        rows: state.rows.map(([id, , die, madeAt]) => [id, 9, die, madeAt]),
       })
       return replicate(room, name, { ...options, migrate })
     },

@@ -1,12 +1,13 @@
 /**
  * Checks the promise of a reducer by what apps see: a confirmed action stays applied, with its result and
- * after the actions that its page had seen, or its user is told. A refused action stays refused.
+ * after the actions that its page had seen, or its user is told. It keeps its moment. A refused or dropped action is never
+ * applied, a deleted game never returns, and a merge repeats no `online` action.
  */
 import { ComityError } from '../../client/errors.js'
 import { isFault } from '../../reducer/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import type { World } from '../doubles/world.js'
-import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
+import { type Deploys, isPaused, type Match, type Move, type Row, type Step } from '../nights/night-rules.js'
 
 export interface Player {
   /** The name of its page. */
@@ -21,6 +22,12 @@ interface Dispatch {
   readonly player: Player
   /** The page's confirmed rows at the call. */
   readonly seen: readonly Row[]
+  /** `now()` at the call. Null if the page had not loaded, or was deleting the game. */
+  readonly madeAt: number | null
+  /** True if it has waited for a deletion of its page, so that the browser had not saved it. */
+  readonly isHeld: boolean
+  /** True if a deletion may have come after it. */
+  mayBeDeleted: boolean
   /** What the page has heard. `failed`: an error other than a refusal, which says that nothing was applied. */
   answer: 'none' | 'confirmed' | 'refused' | 'failed' | 'unknown'
   /** Its row when it was confirmed. */
@@ -39,8 +46,19 @@ export class GamesChecker {
   /** What any page has listed. */
   readonly #told: Told = new Map()
   readonly #dismissed = new Set<string>()
+  readonly #hasOnline: boolean
+  /** The moves that a page has listed as dropped for a certain reason. */
+  readonly #verdicts = new Set<string>()
+  /** The moves that pages showed when they called a `delete()` that has resolved. */
+  readonly #deleted = new Set<string>()
+  /** The calls of `delete()` that may still have an effect. */
+  readonly #deleting = new Set<{ readonly player: Player }>()
+  #hasDeletions = false
+  /** The `reports` that any page has had in a confirmed state. */
+  readonly #reports = new Map<string, string>()
 
-  constructor(world: World, deploys: Deploys) {
+  constructor(world: World, deploys: Deploys, hasOnline: boolean) {
+    this.#hasOnline = hasOnline
     this.#world = world
     this.#deploys = deploys
   }
@@ -65,6 +83,12 @@ export class GamesChecker {
       for (const [id, entry] of toldOf(player)) {
         if (!this.#told.has(id)) this.#world.note(`${name} lists ${id} as ${entry.reason}: ${entry.message}`)
         this.#told.set(id, entry)
+        if (entry.reason !== 'unknown') this.#verdicts.add(id)
+      }
+      for (const [report, after] of Object.entries(game.confirmed.reports)) {
+        if ((this.#reports.get(report) ?? after) !== after)
+          this.#world.convict('online-replayed', `${name} has the report of ${report} after ${after}`)
+        this.#reports.set(report, after)
       }
     })
   }
@@ -78,7 +102,13 @@ export class GamesChecker {
   /** Resolves when the page has its answer. */
   async dispatch(player: Player, move: Move): Promise<void> {
     const { game, name } = player
-    const one: Dispatch = { move, player, seen: game.confirmed.rows, answer: 'none' }
+    const deleting = [...this.#deleting].filter((call) => call.player.isAlive())
+    const isHeld = deleting.some((call) => call.player === player)
+    const one: Dispatch = {
+      ...{ move, player, isHeld, seen: game.confirmed.rows, answer: 'none' },
+      madeAt: game.isLoaded && !isHeld ? game.now() : null,
+      mayBeDeleted: [...this.#deleting].some((call) => call.player !== player),
+    }
     this.#dispatches.push(one)
     this.#world.note(`${name} dispatches ${move.type} ${move.id}`)
     const answer = await game.dispatch(move).then(
@@ -89,6 +119,22 @@ export class GamesChecker {
     one.answer = answer
     one.row = game.confirmed.rows.find(([id]) => id === move.id)
     this.#world.note(`${move.id} is ${answer}`)
+  }
+
+  /** Resolves when the page has its answer. */
+  async delete(player: Player): Promise<void> {
+    const { game, name } = player
+    const call = { player }
+    const { rows } = game.confirmed
+    this.#hasDeletions = true
+    this.#deleting.add(call)
+    for (const one of this.#dispatches) one.mayBeDeleted = true
+    this.#world.note(`${name} deletes the game`)
+    const answer = await game.delete().catch((error: unknown) => this.#answerOf(name, error))
+    if (!player.isAlive() || answer === 'unknown') return
+    this.#world.note(`the deletion of ${name} is ${answer ?? 'confirmed'}`)
+    this.#deleting.delete(call)
+    if (!answer) for (const [id] of rows) this.#deleted.add(id)
   }
 
   /** The user has read the list. */
@@ -109,6 +155,11 @@ export class GamesChecker {
     const places = new Map(confirmed.rows.map(([id], i) => [id, i]))
     const twice = confirmed.rows.find(([id], i) => places.get(id) !== i)
     if (twice) this.#world.convict('applied-twice', twice[0])
+    const back = confirmed.rows.find(([id]) => this.#deleted.has(id))
+    if (back) this.#world.convict('deletion-undone', `${back[0]} is of a deleted game`)
+    const users = players.map(({ user }) => user).sort()
+    if (this.#hasOnline && !isPaused(confirmed) && [...confirmed.online].sort().join() !== users.join())
+      this.#world.convict('wrong-online', `${users} are online, and the game has ${confirmed.online}`)
     const lists = new Map(players.map((player) => [player.user, toldOf(player)]))
     /** The place of each page's last confirmed move so far. */
     const lastOf = new Map<Player, number>()
@@ -118,6 +169,7 @@ export class GamesChecker {
         this.#checkAbsent(one, lists.get(one.player.user) ?? new Map(), hasMerged)
         continue
       }
+      this.#checkVerdict(one, confirmed.rows[place] as Row)
       if (one.isTakenOver && hasMerged) continue
       this.#checkApplied(one, confirmed.rows[place] as Row, hasMerged)
       if (one.answer !== 'confirmed') continue
@@ -128,9 +180,15 @@ export class GamesChecker {
     }
   }
 
-  #checkApplied({ move, answer, row }: Dispatch, now: Row, hasMerged: boolean): void {
+  #checkVerdict({ move, answer, madeAt }: Dispatch, now: Row): void {
     const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
     if (answer === 'refused' || answer === 'failed') convict('refusal-undone', `was ${answer}, and is applied`)
+    if (this.#verdicts.has(move.id)) convict('drop-undone', 'was listed as dropped, and is applied')
+    if (madeAt !== null && madeAt !== now[3]) convict('changed-moment', `was made at ${madeAt}, and has ${now[3]}`)
+  }
+
+  #checkApplied({ move, row }: Dispatch, now: Row, hasMerged: boolean): void {
+    const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
     if (!row) return
     // Under one version, a merge cannot know which of two rules is the author's.
     const keepsPoints = this.#deploys !== 'forgotten' || !hasMerged
@@ -138,14 +196,16 @@ export class GamesChecker {
   }
 
   /** `listed`: what its user's page has in `dropped` now. */
-  #checkAbsent({ move, answer }: Dispatch, listed: Told, hasMerged: boolean): void {
+  #checkAbsent({ move, answer, isHeld, mayBeDeleted }: Dispatch, listed: Told, hasMerged: boolean): void {
     const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
-    const reason = this.#told.get(move.id)?.reason
+    const { reason, message = '' } = this.#told.get(move.id) ?? {}
+    if (mayBeDeleted || (isHeld && answer === 'none')) return
     if (answer === 'confirmed' && !listed.has(move.id) && !this.#dismissed.has(move.id))
       convict('lost-action', 'was confirmed, and is neither applied nor dropped')
     if (answer === 'none' && !reason) convict('lost-pending', 'was pending, and is neither applied nor dropped')
     // The next page of its browser may be in another history, which does not have the game of a saved action.
     if (reason === 'unknown' && hasMerged && answer !== 'confirmed') return
+    if (this.#hasDeletions && message.includes('deleted')) return
     if (reason && !this.#mayDrop(move, reason)) convict('needless-drop', `is dropped as ${reason}`)
   }
 

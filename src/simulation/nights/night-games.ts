@@ -25,6 +25,8 @@ export class NightGames {
   readonly #players = new Map<SimPage, Player & { readonly release: number }>()
   /** The chance of a deploy at each step of the week. */
   readonly #deployChance: number
+  /** The chance that a page deletes the game before a burst of moves. */
+  readonly #deleteChance: number
   #release = 0
   #moves = 0
   /** How many more long bursts and bulk writes this week may have. Each takes as long as the rest of a run. */
@@ -38,10 +40,11 @@ export class NightGames {
     this.#replicate = open
     this.#deploys = prng.pick(['forgotten', 'version', 'converted'])
     this.#deployChance = prng.pick([0, 0.1, 0.3])
-    this.#hasOnline = prng.chance(0.3)
+    this.#hasOnline = prng.chance(0.5)
     this.#longBursts = prng.pick([0, 0, 0, 1, 3])
     this.#bulks = Number(prng.chance(0.25))
-    this.checker = new GamesChecker(world, this.#deploys)
+    this.#deleteChance = prng.pick([0, 0, 0.03, 0.1])
+    this.checker = new GamesChecker(world, this.#deploys, this.#hasOnline)
   }
 
   /** True if each of these pages has the game, and no pending action. */
@@ -93,6 +96,7 @@ export class NightGames {
     if (!player) return
     if (!this.#isOver && player.game.dropped.length > 0 && prng.chance(0.3)) this.checker.dismiss(player)
     for (let bursts = prng.integer(0, 3); bursts > 0; bursts--) {
+      if (!this.#isOver && prng.chance(this.#deleteChance)) void this.checker.delete(player)
       const isLong = this.#longBursts > 0 && prng.chance(0.1)
       if (isLong) this.#longBursts -= 1
       const length = isLong ? longBurst : prng.pick([1, 1, 1, 2, 2, 5])

@@ -9,14 +9,16 @@ export type Move =
 
 export type Step = Move | { readonly type: 'online'; readonly users: readonly string[] }
 
-/** An applied move: its id, its points and its die. A seat has its number in place of points. */
-export type Row = readonly [id: string, points: number, die: number]
+/** An applied move: its id, its points, its die and its moment. A seat has its number in place of points. */
+export type Row = readonly [id: string, points: number, die: number, madeAt: number]
 
 export interface Match {
   readonly rows: readonly Row[]
   /** The id of the move that has taken each seat. */
   readonly seats: Readonly<Record<number, string>>
   readonly online: readonly string[]
+  /** For each `online` action, by its user and moment: the id of the move before it. */
+  readonly reports: Readonly<Record<string, string>>
   /** Only a release that raises `version` adds this field. */
   readonly jokers?: number
 }
@@ -26,14 +28,23 @@ export type Deploys = 'forgotten' | 'version' | 'converted'
 
 export const releaseMax = 2
 
+/** After every fifth move the rules refuse `online` actions, until the next move. */
+export function isPaused({ rows }: Match): boolean {
+  return rows.length % 5 === 4
+}
+
 /** Release 1 adds jokers and gives more points for a goal, and release 2 gives more again. */
 export function rulesOf(release: number, deploys: Deploys, hasOnline: boolean): ReplicateOptions<Match, Step> {
   const hasField = release > 0 && deploys !== 'forgotten'
-  const reduce = (state: Match, step: Step, { random }: ActionContext): Match => {
+  const reduce = (state: Match, step: Step, { user, madeAt = -1, random }: ActionContext): Match => {
     const withRow = (id: string, points: number): Match => {
-      return { ...state, rows: [...state.rows, [id, points, Math.floor(random() * 1_000)]] }
+      return { ...state, rows: [...state.rows, [id, points, Math.floor(random() * 1_000), madeAt]] }
     }
-    if (step.type === 'online') return { ...state, online: step.users }
+    if (step.type === 'online') {
+      if (isPaused(state)) throw new Error('the match is paused')
+      const report = `${user} at ${madeAt}: ${step.users}`
+      return { ...state, online: step.users, reports: { ...state.reports, [report]: state.rows.at(-1)?.[0] ?? '' } }
+    }
     if (step.type === 'goal') return withRow(step.id, 1 + 2 * (step.release ?? release))
     if (step.type === 'seat') {
       if (state.seats[step.seat]) throw new Error('the seat is taken')
@@ -45,7 +56,7 @@ export function rulesOf(release: number, deploys: Deploys, hasOnline: boolean): 
     return { ...withRow(step.id, 0), jokers: state.jokers + 1 }
   }
   return {
-    initial: { rows: [], seats: {}, online: [], ...(hasField && { jokers: 0 }) },
+    initial: { rows: [], seats: {}, online: [], reports: {}, ...(hasField && { jokers: 0 }) },
     reduce,
     ...(hasOnline && { online: (users: string[]): Step => ({ type: 'online', users }) }),
     ...(hasField && { version: release, migrate: (state: Match): Match => ({ jokers: 0, ...state }) }),
