@@ -35,8 +35,11 @@ type Release = 'first' | 'raised' | 'forgotten'
 /** Builds a release into a folder of its name. The later ones give 1,000 points instead of 100. */
 async function build(release: Release): Promise<void> {
   const rules = project.read('src/rules.ts')
-  const changed = release === 'first' ? rules : rules.replace('right: 100,', 'right: 1_000,')
-  project.write('src/rules.ts', release === 'raised' ? changed.replace('version: 1,', 'version: 2,') : changed)
+  const forgotten = rules.replace('right: 100,', 'right: 1_000,')
+  const raised = rules
+    .replace('version = 1', 'version = 2')
+    .replace('  1: {', '  2: { right: 1_000, perSecond: 5 },\n$&')
+  project.write('src/rules.ts', { first: rules, forgotten, raised }[release])
   await project.run('npm', 'run', 'build', '--', '--outDir', release)
   project.write('src/rules.ts', rules)
 }

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { replicate } from '../../src/reducer/index.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/games.md'
@@ -44,27 +44,69 @@ it('neither player sees a hand before both have chosen', async () => {
   expect(show.mock.calls).toEqual([[values], [values]])
 })
 
+/** A page with the party recipe, or with a later release of it that gives five times the points. */
+async function party(network: TestNetwork, user: string, isDeployed = false) {
+  const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
+  const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
+  const block = blockOf(page, "'party'")
+  const text = block.text.replace('version = 1', 'version = 2').replace('{ 1: 1_000 }', '{ 1: 1_000, 2: 5_000 }')
+  const given = { join, replicate, draw, showBanner, showError }
+  const answer = await evaluate<(text: string) => Promise<void>>(
+    isDeployed ? { ...block, text } : block,
+    given,
+    'answer',
+  )
+  return { tab, answer, draw, showBanner, showError, state: () => draw.mock.lastCall?.[0] }
+}
+
 it('a party goes on while most phones are locked, and counts a late answer', async () => {
   await using network = createNetwork()
-  const open = async (user: string) => {
-    const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
-    const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
-    const given = { join, replicate, draw, showBanner, showError }
-    const answer = await evaluate<(text: string) => Promise<void>>(blockOf(page, "'party'"), given, 'answer')
-    return { tab, answer, draw, showBanner, showError }
-  }
+  const open = (user: string) => party(network, user)
+  const points = expect.any(Number)
   const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
   await network.settle()
   for (const { tab } of [ada, ben]) tab.freeze(8_000)
   void cy.answer('seven')
   await network.advance(6_000)
-  expect(cy.draw).toHaveBeenLastCalledWith({ online: ['Cy'], round: 1, answers: [{ Cy: 'seven' }] })
+  expect(cy.draw).toHaveBeenLastCalledWith(
+    expect.objectContaining({ online: ['Cy'], round: 1, answers: [{ Cy: ['seven', points] }] }),
+  )
   expect(cy.showBanner.mock.calls).toEqual(expect.arrayContaining([['Looking for the others…']]))
   await ada.answer('six')
   await network.advance(6_000)
   for (const { draw, showBanner, showError } of [ada, ben, cy]) {
-    expect(draw.mock.lastCall?.[0]).toMatchObject({ round: 1, answers: [{ Ada: 'six', Cy: 'seven' }] })
+    expect(draw.mock.lastCall?.[0]).toMatchObject({
+      round: 1,
+      answers: [{ Ada: ['six', points], Cy: ['seven', points] }],
+    })
     expect([showBanner.mock.lastCall?.[0] ?? '', showError.mock.calls]).toEqual(['', []])
+  }
+})
+
+it('a phone that plays on alone keeps its points through a deploy and a merge, and the others keep their round', async () => {
+  await using network = createNetwork()
+  const [ada, ben, cy] = [await party(network, 'Ada'), await party(network, 'Ben'), await party(network, 'Cy')]
+  await network.settle()
+  network.partition(['Cy'])
+  await network.advance(7_000)
+  for (const text of ['one', 'two', 'three']) {
+    await cy.answer(text)
+    await network.advance(1_000)
+  }
+  const { round, answers } = cy.state()
+  for (const { tab } of [cy, ben, ada]) {
+    tab.close()
+    await network.advance(1_000)
+  }
+  const again = [await party(network, 'Ada', true), await party(network, 'Ben', true)]
+  await again[0]?.answer('new')
+  network.heal()
+  again.push(await party(network, 'Cy', true))
+  await network.advance(8_000)
+  expect([round, answers[1].Cy[1]]).toEqual([3, expect.toSatisfy((points: number) => points > 900)])
+  for (const { state } of again) {
+    expect(state()).toMatchObject({ round: 0, answers })
+    expect(state().answers[0].Ada[1]).toBeGreaterThan(1_000)
   }
 })
 

@@ -3,7 +3,7 @@ import { type ReplicatedView, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react'
 import type { Send } from './app'
 import { type Question as Asked, questions } from './questions'
-import { type Action, awaited, type Quiz, secondsToAnswer } from './rules'
+import { type Action, awaited, type Quiz, secondsToAnswer, secondsUntil } from './rules'
 
 type Game = ReplicatedView<Quiz, Action>
 
@@ -12,7 +12,7 @@ const lookEvery = 250
 
 export function Question({ game, send }: { game: Game; send: Send }): ReactNode {
   const { user } = useRoom()
-  const { question, names, answers } = game.current
+  const { question, endsAt, names, answers } = game.current
   const { text, choices, right } = questions[question] as Asked
   const chosen = answers[question]?.get(user)?.choice
   // A prediction could give the solution away, and then take it back.
@@ -21,7 +21,7 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
 
   // Any page may say that the time is up.
   const reveal = useEffectEvent(() => send({ type: 'reveal', question }))
-  const isTimeUp = secondsLeft === 0 && game.current.endsAt !== null
+  const isTimeUp = secondsLeft === 0 && endsAt !== null
   useEffect(() => {
     if (isTimeUp) reveal()
   }, [isTimeUp])
@@ -44,7 +44,7 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
             className={isSolved ? (choice === right ? 'right' : 'wrong') : undefined}
             aria-pressed={choice === chosen}
             disabled={isSolved || chosen !== undefined || !names.has(user)}
-            onClick={() => send({ type: 'answer', question, choice, secondsLeft })}
+            onClick={() => send({ type: 'answer', question, choice, endsAt: endsAt ?? 0 })}
           >
             {label}
           </button>
@@ -81,7 +81,7 @@ function useSecondsLeft({ current: { endsAt }, now }: Game): number {
   const [seconds, setSeconds] = useState(secondsToAnswer)
   useEffect(() => {
     if (endsAt === null) return
-    const look = () => setSeconds(Math.min(Math.max(Math.ceil((endsAt - now()) / 1_000), 0), secondsToAnswer))
+    const look = () => setSeconds(secondsUntil(endsAt, now()))
     look()
     const timer = setInterval(look, lookEvery)
     return () => clearInterval(timer)

@@ -10,7 +10,7 @@ function play(moves: readonly Move[], from: Quiz = rules.initial): Quiz {
 
 function answer(user: string, question: number, secondsLeft: number, isRight = true): Move {
   const choice = ((questions[question]?.right ?? 0) + (isRight ? 0 : 1)) % 4
-  return [user, { type: 'answer', question, choice, secondsLeft }]
+  return [user, { type: 'answer', question, choice, endsAt: secondsLeft * 1_000 }]
 }
 
 const pointsOf = (quiz: Quiz): string[] => scores(quiz).map(({ name, score }) => `${name} ${score}`)
@@ -45,6 +45,12 @@ it('gives the same quiz whichever of two groups comes first in a merge', () => {
   const merged = play([...ahead, ...behind], started)
   expect(merged).toEqual(play([...behind, ...ahead], started))
   expect([merged.question, merged.endsAt, pointsOf(merged)]).toEqual([2, 20_000, ['Ann 270', 'Ben 110']])
+})
+
+it('gives an answer the points of its own moment, also if it is applied much later', () => {
+  const [user, action] = answer('a', 0, 20)
+  const quiz = rules.reduce(started, action, { user, time: 60_000, madeAt: 4_000, random: () => 0 })
+  expect(quiz.answers[0]?.get(user)?.worth).toBe(180)
 })
 
 it('ends after the last question', () => {

@@ -1,14 +1,20 @@
 /**
- * The rules of the quiz. Each action names its question, and carries what depends on its moment. So it has the
- * same result when it arrives late, or when a merge applies it again.
+ * The rules of the quiz. Each action names its question, and an answer's points follow from the moment at which it was
+ * made. So it has the same result when it arrives late, or when a merge applies it again.
  */
 import type { ActionContext, ReplicateOptions } from 'comity/reducer'
 import { questions } from './questions'
 
 /** The time for one question, s: enough to read it aloud. */
 export const secondsToAnswer = 20
-/** The points for a right answer, and the bonus for each second that was left. The bonus at most doubles them. */
-const points = { right: 100, perSecond: 5 }
+const version = 1 // failure: raise it with each change of the rules or the questions
+/**
+ * For each version, the points for a right answer, and the bonus for each second that was left. The bonus at most
+ * doubles them. Keep the lines of older versions.
+ */
+const points: Record<number, { right: number; perSecond: number }> = {
+  1: { right: 100, perSecond: 5 },
+}
 /** The longest name, in code units: it fits into a line of the scores on a phone. */
 export const nameMax = 16
 
@@ -33,7 +39,14 @@ export interface Quiz {
 
 export type Action =
   | { readonly type: 'enter'; readonly name: string }
-  | { readonly type: 'answer'; readonly question: number; readonly choice: number; readonly secondsLeft: number }
+  /** `endsAt` is the question's, as the player saw it. `version` is set only for an answer of an older one. */
+  | {
+      readonly type: 'answer'
+      readonly question: number
+      readonly choice: number
+      readonly endsAt: number
+      readonly version?: number
+    }
   | { readonly type: 'reveal'; readonly question: number }
   | { readonly type: 'next'; readonly after: number }
   | { readonly type: 'online'; readonly users: readonly string[] } // failure
@@ -42,18 +55,19 @@ export const rules: ReplicateOptions<Quiz, Action> = {
   initial: { names: new Map(), online: [], question: -1, endsAt: null, answers: questions.map(() => new Map()) },
   reduce: (quiz, action, context) => revealIfAnswered(apply(quiz, action, context)),
   online: (users) => ({ type: 'online', users }), // failure: no question waits for a player who is gone
-  version: 1, // failure: raise it with each change of the rules or the questions
-  migrateAction: (action) => action as Action, // failure: an answer that a deploy overtakes still counts
+  version,
+  migrateAction: (action, from) => ({ version: from, ...action }), // failure: an older answer keeps its points
 }
 
-function apply(quiz: Quiz, action: Action, { user, time }: ActionContext): Quiz {
+function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: ActionContext): Quiz {
   switch (action.type) {
     case 'enter':
       return { ...quiz, names: new Map(quiz.names).set(user, action.name.trim().slice(0, nameMax) || 'Nameless') }
     case 'answer': {
       const given = quiz.answers[action.question]
-      if (!given || given.has(user)) return quiz
-      const worth = points.right + points.perSecond * Math.min(Math.max(action.secondsLeft, 0), secondsToAnswer)
+      const rates = points[action.version ?? version]
+      if (!given || given.has(user) || !rates) return quiz
+      const worth = rates.right + rates.perSecond * secondsUntil(action.endsAt, madeAt)
       const added = new Map(given).set(user, { choice: action.choice, worth })
       return { ...quiz, answers: quiz.answers.map((others) => (others === given ? added : others)) }
     }
@@ -67,6 +81,11 @@ function apply(quiz: Quiz, action: Action, { user, time }: ActionContext): Quiz 
     case 'online': // failure
       return { ...quiz, online: action.users } // failure
   }
+}
+
+/** The whole seconds that are left of a question at this time. */
+export function secondsUntil(endsAt: number, time: number): number {
+  return Math.min(Math.max(Math.ceil((endsAt - time) / 1_000), 0), secondsToAnswer)
 }
 
 function revealIfAnswered(quiz: Quiz): Quiz {
