@@ -183,7 +183,7 @@ export interface HostStatus {
   readonly role: Role
   /** The voters that this peer does not reach, while there is no quorum. */
   readonly missing: readonly PeerId[]
-  /** Names the history that this peer has applied (N2, N3). Undefined while it has no copy of the room. */
+  /** Names the history that this peer is in (N2, N3). Undefined until it has found the room. */
   readonly history?: string | undefined
   /** The peer has just started or woken up, and looks for the others (N6). */
   readonly isLooking?: true

@@ -22,8 +22,6 @@ export interface Action {
   readonly kind: ActionKind
   /** Its `Content`, encoded. */
   readonly bytes: Uint8Array
-  /** It was also written to another history, which may have accepted it. So its author is told of no refusal. */
-  readonly mayBeElsewhere?: boolean
 }
 
 /** An action in its place in a game. */
@@ -64,13 +62,9 @@ export function spendsDice(action: Action): boolean {
   return action.kind === 'dismiss' && contentOf(action).value === null
 }
 
-/** The number for `kind` and `mayBeElsewhere` in the store. Release 0.5.0 reads an unknown one as `app`. */
-export function kindCodeOf({ kind, mayBeElsewhere }: Action): number {
-  return kind === 'app' && mayBeElsewhere ? actionKinds.length : actionKinds.indexOf(kind)
-}
-
-export function readKindCode(code: number): Pick<Action, 'kind' | 'mayBeElsewhere'> {
-  return { kind: actionKinds[code] ?? 'app', mayBeElsewhere: code === actionKinds.length }
+/** The id that a page dismisses to say that it has told its app of no refusal of this action, but of an unknown outcome. */
+export function doubtOf(action: Action): string {
+  return `${idOf(action)}?`
 }
 
 /** The caller's object is neither kept nor frozen. Throws `TypeError` or `LimitExceededError`. */

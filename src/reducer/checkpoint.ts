@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
-import { contentOf, isAccepted, kindCodeOf, outcomes, type Played, readKindCode } from './action.js'
+import { actionKinds, contentOf, isAccepted, outcomes, type Played } from './action.js'
 import { Authors } from './authors.js'
 import { freeze, pack, unpack } from './data.js'
 import { authorSchema, bytesSchema, type Head, natural, partBytes, pastKeys } from './format.js'
@@ -161,10 +161,9 @@ function latest(actions: readonly Played[], bytes: number): Played[] {
 function encodeActions(actions: readonly Played[]): Value {
   const places = new Map<string, number>()
   const authors: Value[] = []
-  const rows = actions.map((action) => {
-    const { author, user, version, count, time, outcome, dice, bytes } = action
+  const rows = actions.map(({ author, user, version, count, time, kind, outcome, dice, bytes }) => {
     if (!places.has(author + version)) places.set(author + version, authors.push([author, user, version]) - 1)
-    const judged = [kindCodeOf(action), outcomes.indexOf(outcome), dice, isAccepted(outcome) ? bytes : nothing]
+    const judged = [actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, isAccepted(outcome) ? bytes : nothing]
     return [places.get(author + version), count, time, ...judged]
   })
   return [authors, rows]
@@ -173,7 +172,7 @@ function encodeActions(actions: readonly Played[]): Value {
 function readActions([authors, rows]: v.InferOutput<typeof actionsSchema>): Played[] {
   return rows.map(([place, count, time, kind, outcome, dice, bytes]) => {
     const [author = '', user = '', version = 0] = authors[place] ?? []
-    const judged = { ...readKindCode(kind), outcome: outcomes[outcome] ?? 'refused' }
+    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
     return { author, user, version, count, time, dice, bytes, ...judged }
   })
 }

@@ -8,7 +8,7 @@
  */
 import * as v from 'valibot'
 import type { Value } from '../shared/value.js'
-import { contentOf, kindCodeOf, outcomes, type Played, readKindCode } from './action.js'
+import { actionKinds, contentOf, outcomes, type Played } from './action.js'
 
 export const headKey = 'state/head'
 export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
@@ -91,9 +91,8 @@ export function readHead(value: Value): Head | null {
 }
 
 export function encodeBatch({ actions, ...rest }: Batch): Value {
-  const played = actions.map((action) => {
-    const { author, count, time, outcome, dice, bytes } = action
-    return [author, count, time, kindCodeOf(action), outcomes.indexOf(outcome), dice, bytes]
+  const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
+    return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
   })
   return { ...rest, user: actions[0]?.user ?? '', played }
 }
@@ -103,7 +102,7 @@ export function readBatch(value: Value): Batch | null {
   if (!v.is(batchSchema, value)) return null
   const { game, version, writer, user, shift, saw, after, result } = value
   const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
-    const judged = { ...readKindCode(kind), outcome: outcomes[outcome] ?? 'refused' }
+    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
     return { author, count, user, time, version, dice, bytes, ...judged }
   })
   try {

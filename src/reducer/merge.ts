@@ -1,5 +1,5 @@
 /** Makes one game of the games of two groups that have played apart. */
-import { type Action, contentOf, idOf, isAccepted, isObserver, type Played } from './action.js'
+import { type Action, contentOf, doubtOf, idOf, isAccepted, isObserver, type Played } from './action.js'
 import { noticesKept } from './checkpoint.js'
 import type { Game } from './game.js'
 import type { Engine } from './rules.js'
@@ -103,8 +103,10 @@ function hasVerdictAgainst<S>({ recent, notices }: Game<S>, other: Game<S>): boo
   const isApplied = (action: Action): boolean =>
     outcomes.get(idOf(action)) ??
     (other.authors.has(action) && other.authors.wasRefused(action.author, action.count) === false)
-  const isTold = ({ kind, outcome, mayBeElsewhere }: Played): boolean =>
-    kind === 'app' && (outcome === 'dropped' || (outcome === 'refused' && !mayBeElsewhere))
+  const dismissals = recent.filter(({ kind, outcome }) => kind === 'dismiss' && isAccepted(outcome))
+  const doubts = new Set(dismissals.flatMap((action) => contentOf(action).value))
+  const isTold = (one: Played): boolean =>
+    one.kind === 'app' && (one.outcome === 'dropped' || (one.outcome === 'refused' && !doubts.has(doubtOf(one))))
   return [...recent.filter(isTold), ...notices.map(({ action }) => action)].some(isApplied)
 }
 

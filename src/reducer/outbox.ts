@@ -4,7 +4,6 @@
  * no action waits for the answer to an earlier one.
  */
 import { OutcomeUnknownError } from '../client/errors.js'
-import type { RoomConnection } from '../client/page/connection.js'
 import { type Action, idOf, isAccepted, type Played } from './action.js'
 import type { Authors } from './authors.js'
 import { ActionRefusedError, isOutcomeUnknown } from './errors.js'
@@ -33,7 +32,7 @@ export interface Pending<S> {
   stage: 'unsent' | 'sent' | 'written'
   /** True if an earlier write of it may have been applied. */
   isInDoubt: boolean
-  /** The history of its first write. */
+  /** The history in which it was first written while the room was ready. Any other write waits in the worker. */
   history: string | undefined
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
@@ -42,7 +41,9 @@ export interface Pending<S> {
 export interface OutboxPort<S> {
   /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
   stored(): Game<S> | null
-  status(): RoomConnection['status']
+  /** Names the room's history, if this page has one. */
+  history(): string | undefined
+  isReady(): boolean
   /** Whether a batch may be written now. Begins the game if it has no head. */
   open(): boolean
   /** Resolves with false if the game's head has changed, so that nothing was written. */
@@ -51,6 +52,8 @@ export interface OutboxPort<S> {
   review(): Promise<void>
   /** An action has got another author. */
   renamed(before: Action, one: Pending<S>): void
+  /** This history has refused the action, and its dispatch ends with an unknown outcome. */
+  doubted(action: Action): void
   /** Some actions were given up. */
   dropped(): void
 }
@@ -96,23 +99,19 @@ export class Outbox<S> {
       if (bytes > batchBytesMax && batch.length > 0) break
       batch.push(one)
     }
-    const status = this.#port.status()
-    // A write that waits for a majority may end up in a new history. The read waits in its place.
-    const isHeld = status?.phase !== 'ready' && batch.some(({ isInDoubt }) => isInDoubt)
-    if (batch.length === 0 || isHeld) void this.#port.review()
-    if (isHeld || batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
+    if (batch.length === 0) void this.#port.review()
+    if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
     for (const one of batch) {
-      if (this.mayBeElsewhere(one)) one.action = { ...one.action, mayBeElsewhere: true }
-      one.history ??= status?.history
+      if (this.#port.isReady()) one.history ??= this.#port.history()
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'
     }
     void this.#write(batch)
   }
 
-  /** True if the action was written to another history than the present one. */
-  mayBeElsewhere({ action, history }: Pending<S>): boolean {
-    return action.mayBeElsewhere === true || (history !== undefined && history !== this.#port.status()?.history)
+  /** True if a write of the action may have reached another history than the present one. */
+  mayBeElsewhere({ history }: Pending<S>): boolean {
+    return history !== undefined && history !== this.#port.history()
   }
 
   /** The store may have lost writes, as in a merge. All pending actions are written again. */
@@ -137,8 +136,12 @@ export class Outbox<S> {
     }
     for (const one of settled) {
       const refusal = refusalOf(one, wanted.get(idOf(one.action)), game)
-      if (refusal) one.reject(refusal)
-      else one.resolve()
+      if (!refusal) one.resolve()
+      else if (wanted.get(idOf(one.action))?.outcome === 'dropped' || !this.mayBeElsewhere(one)) one.reject(refusal)
+      else {
+        if (one.action.kind === 'app') this.#port.doubted(one.action)
+        one.reject(unknown(`it was on its way when the room split, and this group has refused it (${refusal.message})`))
+      }
     }
     return settled
   }
@@ -180,7 +183,7 @@ export class Outbox<S> {
   /** Rejects all dispatches. `isCertain`: no write of them has been applied in this history, or will be. */
   end(error: unknown, isCertain = false): void {
     this.repeat()
-    if (isCertain) for (const one of this.pending) one.isInDoubt = this.mayBeElsewhere(one)
+    if (isCertain) for (const one of this.pending) one.isInDoubt &&= this.mayBeElsewhere(one)
     this.#reject(() => true, error)
   }
 
@@ -188,8 +191,7 @@ export class Outbox<S> {
     const round = this.#round
     this.#writes += 1
     try {
-      const results = batch.map(({ action, predicted }) => ({ ...(predicted as Result<S>), ...action }))
-      const isWritten = await this.#port.write(results)
+      const isWritten = await this.#port.write(batch.map(({ predicted }) => predicted as Result<S>))
       if (!isWritten) this.#failure ??= {}
       else if (round === this.#round) for (const one of batch) one.stage = 'written'
     } catch (error) {
@@ -257,9 +259,7 @@ function refusalOf<S>(
   if (!wasRefused) return null
   const notice = notices.find((one) => idOf(one.action) === idOf(action))
   if (notice) return new ActionRefusedError(notice.message)
-  const refusal = played?.refusal ?? predicted?.refusal ?? new ActionRefusedError('reduce has refused the action')
-  if (!(played ?? action).mayBeElsewhere) return refusal
-  return unknown(`it was on its way when the room split, and only this group has refused it (${refusal.message})`)
+  return played?.refusal ?? predicted?.refusal ?? new ActionRefusedError('reduce has refused the action')
 }
 
 function unknown(why: string): OutcomeUnknownError {

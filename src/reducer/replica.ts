@@ -11,6 +11,7 @@ import {
   type ActionKind,
   type Content,
   contentOf,
+  doubtOf,
   encodeContent,
   observerMark,
   type Played,
@@ -119,7 +120,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     })
     this.#outbox = new Outbox(this.#name, {
       stored: () => (this.#mayWrite && !this.#follower.view.isPlan ? mirror.history.game : null),
-      status: () => peer.connection.status,
+      history: () => peer.connection.status?.history,
+      isReady: () => room.status === 'ready',
       open: () => this.#writer.openHead() !== null,
       write: (actions) => this.#write(actions),
       review: () => this.#review(),
@@ -127,6 +129,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         this.#saved.remove(before)
         this.#save(one)
       },
+      // Without that entry the refusal counts as a verdict, which is safe.
+      doubted: (action) => queueMicrotask(() => this.#submit('dismiss', { value: [doubtOf(action)] }).catch(() => {})),
       dropped: () => this.#predictAll(),
     })
     this.#online = setup.online ? this.#watchOnline(setup.online) : null
@@ -307,7 +311,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #save(one: Pending<S>): void {
     if (one.action.kind === 'online') return
     const { clock, status } = this.#setup.peer.connection
-    const history = one.history ?? status?.history
+    const history = one.history ?? (status?.phase === 'ready' ? status.history : undefined)
     this.#saved.put({ ...one, history }, this.#follower.view.game.position, clock.now().wall)
   }
 

@@ -23,7 +23,7 @@ const recordSchema = v.object({
   position: natural,
   /** The wall time of the dispatch, ms. It orders the actions of different pages. */
   savedAt: v.number(),
-  /** The history that the page was in. Release 0.5.0 has not saved it. */
+  /** The history that the page was in, if the room was ready. Release 0.5.0 has not saved it. */
   history: v.optional(v.string()),
 })
 

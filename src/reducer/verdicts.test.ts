@@ -13,7 +13,7 @@ const seats: ReplicateOptions<Record<string, string>, string> = {
   },
 }
 const five = ['ann', 'bob', 'cy', 'dee', 'eve'] as const
-const instants = Array.from({ length: isThorough ? 20 : 5 }, (_, i) => i * (isThorough ? 4 : 12))
+const instants = Array.from({ length: isThorough ? 16 : 4 }, (_, i) => i * (isThorough ? 4 : 12))
 
 const answerOf = (call: Promise<void>) =>
   call.then(
@@ -21,32 +21,44 @@ const answerOf = (call: Promise<void>) =>
     ({ code }) => code,
   )
 
-it.each(instants.flatMap((ms) => ['stays', 'reloads'].map((page) => [ms, page] as const)))(
-  'a request that is in flight at a split after %i ms gets no refusal that is undone, if its page %s',
-  async (ms, page) => {
-    const table = new Table(apart)
-    const [ann, , , dee, eve] = await table.seat(five, seats)
-    await table.play(ann, ['first'])
-    const asked = answerOf(eve.game.dispatch('seat'))
-    await table.network.advance(ms)
-    table.network.partition(['dee', 'eve'])
-    if (page === 'reloads') eve.page.close()
-    // This request waits in its worker, and is the first one of the new history.
-    await table.network.advance(1_900)
-    const rival = answerOf(dee.game.dispatch('seat'))
-    await table.network.advance(8_000)
-    const again = page === 'reloads' ? await table.open('eve', seats) : eve
-    await table.play(ann, words(5))
-    await table.run(rival)
-    const told = page === 'stays' ? await table.run(asked) : again.game.dropped[0]?.reason
-    await table.meet()
-    const isRefused = told === 'action-refused' || told === 'refused'
-    expect(ann.game.current['seat']).toEqual(isRefused ? 'dee' : expect.toBeOneOf(['dee', 'eve']))
-    // The larger group has acted more, and no refusal is a reason to apply its actions again.
-    expect(Object.keys(ann.game.current).indexOf('w4')).toBeLessThanOrEqual(6)
-    expect(again.game.current).toEqual(ann.game.current)
-  },
+// Which of two waiting writes a new history takes first depends on its leader, so each of the two pages asks once.
+const cases = instants.flatMap(
+  (ms) =>
+    [
+      [ms, 'dee', 'stays'],
+      [ms, 'eve', 'stays'],
+      [ms, 'eve', 'reloads'],
+    ] as const,
 )
+
+it.each(cases)('a request that is in flight at a split after %i ms gets no refusal: %s %s', async (ms, user, page) => {
+  const table = new Table(apart)
+  const [ann, , , dee, eve] = await table.seat(five, seats)
+  const [asking, rival] = user === 'dee' ? [dee, eve] : [eve, dee]
+  await table.play(ann, ['first'])
+  const asked = answerOf(asking.game.dispatch('seat'))
+  await table.network.advance(ms)
+  table.network.partition(['dee', 'eve'])
+  if (page === 'reloads') asking.page.close()
+  // The rival asks just before the fork. A page can also join that fork without a change of its status.
+  for (let left = 3_000; left > 0 && rival.room.status === 'ready'; left -= 50) await table.network.advance(50)
+  const answered = answerOf(rival.game.dispatch('seat'))
+  await table.network.advance(8_000)
+  const again = page === 'reloads' ? await table.open(user, seats) : asking
+  await table.play(ann, words(5))
+  const told = page === 'stays' ? await table.run(asked) : again.game.dropped[0]?.reason
+  // Another page drops the write of a closed page if it has to judge that itself. That verdict then decides the base.
+  const isDropped = told === 'refused'
+  if (!isDropped) expect(told).toBeOneOf(['confirmed', 'outcome-unknown', 'unknown', undefined])
+  const isRivalRefused = (await table.run(answered)) === 'action-refused'
+  const before = ann.game.current
+  await table.meet()
+  // Otherwise the larger group has acted more, so its game is the base.
+  if (isDropped) expect(ann.game.current['seat']).toBe(rival.room.user)
+  else expect(Object.entries(ann.game.current).slice(0, Object.keys(before).length)).toEqual(Object.entries(before))
+  if (isRivalRefused) expect(ann.game.current['seat']).toBe(user)
+  expect(again.game.current).toEqual(ann.game.current)
+})
 
 it.each(instants)('a refusal stays if a leader that was cut off after %i ms has accepted the action', async (ms) => {
   const table = new Table(apart)

@@ -49,6 +49,33 @@ test('a full localStorage is named, and the roll goes in all the same', async ({
   expect(await tab.page.evaluate(() => [window.game.confirmed.length, window.faults])).toEqual([1, ['unsaved']])
 })
 
+test('large pending actions leave the app its localStorage', async ({ meet }) => {
+  const [player, ...others] = (await (await meet('three browsers')).openAll(3)) as [Tab, Tab, Tab]
+  await openGame(player)
+  await Promise.all(others.map((tab) => tab.crash()))
+  const seen = await player.page.evaluate(async () => {
+    for (let i = 0; i < 100; i++) window.game.dispatch('x'.repeat(50_000) as 'roll').catch(() => {})
+    localStorage.setItem('app', 'x'.repeat(3_000_000))
+    await Promise.resolve()
+    return [window.game.pending, window.faults]
+  })
+  expect(seen).toEqual([100, ['unsaved']])
+})
+
+test('a roll right after delete() begins the new game in each browser', async ({ meet }) => {
+  const tabs = (await (await meet('three browsers')).openAll(2)) as [Tab, Tab]
+  for (const tab of tabs) await openGame(tab)
+  const { before, rolls } = await tabs[0].page.evaluate(async () => {
+    const { game } = window
+    await Promise.all([game.dispatch('roll'), game.dispatch('roll')])
+    const before = game.confirmed
+    await Promise.all([game.delete(), game.dispatch('roll')])
+    return { before, rolls: game.confirmed }
+  })
+  expect([rolls.length, before.includes(rolls[0] ?? 0)]).toEqual([1, false])
+  for (const tab of tabs) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
+})
+
 test('forget() deletes what a reducer has saved', async ({ meet }) => {
   const meadow = await meet('one browser', { linger: 0 })
   const tab = await meadow.open()

@@ -8,6 +8,7 @@ import type { Entry } from '../../raft/entry.js'
 import { quorumValue } from '../../raft/quorum.js'
 import type { Failure } from '../../shared/failure.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
+import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import { foundAnewAfter } from '../history/limits.js'
 import type { HostOptions } from '../options.js'
@@ -22,9 +23,12 @@ const noQuorumElections = 2
 /** The page gets new round trip times this often, ms. */
 const refreshEvery = 1_000
 
+type StatusOptions = Pick<HostOptions, 'user' | 'state'> & { readonly lineage: () => Lineage | null }
+
 export class RoomStatus {
   readonly #context: HostContext
   readonly #isCertain: () => boolean
+  readonly #lineage: () => Lineage | null
   /** What the page's session says of it, once that is open. */
   readonly #own: Pick<MemberRecord, 'browserId' | 'user' | 'state'>
   #status: HostStatus | null = null
@@ -35,11 +39,13 @@ export class RoomStatus {
   #sentSettings: unknown = null
 
   /** `isCertain` returns true once the session is open and this peer has caught up. */
-  constructor(context: HostContext, isCertain: () => boolean, { user, state }: Pick<HostOptions, 'user' | 'state'>) {
+  constructor(context: HostContext, isCertain: () => boolean, options: StatusOptions) {
+    const { user, state, lineage } = options
     const { browserId } = context.self
     this.#own = { browserId, user: user ?? browserId, state }
     this.#context = context
     this.#isCertain = isCertain
+    this.#lineage = lineage
     this.#quorumSeenAt = context.now
   }
 
@@ -100,8 +106,9 @@ export class RoomStatus {
   }
 
   #sendStatus(): void {
-    const { raft, now, machine } = this.#context
-    const history = machine.roomId === null ? undefined : `${machine.roomId} ${machine.branches.at(-1)?.forkId}`
+    const { raft, now } = this.#context
+    const lineage = this.#lineage()
+    const history = lineage ? `${lineage.roomId} ${lineage.forkId}` : undefined
     const isLooking = this.#context.lookout?.isLooking || undefined
     // N6: the silence of the others counts from when this peer woke up.
     if (isLooking ? !this.#status?.isLooking : raft.hasQuorum) this.#quorumSeenAt = now
