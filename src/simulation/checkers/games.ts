@@ -7,7 +7,7 @@ import { ComityError } from '../../client/errors.js'
 import { isFault } from '../../reducer/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import type { World } from '../doubles/world.js'
-import { type Deploys, isPaused, type Match, type Move, type Row, type Step } from '../nights/night-rules.js'
+import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
 
 export interface Player {
   /** The name of its page. */
@@ -46,7 +46,6 @@ export class GamesChecker {
   /** What any page has listed. */
   readonly #told: Told = new Map()
   readonly #dismissed = new Set<string>()
-  readonly #hasOnline: boolean
   /** The moves that a page has listed as dropped for a certain reason. */
   readonly #verdicts = new Set<string>()
   /** The moves that pages showed when they called a `delete()` that has resolved. */
@@ -57,8 +56,7 @@ export class GamesChecker {
   /** The `reports` that any page has had in a confirmed state. */
   readonly #reports = new Map<string, string>()
 
-  constructor(world: World, deploys: Deploys, hasOnline: boolean) {
-    this.#hasOnline = hasOnline
+  constructor(world: World, deploys: Deploys) {
     this.#world = world
     this.#deploys = deploys
   }
@@ -143,8 +141,11 @@ export class GamesChecker {
     player.game.dismiss(player.game.dropped.map(({ id }) => id)).catch((error) => this.#answerOf(player.name, error))
   }
 
-  /** `players`: one page of each user, at rest in one room. `hasMerged`: the room has had several histories. */
-  check(players: readonly Player[], hasMerged: boolean): void {
+  /**
+   * `players`: one page of each user, at rest in one room. `hasMerged`: the room has had several histories.
+   * `takesOnline`: whether the rules accept an `online` action in that state.
+   */
+  check(players: readonly Player[], hasMerged: boolean, takesOnline: (state: Match) => boolean): void {
     const [first] = players
     if (!first) return
     const { confirmed } = first.game
@@ -158,7 +159,7 @@ export class GamesChecker {
     const back = confirmed.rows.find(([id]) => this.#deleted.has(id))
     if (back) this.#world.convict('deletion-undone', `${back[0]} is of a deleted game`)
     const users = players.map(({ user }) => user).sort()
-    if (this.#hasOnline && !isPaused(confirmed) && [...confirmed.online].sort().join() !== users.join())
+    if (takesOnline(confirmed) && [...confirmed.online].sort().join() !== users.join())
       this.#world.convict('wrong-online', `${users} are online, and the game has ${confirmed.online}`)
     const lists = new Map(players.map((player) => [player.user, toldOf(player)]))
     /** The place of each page's last confirmed move so far. */

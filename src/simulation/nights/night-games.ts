@@ -4,7 +4,7 @@ import { GamesChecker, type Player } from '../checkers/games.js'
 import type { Prng } from '../doubles/prng.js'
 import type { World } from '../doubles/world.js'
 import type { SimPage } from '../page.js'
-import { type Deploys, type Match, type Move, releaseMax, rulesOf, type Step } from './night-rules.js'
+import { type Deploys, isPaused, type Match, type Move, releaseMax, rulesOf, type Step } from './night-rules.js'
 
 export type OpenGame = typeof replicate<Match, Step>
 
@@ -44,7 +44,7 @@ export class NightGames {
     this.#longBursts = prng.pick([0, 0, 0, 1, 3])
     this.#bulks = Number(prng.chance(0.25))
     this.#deleteChance = prng.pick([0, 0, 0.03, 0.1])
-    this.checker = new GamesChecker(world, this.#deploys, this.#hasOnline)
+    this.checker = new GamesChecker(world, this.#deploys)
   }
 
   /** True if each of these pages has the game, and no pending action. */
@@ -86,7 +86,7 @@ export class NightGames {
 
   check(pages: readonly SimPage[], hasMerged: boolean): void {
     const players = pages.flatMap((page) => this.#players.get(page) ?? [])
-    this.checker.check(players, hasMerged)
+    this.checker.check(players, hasMerged, (state) => this.#hasOnline && !isPaused(state))
   }
 
   /** A few bursts of moves. A long one has a write for each move, so that checkpoints fall into it. */
