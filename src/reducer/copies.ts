@@ -3,10 +3,10 @@ import type { SharedRoom } from '../client/room-handle.js'
 import type { Unmerged } from '../client/unmerged.js'
 import { deletedPrefix, isCopyId, type ReducerCopy, reducerPrefixOf } from '../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../shared/value.js'
-import { type DeletedList, type Deletion, deletionsOf, listOf, newTo, successorOf, tellOfDeleted } from './deleted.js'
+import { type DeletedList, type Deletion, deletionsOf, listOf, newTo, tellOfDeleted } from './deleted.js'
 import { headKey, prefixOf, stateKeys } from './format.js'
 import { readOldState } from './format-1.js'
-import type { Game } from './game.js'
+import { Game } from './game.js'
 import { merge } from './merge.js'
 import { Mirror } from './mirror.js'
 import type { Engine } from './rules.js'
@@ -93,12 +93,21 @@ export class Copies<S, A> {
     const isDeleted = deletionsOf(game, inForce(added)).length > 0
     const isListWhole = isDeleted || (all.length > 0 && !list.isCut)
     const spent = new Map<string, 'merged' | 'listed'>()
-    let room = isDeleted ? successorOf(this.#engine, game, deletionsOf(game, all)) : game
-    for (const copy of this.#copies.values()) {
-      const merged = this.#merge(room, copy, all, isListWhole ? null : stored)
+    let room = isDeleted ? new Game(this.#engine) : game
+    // The room's game lives beside its own deletions, since it was imported.
+    const against = all.filter((deletion) => deletionsOf(room, [deletion]).length === 0)
+    const copies = [...this.#copies.values()].map((copy) => {
+      const ended = this.#gameOf(copy)
+      return { copy, ended, deletions: ended ? deletionsOf(ended, against) : [] }
+    })
+    // Deleted games come last. One may have taken in a game that lives, whose actions need no notice.
+    for (const { copy, ended, deletions } of copies.sort((a, b) => a.deletions.length - b.deletions.length)) {
+      const told = ended && deletions.length > 0 && tellOfDeleted(this.#engine, room, ended, deletions)
+      const merged = told ? (told.isWhole ? told.game : null) : this.#merge(room, copy, isListWhole ? null : stored)
       if (room === game && (merged ?? game) === game) spent.set(copy.id, merged ? 'merged' : 'listed')
       room = merged ?? room
     }
+    if (isDeleted) room = tellOfDeleted(this.#engine, room, game, deletionsOf(game, all)).game
     return { game: room, spent, added }
   }
 
@@ -173,21 +182,16 @@ export class Copies<S, A> {
   }
 
   /**
-   * Null if the copy has to be left to the app. `stored` is given if `deletions` may lack one, since an earlier
+   * Null if the copy has to be left to the app. `stored` is given if the list may lack a deletion, since an earlier
    * release or the app has deleted the keys, or the list has lost it.
    */
-  #merge(room: Game<S>, copy: Copy<S, A>, deletions: readonly Deletion[], stored: Mirror<S, A> | null): Game<S> | null {
+  #merge(room: Game<S>, copy: Copy<S, A>, stored: Mirror<S, A> | null): Game<S> | null {
     const ended = this.#gameOf(copy)
     if (!ended) return null
-    if (!room.isRelatedTo(ended)) {
-      const own = deletionsOf(ended, deletions)
-      if (own.length > 0) {
-        const { game, isWhole } = tellOfDeleted(this.#engine, room, ended, own)
-        return isWhole ? game : null
-      }
+    if (stored && !room.isRelatedTo(ended)) {
       // That group has deleted the room's game and begun another, or the room has deleted that group's.
-      if (stored && copy.hadHead && room.ids.length > 0) return stored.lastRevision <= copy.basis ? ended : null
-      if (stored && copy.wasKnown) return null
+      if (copy.hadHead && room.ids.length > 0) return stored.lastRevision <= copy.basis ? ended : null
+      if (copy.wasKnown) return null
     }
     return merge(this.#engine, room, ended)
   }

@@ -81,6 +81,35 @@ it.each([
   expect(late.room.unmerged.current).toEqual([])
 })
 
+it.each(['ada', 'cy'])(
+  'a deleted game does not return inside another one, if %s has more pages with it',
+  async (larger) => {
+    const table = new Table(apart)
+    const [ada, , cy, dee, eve] = await table.seat(['ada', 'ben', 'cy', 'dee', 'eve', 'fay', 'gus'], list)
+    const [withAda, withCy] = larger === 'ada' ? [['ben', 'fay', 'gus'], []] : [[], ['ben', 'fay', 'gus']]
+    const split = async (...groups: string[][]) => {
+      table.network.partition(...groups)
+      await table.network.advance(8_000)
+    }
+    await split(['dee', 'eve'])
+    await table.play(ada, ['kept'])
+    await table.play(dee, ['old'])
+    // Cy and Dee make one game of the two, while Eve deletes hers and then meets Ada.
+    await split(['cy', 'dee', ...withCy], ['eve'])
+    await table.run(eve.game.delete())
+    await table.play(cy, ['late'])
+    await split(['cy', 'dee', ...withCy], ['ada', 'eve', ...withAda])
+    await table.meet()
+    // If the room has only the joined game, the deletion ends all of it.
+    const state = larger === 'ada' ? ['kept'] : []
+    for (const { game } of [ada, cy, dee, eve]) expect(game.current).toEqual(state)
+    expect([ada.game.dropped, cy.game.dropped]).toMatchObject([
+      larger === 'ada' ? [] : deleted('kept'),
+      deleted('late'),
+    ])
+  },
+)
+
 it.each([0, 60, 120, 180, 240, 300])('a crash %i ms into the merge does not bring the game back', async (ms) => {
   const { table, players } = await split()
   const [ada, , cy] = players

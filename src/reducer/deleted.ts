@@ -12,7 +12,7 @@ import { deletedPrefix } from '../shared/reducer-copy.js'
 import { encodeValue, type Value } from '../shared/value.js'
 import { idOf, isAccepted, isObserver } from './action.js'
 import { authorSchema, natural } from './format.js'
-import { Game } from './game.js'
+import type { Game } from './game.js'
 import { nameOf } from './hash.js'
 import type { Engine } from './rules.js'
 
@@ -120,8 +120,9 @@ export function tellOfDeleted<S, A>(
     const first = firstCounts.get(played.author) ?? 0
     const id = { author: nameOf(`deleted ${played.author}/${first}`), count: played.count - first }
     if (told.authors.has(id)) continue
-    const earlier = notices.get(idOf(played))
-    const isLost = isAccepted(played.outcome) && !game.authors.has(played)
+    const isNew = !game.authors.has(played)
+    const earlier = isNew && notices.get(idOf(played))
+    const isLost = isNew && isAccepted(played.outcome)
     const converted = isLost && engine.convert(played)
     const message = 'the game was deleted before the action arrived'
     if (earlier) told.drop({ ...earlier.action, ...id }, earlier.reason, earlier.message)
@@ -132,9 +133,4 @@ export function tellOfDeleted<S, A>(
     game: told.notices === game.notices ? game : told,
     isWhole: expected.reduce((sum, count) => sum + count, 0) <= lacking.length,
   }
-}
-
-/** The game that takes the place of one that another group has deleted. It has only the notices. */
-export function successorOf<S, A>(engine: Engine<S, A>, dead: Game<S>, deletions: readonly Deletion[]): Game<S> {
-  return tellOfDeleted(engine, new Game(engine), dead, deletions).game
 }
