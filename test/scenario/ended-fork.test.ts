@@ -19,6 +19,9 @@ async function forked(seed: string, size: number, options: Options) {
   for (let i = 0; i < size; i++) tabs.push(await ready(story, visit(story, options)))
   const voters = size < 5 ? 3 : 5
   await story.until(() => story.sim.leader?.host.status.configuration.voters.length === voters, 60_000)
+  // The voters have to be agreed on. A leader that closes while it adds one leaves the others without a majority.
+  await set(story, tabs[0] as SimTab, 'before', 'begun')
+  await story.pass(500)
   for (const tab of tabs) {
     // A write that the fork will lack lets the old history win.
     if (tab === tabs.at(-1)) await set(story, tab, 'before', 'written')

@@ -66,7 +66,8 @@ describe('[M5] time-outs follow the measured round trips', () => {
     const term = termOf(story)
     // Two of the longest election time-outs, since the first vote may be split.
     expect(await failover(story, leader, others, 12_000)).toBeLessThan(10_000)
-    expect(termOf(story) - term).toBeLessThanOrEqual(2)
+    // Two short time-outs may both end in a split vote within that time.
+    expect(termOf(story) - term).toBeLessThanOrEqual(3)
   })
 
   it('cause no election when links get slower step by step', async () => {
