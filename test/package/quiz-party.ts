@@ -57,6 +57,8 @@ export class Device {
   readonly errors: Error[] = []
   /** The points that its page has confirmed, by question. */
   readonly earned = new Map<number, number>()
+  /** The question that it has answered as it woke up. Its timer was stale, so the bonus is not known yet. */
+  answeredLate: number | null = null
   page!: Page
   #processes: Stoppable | undefined
   readonly #profile = mkdtempSync(join(tmpdir(), 'comity-quiz-'))
@@ -105,14 +107,13 @@ export class Device {
 
   /** Chooses the right answer if the page still shows that question. Its points are expected, confirmed or not. */
   async answerIfShown(question: number): Promise<void> {
-    const secondsLeft = await this.page.evaluate<number | null>(`(() => {
+    const isShown = await this.page.evaluate<boolean>(`(() => {
       const timer = document.querySelector('[role=timer]')
-      if (!timer || document.querySelector('.step span').textContent !== '${stepOf(question)}') return null
-      const seconds = Number.parseInt(timer.textContent)
+      if (!timer || document.querySelector('.step span').textContent !== '${stepOf(question)}') return false
       document.querySelectorAll('.choices button')[${questions[question]?.right}].click()
-      return seconds
+      return true
     })()`)
-    if (secondsLeft !== null) this.earned.set(question, 100 + 5 * secondsLeft)
+    if (isShown) this.answeredLate = question
   }
 
   /** Resolves with the first time from `since` on at which the page has shown that question, or its solution. */
@@ -238,7 +239,17 @@ export class Party {
 
   /** Each of these devices shows no banner, and for each player the sum of all points that were ever confirmed. */
   async agree(devices: readonly Device[] = this.devices): Promise<void> {
-    const sums = this.devices.map(({ name, earned }) => [name, [...earned.values()].reduce((a, b) => a + b, 0)])
+    const sumOf = ({ earned }: Device): number => [...earned.values()].reduce((a, b) => a + b, 0)
+    for (const late of devices) {
+      if (late.answeredLate === null) continue
+      const points = async (): Promise<number> => ((await late.scores())[late.name] ?? 0) - sumOf(late)
+      await expect.poll(points, { message: `the late answer of ${late.name}` }).toBeGreaterThanOrEqual(100)
+      const worth = await points()
+      expect(worth).toBeLessThanOrEqual(200)
+      late.earned.set(late.answeredLate, worth)
+      late.answeredLate = null
+    }
+    const sums = this.devices.map((device) => [device.name, sumOf(device)])
     for (const device of devices) {
       await expect
         .poll(() => device.scores(), { message: `the scores of ${device.name}` })
