@@ -44,6 +44,7 @@ export default defineConfig({
   test: {
     maxWorkers: unitWorkers,
     setupFiles: 'test/seed.ts',
+    hookTimeout: testTimeout,
     // Each project adds its own to these.
     exclude: [...configDefaults.exclude, ...filesOutside(part)],
     projects: [
