@@ -26,7 +26,7 @@ export function keepTies(ties: Set<Tie>, records: Pick<MergeRecords, 'update'> |
 
 /**
  * Joins the revisions that ties connect, also by way of other keys. A group takes the place of its last revision.
- * It is one command whatever its size: a group that fits the store is smaller than the largest frame.
+ * A group of any size is one command: a group that fits the store is smaller than the largest frame.
  */
 export function joinTied(revisions: readonly (readonly CarriedChange[])[], ties: readonly Tie[]): CarriedChange[][] {
   const parents = new Map<string, string>()
