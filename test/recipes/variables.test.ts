@@ -109,9 +109,118 @@ it('a list shows what is added and removed, through a failing view, a reload and
   await story.leave(b)
   await story.settle(again.add('unseen'))
   await story.pass(1_000)
-  expect(shown.map((items) => items.map(([, text]) => text).sort())).toEqual([['milk', 'tea'], ['milk']])
+  expect(shown.map((items) => items.map(([, text]) => text))).toEqual([['milk', 'tea'], ['milk']])
   expect(reported.splice(0)).toEqual([failure])
   await expect(theirs.add('late')).rejects.toThrow(RoomLeftError)
+})
+
+/** Runs the list's block in a tab whose clock stands at `now`. `texts` gives what the page shows. */
+async function openList(story: RecipeStory, tab: SimTab, now = 1_800_000_000_000) {
+  let shown: [string, string][] = []
+  const given = { show: (items: typeof shown) => (shown = items), Date: { now: () => now } }
+  type Names = { add(text: string): Promise<void>; append: unknown }
+  const names = await story.run<Names>(tab, blockOf(page, "'item/'"), given, '{ add, append }')
+  return { ...names, texts: () => shown.map(([, text]) => text) }
+}
+
+async function threeBrowsers(seed: string) {
+  const story = new RecipeStory(seed, { registrar: true })
+  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  return { story, a, b, c }
+}
+
+const numbered = (name: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${name} ${i}`)
+
+it('a list is not in random order: within one millisecond, with a clock that is behind, and after a reload', async () => {
+  const { story, a, b, c } = await threeBrowsers('order')
+  const [ann, ben] = [await openList(story, a), await openList(story, b, 5)]
+  const first = numbered('first', 12)
+  await story.settle(Promise.all(first.map(ann.add)))
+  await story.until(() => ben.texts().length === 12)
+  await story.settle(ben.add('reply'))
+  await story.until(() => ann.texts().length === 13)
+  story.cutOff(b, [a, c])
+  b.reload()
+  const [annLater, benAgain] = [await openList(story, a, 1_800_000_060_000), await openList(story, b, 5)]
+  await story.settle(Promise.all([benAgain.add('apart'), annLater.add('a minute later')]))
+  story.heal()
+  await story.until(() => ann.texts().length === 15 && benAgain.texts().length === 15, 60_000)
+  for (const { texts } of [ann, benAgain]) expect(texts()).toEqual([...first, 'reply', 'apart', 'a minute later'])
+})
+
+async function openChat(story: RecipeStory, tab: SimTab, now?: number) {
+  let shown: string[] = []
+  const { append } = await openList(story, tab, now)
+  const given = { append, show: (texts: string[]) => (shown = texts) }
+  const say = await story.run<(text: string) => Promise<void>>(tab, blockOf(page, "'chat/'"), given, 'say')
+  const sayAll = async (texts: readonly string[]) => {
+    for (const text of texts) await say(text)
+  }
+  return { say: (...texts: string[]) => story.settle(sayAll(texts)), texts: () => shown }
+}
+
+it('a chat does not fill the room: 200 free variables are enough, and a long message is cut', async () => {
+  const story = new RecipeStory('long chat')
+  const [a] = (await story.open(1)) as [SimTab]
+  const names = [...numbered('other', 4_096 - 200), ...numbered('chat/0', 195)]
+  await story.settle(Promise.all(names.map((name) => a.page.room.variable(name).set('old'))))
+  const chat = await openChat(story, a)
+  const texts = numbered('message', 19)
+  await chat.say(...texts, 'x'.repeat(60_000))
+  expect(chat.texts()).toEqual([...Array(180).fill('old'), ...texts, 'x'.repeat(2_000)])
+})
+
+it('a chat keeps the newest messages of two groups, and a returning browser brings no old one back', async () => {
+  const { story, a, b, c } = await threeBrowsers('chat apart')
+  const [ann, ben] = [await openChat(story, a), await openChat(story, b, 1_800_000_060_000)]
+  await ann.say(...numbered('old', 5))
+  await story.until(() => ben.texts().length === 5)
+  story.cutOff(b, [a, c])
+  const fromAnn = numbered('Ann', 200)
+  await ann.say(...fromAnn)
+  await ben.say('apart')
+  story.heal()
+  await story.until(() => ann.texts().includes('apart') && ben.texts().includes('Ann 199'), 60_000)
+  expect(ben.texts()).toEqual([...fromAnn, 'apart'])
+  await ann.say('together')
+  await story.until(() => ben.texts().includes('together'))
+  for (const { texts } of [ann, ben]) expect(texts()).toEqual([...fromAnn.slice(2), 'apart', 'together'])
+})
+
+it('a card that is deleted during an offline edit does not come back as a title without a column', async () => {
+  const { story, a, b, c } = await threeBrowsers('cards')
+  type Card = Record<'title' | 'column', string>
+  interface Names {
+    add(card: Card): Promise<void>
+    edit(id: string, field: keyof Card, value: string): Promise<unknown>
+    remove(id: string): Promise<void>
+  }
+  const everShown: Card[] = []
+  const open = async (tab: SimTab) => {
+    let shown = new Map<string, Card>()
+    const show = (cards: typeof shown) => {
+      shown = cards
+      everShown.push(...cards.values())
+    }
+    const given = { append: (await openList(story, tab)).append, show, showError: reportError }
+    const names = await story.run<Names>(tab, blockOf(page, "'card/'"), given, '{ add, edit, remove }')
+    return { ...names, ids: () => [...shown.keys()], cards: () => [...shown.values()] }
+  }
+  const [ann, ben] = [await open(a), await open(b)]
+  await story.settle(Promise.all(['Doomed', 'Kept'].map((title) => ann.add({ title, column: 'to do' }))))
+  await story.until(() => ben.ids().length === 2)
+  const [doomed, kept] = ben.ids() as [string, string]
+  story.cutOff(b, [a, c])
+  await story.settle(ann.edit(doomed, 'column', 'doing'))
+  await story.settle(Promise.all([ann.remove(doomed), ann.edit(kept, 'column', 'done')]))
+  await story.settle(Promise.all([ben.edit(doomed, 'title', 'Back?'), ben.edit(kept, 'title', 'Renamed')]))
+  b.reload()
+  const benAgain = await open(b)
+  story.heal()
+  const names = (tab: SimTab) => [...tab.page.room.variables('card/').current.keys()].join()
+  await story.until(() => [a, b, c].every((tab) => names(tab) === `${kept},${kept}/column,${kept}/title`), 60_000)
+  for (const { cards } of [ann, benAgain]) expect(cards()).toEqual([{ title: 'Renamed', column: 'done' }])
+  expect(everShown.filter(({ title, column }) => !title || !column)).toEqual([])
 })
 
 it('tags and clicks lose nothing, and a text is asked about until a dialog answers', async () => {
