@@ -68,6 +68,8 @@ function showSkeletons(): void {
   const none = {
     mode: 'away',
     hasMajority: true,
+    hasDraft: false,
+    isDraftBehind: false,
     by: null,
     holder: null,
     grant: null,

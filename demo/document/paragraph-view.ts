@@ -1,4 +1,5 @@
 /** The card of one paragraph. It shows what it is given and reports what is pressed; it knows no room. */
+import { moveCaret } from '../board/items.js'
 import { button, el, ordinal, setText } from '../frame/dom.js'
 import { chip, type Person, paint, type Shown } from '../frame/person.js'
 import type { WriterState } from './latest-writer.js'
@@ -16,6 +17,10 @@ export interface Card {
   /** Without a majority a lock is granted only after the room has gone on without the missing members. */
   readonly hasMajority: boolean
   readonly text: string
+  /** The field has text that was typed without the lock. */
+  readonly hasDraft: boolean
+  /** Another page has changed the paragraph since that draft began. */
+  readonly isDraftBehind: boolean
   /** The last person who changed it; null for the text that the page came with. */
   readonly by: Person | null
   readonly holder: Shown | null
@@ -43,6 +48,7 @@ const textMax = 8_000
 
 export class CardView {
   readonly element: HTMLElement
+  readonly #number: number
   readonly #holder: HTMLElement
   readonly #grant: HTMLElement
   readonly #state: HTMLElement
@@ -72,9 +78,8 @@ export class CardView {
     this.#foot = el('span', { class: 'foot-note' })
     this.#notice = el('div', { class: 'notice', hidden: true })
     this.#notice.role = 'alert'
-    for (const action of [this.#edit, this.#cancel, this.#done]) {
-      action.setAttribute('aria-label', `${action.textContent} paragraph ${number}`)
-    }
+    this.#number = number
+    this.#done.ariaLabel = `Done paragraph ${number}`
     const actionsRow = el('span', { class: 'actions' }, this.#state, this.#edit, this.#cancel, this.#done)
     this.element = el(
       'li',
@@ -99,20 +104,25 @@ export class CardView {
     this.#notice.before(element)
   }
 
-  /** The lock has come: the text under it, and the keyboard, unless the person is busy elsewhere. */
-  startEditing(text: string): void {
+  /** Gives the keyboard to the field, which has to be shown. A phone allows that only during the press of a button. */
+  focusField(): void {
+    this.#input.focus({ preventScroll: true })
+  }
+
+  /** Puts a text into the field. An equal text leaves the selection and a half-composed character alone. */
+  fill(text: string): void {
+    const { value: before, selectionStart, selectionEnd } = this.#input
+    if (before === text) return
     this.#input.value = text
-    this.#input.hidden = false
-    this.#text.hidden = true
-    this.#grow()
-    const { activeElement } = document
-    if (activeElement === null || activeElement === document.body || this.element.contains(activeElement)) {
-      this.#input.focus({ preventScroll: true })
+    if (document.activeElement === this.#input && selectionStart < before.length) {
+      this.#input.setSelectionRange(moveCaret(before, text, selectionStart), moveCaret(before, text, selectionEnd))
     }
+    this.#grow()
   }
 
   render(card: Card): void {
-    const { mode } = card
+    const { mode, hasDraft } = card
+    const isAsking = mode === 'waiting' || mode === 'opening'
     const isEditing = mode === 'held' || mode === 'unsure' || mode === 'closing'
     const hadFocus = this.element.contains(document.activeElement)
     this.element.dataset['mode'] = mode
@@ -125,17 +135,24 @@ export class CardView {
     if (card.grant) this.#grant.title = `Fencing token ${card.grant.token}: every write under this lock carries it`
     setText(this.#state, stateText(card))
     setText(this.#foot, footText(card))
-    setText(this.#edit, mode === 'taken' ? 'Wait to edit' : 'Edit')
+    setText(this.#edit, hasDraft ? 'Try again' : mode === 'taken' ? 'Wait to edit' : 'Edit')
+    setText(this.#cancel, hasDraft ? 'Discard' : 'Cancel')
     setText(this.#done, mode === 'closing' ? 'Saving…' : 'Done')
     this.#edit.hidden = mode !== 'free' && mode !== 'taken' && mode !== 'away'
     this.#edit.disabled = mode === 'away'
-    this.#cancel.hidden = mode !== 'waiting'
+    this.#cancel.hidden = mode === 'opening' || (mode !== 'waiting' && !hasDraft)
+    this.#edit.ariaLabel = `${hasDraft ? 'Try again to edit' : 'Edit'} paragraph ${this.#number}`
+    this.#cancel.ariaLabel = `${hasDraft ? 'Discard my text of' : 'Cancel'} paragraph ${this.#number}`
     this.#done.hidden = !isEditing && mode !== 'opening'
     // Not disabled, which would take the keyboard away from it.
     this.#done.ariaDisabled = String(mode === 'closing' || mode === 'opening')
     this.#input.readOnly = mode === 'closing'
-    this.#input.hidden = !isEditing
-    this.#text.hidden = isEditing
+    const wasHidden = this.#input.hidden
+    this.#input.hidden = !isEditing && !isAsking && !hasDraft
+    // Until the first key the field follows the room's text. After that, a changed text is shown above it.
+    if (isAsking && !hasDraft) this.fill(card.text)
+    this.#text.hidden = !this.#input.hidden && !card.isDraftBehind
+    if (wasHidden && !this.#input.hidden) this.#grow()
     this.#renderPeople(card)
     this.#renderNotice(card)
     if (hadFocus && mode !== this.#mode) this.#keepFocus()
@@ -215,7 +232,7 @@ const savingWords = {
   stuck: 'not saved yet',
 } as const
 
-function stateText({ mode, hasMajority, place, saving }: Card): string {
+function stateText({ mode, hasMajority, hasDraft, place, saving }: Card): string {
   switch (mode) {
     case 'waiting':
       if (!hasMajority) return 'about to go on alone…'
@@ -227,11 +244,12 @@ function stateText({ mode, hasMajority, place, saving }: Card): string {
     case 'held':
       return savingWords[saving ?? 'saved']
     default:
-      return ''
+      return hasDraft ? 'not saved' : ''
   }
 }
 
-function footText({ queue, by, mode }: Card): string {
+function footText({ queue, by, mode, hasDraft }: Card): string {
+  if (mode === 'waiting' && hasDraft) return 'your text is saved when the lock comes'
   if (queue.length > 0) return ''
   if (mode === 'unsure') return 'your text stays here; if the lock is gone, the room will refuse it'
   if (mode === 'away') return ''

@@ -16,6 +16,7 @@ import type { EventLog } from '../frame/event-log.js'
 import type { Directory, Person } from '../frame/person.js'
 import { Conflict } from './conflict.js'
 import type { Part } from './content.js'
+import { applyDraft, type Draft } from './draft.js'
 import { LatestWriter, type WriterState } from './latest-writer.js'
 import { type Card, CardView, type Notice } from './paragraph-view.js'
 import { type Grant, parseGrant, parseStored, type Stored } from './stored.js'
@@ -51,6 +52,10 @@ export class Paragraph {
   readonly #conflict: Conflict
   #grant: Grant | null = null
   #doing: Doing = { type: 'nothing' }
+  /** What the person has typed without the lock. It stays in the field until a lock takes it or the person discards it. */
+  #draft: Draft | null = null
+  /** The person has finished before the lock has come. */
+  #isDoneEarly = false
   #notice: Notice | null = null
   #lock: LockObservation | null = null
   /** Whether the text is known: from the store, or because the room is there and its store has none. */
@@ -97,7 +102,7 @@ export class Paragraph {
   /** Typed, and not confirmed by the room. */
   get unsaved(): boolean {
     const doing = this.#doing
-    return (doing.type === 'editing' || doing.type === 'closing') && doing.writer.unsaved !== null
+    return this.#draft !== null || ('writer' in doing && doing.writer.unsaved !== null)
   }
 
   /** Also called by the clock: the certainty of a lock ends without an event. */
@@ -124,6 +129,8 @@ export class Paragraph {
       mode,
       hasMajority: room.status === 'ready',
       text,
+      hasDraft: this.#draft !== null,
+      isDraftBehind: this.#draft !== null && this.#draft.base !== text,
       by,
       holder: mine ? directory.show(room.peerId) : holder === null ? null : directory.show(holder),
       // Until its holder has counted it, the number of the new grant is not known.
@@ -159,15 +166,18 @@ export class Paragraph {
     if (this.#doing.type !== 'nothing') return
     const { room, self } = this.#context
     const controller = new AbortController()
-    this.#notice = null
+    // An unsaved text stays in sight, to be copied into the field.
+    if (this.#notice?.unsaved === undefined) this.#notice = null
+    this.#isDoneEarly = false
     this.#do({ type: 'asking', controller })
+    this.#view.focusField()
     let lock: Lock
     try {
       const { signal } = controller
       lock = await room.locks.acquire(this.#part.lock, { signal, attributes: self })
     } catch (error) {
       this.#do({ type: 'nothing' })
-      if (!controller.signal.aborted) this.#setNotice({ text: `The lock was not granted: ${messageOf(error)}.` })
+      if (!controller.signal.aborted) this.#fail(`The lock was not granted: ${messageOf(error)}.`)
       return
     }
     this.#do({ type: 'opening', lock })
@@ -201,22 +211,50 @@ export class Paragraph {
       onState: (saving) => this.#saving(lock, saving),
       onFailure: (error) => this.#lost(lock, error),
     })
-    this.#view.startEditing(stored.text)
+    const text = this.#takeDraft(stored.text)
+    this.#view.fill(text)
     this.#do({ type: 'editing', lock, writer, saving: 'saved' })
-    granted(this.#part.number)
+    writer.set(text)
+    if (this.#isDoneEarly) await this.done()
+    else granted(this.#part.number)
+  }
+
+  /** Returns the stored text with what the person has typed. A draft that does not fit goes into a notice. */
+  #takeDraft(stored: string): string {
+    const draft = this.#draft
+    if (!draft) return stored
+    this.#draft = null
+    const text = applyDraft(draft, stored)
+    if (text !== null) return text
+    this.#notice = {
+      text: 'Another page changed the same part while you waited. This was not saved:',
+      unsaved: draft.text,
+    }
+    return stored
   }
 
   #input(text: string): void {
-    if (this.#doing.type === 'editing') this.#doing.writer.set(text)
+    if ('writer' in this.#doing) {
+      this.#doing.writer.set(text)
+      return
+    }
+    const base = this.#draft?.base ?? this.#stored.text
+    // After a refusal the field stays, also if its text is the old one again.
+    this.#draft = text === base && this.#doing.type !== 'nothing' ? null : { base, text }
+    this.render()
   }
 
   #cancel(): void {
     if (this.#doing.type === 'asking') this.#doing.controller.abort()
+    else this.#notice = null
+    this.#draft = null
+    this.render()
   }
 
-  /** Saves the text, then releases the lock. Does nothing unless this page edits the paragraph. */
+  /** Saves the text, then releases the lock. If the lock has not come yet, resolves at once and does that later. */
   async done(): Promise<void> {
     const doing = this.#doing
+    this.#isDoneEarly = doing.type === 'asking' || doing.type === 'opening'
     if (doing.type !== 'editing') return
     const { lock, writer } = doing
     this.#do({ ...doing, type: 'closing' })
@@ -232,8 +270,12 @@ export class Paragraph {
 
   #giveUp(lock: Lock, text: string): void {
     this.#do({ type: 'nothing' })
-    this.#setNotice({ text })
+    this.#fail(text)
     lock.release().catch(() => {})
+  }
+
+  #fail(text: string): void {
+    this.#setNotice({ text: this.#draft ? `${text} Your text is not saved, and stays in the field.` : text })
   }
 
   /** The room has taken the lock, or refused a write. What it has not confirmed is shown to the person who typed it. */
@@ -244,7 +286,8 @@ export class Paragraph {
     if ('writer' in doing) doing.writer.stop()
     this.#do({ type: 'nothing' })
     const what = unsaved === null ? 'Everything you typed was saved.' : 'This was not saved any more:'
-    this.#setNotice({ text: `${lossSentence(error)} ${what}`, ...(unsaved !== null && { unsaved }) })
+    if (doing.type === 'opening') this.#fail(lossSentence(error))
+    else this.#setNotice({ text: `${lossSentence(error)} ${what}`, ...(unsaved !== null && { unsaved }) })
     this.#context.log.add(`You lost paragraph ${this.#part.number}`, this.#context.room.peerId)
     this.#context.announce(`You lost the lock of paragraph ${this.#part.number}.`)
     lock.release().catch(() => {})

@@ -1,4 +1,4 @@
-import type { BrowserContext, Page } from '@playwright/test'
+import type { BrowserContext, JSHandle, Page } from '@playwright/test'
 import decodeQR from 'qr/decode.js'
 import { newFragment } from '../../demo/frame/room-link.js'
 import { enter, expect, smallTargets, test } from './demo.js'
@@ -77,6 +77,7 @@ test('two browsers: when either is closed, the other has the paragraph, the text
   await expect(a.getByTestId('queue-1')).not.toBeEmpty()
   await a.close({ runBeforeUnload: true })
   await b.getByTestId('input-1').fill('Then by the second, alone.')
+  await expect(b.getByTestId('text-1')).toHaveText('Then by the second, alone.')
   await expect(b.getByTestId('status')).toHaveText('ready')
 
   // The document was at "/" before there was a start page.
@@ -86,6 +87,7 @@ test('two browsers: when either is closed, the other has the paragraph, the text
   await again.getByTestId('edit-1').click()
   await b.close({ runBeforeUnload: true })
   await again.getByTestId('input-1').fill('And by the first, back again.')
+  await expect(again.getByTestId('text-1')).toHaveText('And by the first, back again.')
   await other.close()
 
   await again.setViewportSize({ width: 390, height: 844 })
@@ -101,6 +103,58 @@ test('two browsers: when either is closed, the other has the paragraph, the text
   const secure = demo.replace('http:', 'https:').replace(/#.*/, await newFragment())
   expect(await scan(await context.newPage(), secure)).toBe(secure)
 })
+
+test('no key is lost after "Edit": on a slow link, in line behind another page, or if the lock is refused', async ({
+  context,
+  demo,
+}) => {
+  const [a, b] = [await enter(await context.newPage(), demo), await enter(await context.newPage(), demo)]
+  await write(a, 1, 'Milk.')
+  const link = await holdMessages(a)
+  await a.getByTestId('edit-1').click()
+  await a.keyboard.type(' And tea')
+  await link.evaluate((release) => release())
+  await a.keyboard.type('.')
+  await expect(b.getByTestId('text-1')).toHaveText('Milk. And tea.')
+
+  await b.getByTestId('edit-1').click()
+  await b.keyboard.type(' And jam.')
+  await b.keyboard.press('Control+Enter')
+  await a.keyboard.type(' And rice.')
+  await a.getByTestId('done-1').click()
+  await expect(a.getByTestId('text-1')).toHaveText('Milk. And tea. And rice. And jam.')
+  await expect(a.getByTestId('holder-1')).toHaveText('free')
+
+  await write(a, 2, 'Bread.')
+  await a.getByTestId('edit-2').click()
+  await expect(a.getByTestId('paragraph-2')).toHaveAttribute('data-mode', 'held')
+  await b.getByTestId('edit-2').click()
+  await b.keyboard.type(' And')
+  // Without moving the focus, as when the room fails while the person types.
+  await b.getByTestId('leave').dispatchEvent('click')
+  await expect(b.getByTestId('paragraph-2').getByRole('alert')).toContainText('Your text is not saved')
+  await b.keyboard.type(' butter.')
+  await expect(b.getByTestId('input-2')).toHaveValue('Bread. And butter.')
+  await b.getByRole('button', { name: 'Discard' }).click()
+  await expect(b.getByTestId('input-2')).toBeHidden()
+})
+
+/** Holds back what the page sends to its worker, until the function in the handle is called. */
+function holdMessages(page: Page): Promise<JSHandle<() => void>> {
+  return page.evaluateHandle(() => {
+    const held: (() => void)[] = []
+    const restores = [Worker.prototype, MessagePort.prototype].map((prototype) => {
+      const { postMessage } = prototype
+      prototype.postMessage = function (this: unknown, ...parts: unknown[]) {
+        held.push(() => Reflect.apply(postMessage, this, parts))
+      }
+      return () => void Object.assign(prototype, { postMessage })
+    })
+    return () => {
+      for (const step of [...restores, ...held]) step()
+    }
+  })
+}
 
 /** What the QR code says at an https address of the demo, read from its pixels. The test stands in for the proxy. */
 async function scan(page: Page, link: string): Promise<string> {

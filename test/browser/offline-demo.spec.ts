@@ -36,7 +36,7 @@ test('after one visit the demo opens with its server stopped, and takes the serv
     await expect(page.locator('#me .chip-name')).not.toBeEmpty()
   }
   await page.getByTestId('edit-1').click()
-  await expect(page.getByTestId('input-1')).toBeEditable()
+  await expect(page.getByTestId('paragraph-1')).toHaveAttribute('data-mode', 'held')
 
   let status = 502
   const next = createServer((_request, response) => {
