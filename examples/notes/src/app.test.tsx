@@ -121,6 +121,7 @@ test('one person at a time renames the note', async () => {
   await screen.findByText(/You are in line/)
   await lock.release()
 
+  await screen.findByText('Save')
   fireEvent.change(await screen.findByLabelText('Title'), { target: { value: 'Groceries' } })
   expect(await ben.locks.acquire('title', { ifAvailable: true })).toBeNull()
   await press('Save')
@@ -128,9 +129,21 @@ test('one person at a time renames the note', async () => {
   expect(await ben.locks.request('title', () => ben.store.get('title'))).toMatchObject({ value: 'Groceries' })
 })
 
+test('a title that is typed before the lock has come is kept', async () => {
+  const { ben } = await meet()
+  const lock = await ben.locks.acquire('title')
+  await press('Rename')
+  expect(document.activeElement).toBe(screen.getByLabelText('Title'))
+  fireEvent.change(screen.getByLabelText('Title'), { target: { value: 'Early' } })
+  await lock.release()
+  await press('Save')
+  await screen.findByText('Early', { selector: 'h1' })
+})
+
 test('a draft of the title outlives a lost lock', async () => {
   const { ben } = await meet()
   await press('Rename')
+  await screen.findByText('Save')
   fireEvent.change(await screen.findByLabelText('Title'), { target: { value: 'Draft' } })
   await ben.locks.request('title', { steal: true }, () => {})
   await press('The lock was lost. Ask again')

@@ -11,6 +11,7 @@ export function Title({ tell }: { tell: Tell }): ReactNode {
   const [isRenaming, setRenaming] = useState(false)
   const [draft, setDraft] = useState<string | null>(null)
   const { hold, state, view, retry } = useLock('title', { want: isRenaming })
+  const isWaiting = state === 'waiting'
   const other = view?.holder && view.holder !== room.peerId && (people.get(view.holder)?.name ?? 'Another person')
 
   function end(): void {
@@ -24,12 +25,8 @@ export function Title({ tell }: { tell: Tell }): ReactNode {
     else retry()
   }
 
-  const cancel = (
-    <button type="button" onClick={end}>
-      Cancel
-    </button>
-  )
-  if (isRenaming && state !== 'waiting')
+  // The field opens before the lock has come, so that no key is lost.
+  if (isRenaming)
     return (
       <form className="row title" onSubmit={save}>
         <input
@@ -41,24 +38,22 @@ export function Title({ tell }: { tell: Tell }): ReactNode {
           value={draft ?? title}
           onChange={({ target }) => setDraft(target.value)}
         />
-        <button type="submit" className="primary">
-          {hold ? 'Save' : 'The lock was lost. Ask again'}
+        <button type="submit" className="primary" disabled={isWaiting}>
+          {hold ? 'Save' : isWaiting ? 'Waiting…' : 'The lock was lost. Ask again'}
         </button>
-        {cancel}
+        <button type="button" onClick={end}>
+          Cancel
+        </button>
+        {other && <small>{`${other} is renaming.${isWaiting ? ' You are in line.' : ''}`}</small>}
       </form>
     )
   return (
     <header className="row title">
       <h1>{title}</h1>
-      {isRenaming ? (
-        cancel
-      ) : (
-        <button type="button" onClick={() => setRenaming(true)}>
-          Rename
-        </button>
-      )}
-      {other && <small>{`${other} is renaming.${isRenaming ? ' You are in line.' : ''}`}</small>}
-      {!other && isRenaming && <small>Waiting for the lock…</small>}
+      <button type="button" onClick={() => setRenaming(true)}>
+        Rename
+      </button>
+      {other && <small>{other} is renaming.</small>}
       {unmerged && unmerged.reason !== 'pending' && (
         <p className="banner row">
           <span>Your title “{String(unmerged.value)}” was replaced by one from the time when you were apart.</span>
