@@ -10,8 +10,13 @@ const gatherFor = 3_000
 const lastsFor = 10 * 60_000
 /** A connection gets this long after the answer, ms. Browsers have tried all addresses by then. */
 const connectWithin = 20_000
-/** Firefox gets new candidates so often while its answer is on its way, ms. It gives up on one after about 11 s. */
+/**
+ * The answering browser gets candidates to check so often while its answer is on its way, ms. Firefox fails for good
+ * after 5 s without one.
+ */
 const remindEvery = 3_000
+/** So many of the inviter's addresses are checked again: enough for STUN and TURN on two interfaces, in IPv4 and IPv6. */
+const remindedMax = 8
 
 export class Connection {
   /** `waiting` until the channel opens. */
@@ -68,7 +73,7 @@ export class Connection {
       // The inviter begins the DTLS handshake, once it has the answer. A handshake of this side would time out before.
       await this.#take({ type: 'offer', sdp: offer.replace('a=setup:actpass', 'a=setup:active') })
       const answer = await this.#describe(await this.#peer.createAnswer())
-      if (answer.includes('o=mozilla')) this.#keepChecking(answer, 0)
+      this.#keepChecking(candidatesToCheck(offer, answer), 0)
       return answer
     })
   }
@@ -94,14 +99,14 @@ export class Connection {
   }
 
   /**
-   * Firefox fails for good after 5 s without an address to check, and an inviting Firefox publishes
-   * its `.local` names only once it has the answer. So this side checks its own addresses, which never succeeds.
+   * A browser stops checking a candidate after 15 s at most, and a router forgets a silent flow after 30 s. The router
+   * would then drop the inviter's checks. Firefox takes a candidate again only under a new foundation.
    */
-  #keepChecking(answer: string, round: number): void {
+  #keepChecking(candidates: readonly string[], round: number): void {
     if (this.state !== 'waiting') return
-    for (const [i, own] of (answer.match(/ 1 UDP .* typ host/g) ?? []).entries())
-      this.#peer.addIceCandidate({ sdpMLineIndex: 0, candidate: `candidate:own${round}x${i}${own}` }).catch(() => {})
-    setTimeout(() => this.#keepChecking(answer, round + 1), remindEvery)
+    for (const [i, rest] of candidates.entries())
+      this.#peer.addIceCandidate({ sdpMLineIndex: 0, candidate: `candidate:r${round}x${i}${rest}` }).catch(() => {})
+    setTimeout(() => this.#keepChecking(candidates, round + 1), remindEvery)
   }
 
   async #take(description: RTCSessionDescriptionInit): Promise<void> {
@@ -136,6 +141,17 @@ export class Connection {
       run().then(resolve, (error: unknown) => this.end(error))
     })
   }
+}
+
+/**
+ * Without their foundations: the inviter's candidates that may lie behind a router, which are listed last. An inviting
+ * Firefox publishes its `.local` names only once it has the answer. So that an answering Firefox has an address to
+ * check until then, it also gets its own, whose checks never succeed.
+ */
+function candidatesToCheck(offer: string, answer: string): string[] {
+  const theirs = (offer.match(/ 1 udp .* typ .*/gi) ?? []).filter((rest) => !rest.includes('.local '))
+  const own = (answer.includes('o=mozilla') && answer.match(/ 1 UDP .* typ host/g)) || []
+  return [...theirs.slice(-remindedMax), ...own]
 }
 
 /** `why` continues "the invitation". */

@@ -2,7 +2,9 @@
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Browser, chromium, type Page } from '@playwright/test'
+import type { Page as FirefoxPage } from 'puppeteer-core'
 import { chromiumArgs, ensureChromium } from '../../../scripts/chromium.js'
+import { openFirefox } from './firefox.js'
 import type { Entered, EnterOptions, Seen } from './page.js'
 import { createRouter, type Line, type RouterOptions } from './router.js'
 import type { Namespace, Sandbox } from './sandbox.js'
@@ -30,6 +32,8 @@ export interface Home {
   move(gapMs?: number): Promise<number>
   /** Opens a page with storage of its own, so a browser of its own to a room. Default: the lab's page. */
   page(path?: string): Promise<HomePage>
+  /** Starts a Firefox beside the Chromium, with the lab's page. */
+  firefox(): Promise<FirefoxPage>
 }
 
 export interface Surroundings {
@@ -66,6 +70,7 @@ export async function createHome(around: Surroundings, name: string, options: Ro
       return at
     },
     page: (path = '/lab/') => open(browser, name, path),
+    firefox: () => openFirefox(around.sandbox, namespace),
   }
 }
 

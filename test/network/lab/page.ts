@@ -1,5 +1,6 @@
 /** The lab's page. It notes what an application is told, and as `rtc` and `ws` what only the browser knows. */
 import { type JoinOptions, join, type Lock, type Room } from '../../../src/index.js'
+import { createPairing } from '../../../src/pairing/index.js'
 import { replicate } from '../../../src/reducer/index.js'
 
 export interface Seen {
@@ -30,6 +31,7 @@ function describe(error: unknown): string {
 class LabPage {
   readonly seen: Seen[] = []
   readonly join = join
+  readonly createPairing = createPairing
   readonly replicate = replicate
   /** Set by `enter`, also while the join is pending. */
   room!: Room
