@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { codeMax, newId, readCode, writeCode } from './code.js'
+import { type Code, codeMax, newId, readCode, writeCode } from './code.js'
+import { unpack } from './packed.js'
 
 const hashOf = (data: string | Uint8Array) => createHash('sha256').update(data).digest()
 const hex = (seed: string) => hashOf(seed).toString('hex')
@@ -90,6 +91,30 @@ it('fits a machine with many addresses into a code, and keeps the best candidate
   const read = await readCode(text, 'invitation')
   for (const line of [many[0], ...rare]) expect(read.sdp).toContain(line)
   expect(read.sdp).not.toContain('tcp')
+})
+
+it.each([true, false])('ends no code in a sign that a chat drops from a link (packed: %s)', async (isPacked) => {
+  const keys = [4, 1, 2, 3, 4, 1, 2, 3, ...hashOf('key')]
+  const address = [0, 192, 0, 2, 1, 200, 0]
+  // Only a code whose bytes are a multiple of three can end in a sign, so descriptions are tried until one has two lengths.
+  const byLength = new Map<number, { text: string; written: Code }>()
+  for (let count = 1; byLength.size < 2; count++) {
+    expect(count).toBeLessThan(20)
+    byLength.clear()
+    const sdp = unpack(Uint8Array.from([0, ...keys, ...Array(count).fill(address).flat()]))
+    for (let i = 0; i < 100; i++) {
+      const written = { ...invitation, id: hex(`${i}`).slice(0, 12), sdp, isPacked }
+      const text = await writeCode(written)
+      expect(text).toMatch(/[A-Za-z0-9]$/)
+      byLength.set(text.length, { text, written })
+    }
+  }
+  for (const { text, written } of byLength.values()) {
+    // Release 0.4.0 takes nothing after the check.
+    expect(checked([...Buffer.from(text, 'base64url').subarray(0, -4)])).toBe(text)
+    const read = await readCode(text, 'invitation')
+    expect({ ...read, sdp: read.sdp.slice(0, written.sdp.length) }).toEqual(written)
+  }
 })
 
 it('writes no code without an address', async () => {

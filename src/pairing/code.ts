@@ -33,6 +33,8 @@ const textMax = 10_000
 const startPattern = /[A-D](?=[AQgw])/g
 /** So many places are tried as a code's start. The longest code has about 4 by chance, and each costs up to 675 hashes. */
 const startsMax = 32
+/** A deflate block without content that is not the last one (RFC 1951, 3.2.4). */
+const emptyBlock = [0, 0, 0, 0xff, 0xff]
 
 export function newId(): string {
   return toHexString(crypto.getRandomValues(new Uint8Array(idBytes)))
@@ -40,7 +42,7 @@ export function newId(): string {
 
 /**
  * Writes the whole description if it cannot be packed. Leaves out candidates until the code has at most `codeMax`
- * characters. Throws `no-network` if none is left.
+ * characters. Throws `no-network` if none is left. The code ends in a letter or a digit.
  */
 export async function writeCode({ kind, id, sdp, isPacked }: Code): Promise<string> {
   // A browser cannot reach the TCP candidates of another browser.
@@ -48,9 +50,15 @@ export async function writeCode({ kind, id, sdp, isPacked }: Code): Promise<stri
   for (let spare = spareCandidate(lines); spare >= 0; spare = spareCandidate(lines)) {
     const packed = isPacked ? pack(lines.join('\r\n')) : null
     const description = packed ?? (await through(new CompressionStream('deflate-raw'), lines.join('\r\n')))
-    const version = packed ? versions.packed : versions.whole
-    const body = Uint8Array.of(version, kinds.indexOf(kind), ...fromHexString(id), ...description)
-    const text = toBase64UrlEncoded(Uint8Array.of(...body, ...checkOf(body)))
+    const head = [packed ? versions.packed : versions.whole, kinds.indexOf(kind), ...fromHexString(id)]
+    let text = textOf([...head, ...description])
+    // Chats drop a sign at the end of a link. Only a multiple of three bytes can end in one, so the code gets a
+    // candidate twice (7 or 19 bytes) or an empty block (5). Release 0.4.0 would refuse a letter after the check.
+    if (/[-_]$/.test(text)) {
+      const lastCandidate = lines.filter((line) => line.startsWith('a=candidate:')).slice(-1)
+      const repeated = packed && pack([...lines, ...lastCandidate].join('\r\n'))
+      text = textOf([...head, ...(repeated ?? [...emptyBlock, ...description])])
+    }
     if (text.length <= codeMax) return text
     lines.splice(spare, 1)
   }
@@ -116,6 +124,10 @@ function bodiesIn(given: string): Uint8Array[] {
       if (checkOf(bytes.subarray(0, end)).every((byte, i) => byte === bytes[end + i])) return [bytes.slice(0, end)]
     return []
   })
+}
+
+function textOf(body: readonly number[]): string {
+  return toBase64UrlEncoded(Uint8Array.of(...body, ...checkOf(Uint8Array.from(body))))
 }
 
 function checkOf(body: Uint8Array): Uint8Array {
