@@ -6,6 +6,18 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'nod
 import { loadPackage } from './packages.js'
 
 /**
+ * The types of the files that Unity builds with `.br` or `.gz` appended, and that the browser has to unpack. Any other
+ * compressed file is a download, which keeps its bytes.
+ */
+const packedTypes = {
+  '.wasm': 'application/wasm',
+  '.js': 'text/javascript; charset=utf-8',
+  '.data': 'application/octet-stream',
+  '.symbols.json': 'application/json; charset=utf-8',
+}
+const encodings = { '.br': 'br', '.gz': 'gzip' }
+
+/**
  * A path that ends with `/` means its `index.html`. A navigation to a path without a file gets the directory's own
  * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404.
  */
@@ -16,7 +28,8 @@ export async function serveFiles(directory: string): Promise<RequestListener> {
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
     const names = namesOf(path.endsWith('/') ? `${path}index.html` : path)
     if (names === null) return end(response, 404)
-    const found = await find(directory, names)
+    // No file has a separator in its name, but a route may.
+    const found = names.some((name) => /[/\\]/.test(name)) ? 'missing' : await find(directory, names)
     const isRoute = found === 'missing' && isNavigation(request)
     const stats = isRoute ? await find(directory, ['index.html']) : found
     if (typeof stats === 'string') return end(response, 404)
@@ -27,12 +40,19 @@ export async function serveFiles(directory: string): Promise<RequestListener> {
     if (!stats.isFile()) return end(response, 404)
     // A browser asks each time whether its copy is current, so that a reload shows a new build.
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
+    nameEncoding(response, encoded)
     send(request, encoded, { root: directory, index: false }).pipe(response)
   }
   return (request, response) => {
     request.resume()
     answer(request, response).catch(() => response.destroy())
   }
+}
+
+function nameEncoding(response: ServerResponse, path: string): void {
+  for (const [inner, type] of Object.entries(packedTypes))
+    for (const [outer, encoding] of Object.entries(encodings))
+      if (path.endsWith(inner + outer)) response.setHeader('content-type', type).setHeader('content-encoding', encoding)
 }
 
 /** A path behind a link that leads out is `refused` even without a file, so that no answer tells what exists there. */
@@ -65,12 +85,12 @@ async function realPathOf(path: string): Promise<string> {
 /** The most names in a path. It bounds the work for one request, and no app nests its files so deep. */
 const depthMax = 64
 
-/** The decoded names of a URL's path. Null if one is malformed, begins with a dot, or hides a separator. */
+/** The decoded names of a URL's path. Null if one is malformed, or has a dot at its start or after a separator. */
 function namesOf(path: string): string[] | null {
   if (!path.startsWith('/')) return null
   try {
     const names = path.split('/').filter(Boolean).map(decodeURIComponent)
-    return names.length > depthMax || names.some((name) => /^\.|[/\\\0]/.test(name)) ? null : names
+    return names.length > depthMax || names.some((name) => /(^|[/\\])\.|\0/.test(name)) ? null : names
   } catch {
     return null
   }

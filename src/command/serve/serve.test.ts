@@ -62,12 +62,23 @@ async function pemFor(names: readonly string[], days: readonly [number, number] 
   return `${made.cert}\n${made.private}`
 }
 
+/** Compressed files, with the encoding and the type of their answers. */
+const packed = [
+  ['game.wasm.br', 'br', 'application/wasm'],
+  ['game.wasm.gz', 'gzip', 'application/wasm'],
+  ['game.framework.js.br', 'br', 'text/javascript; charset=utf-8'],
+  ['game.data.gz', 'gzip', 'application/octet-stream'],
+  ['game.symbols.json.br', 'br', 'application/json; charset=utf-8'],
+  ['archive.tar.gz', undefined, 'application/gzip'],
+  ['levels.json.gz', undefined, 'application/gzip'],
+] as const
+
 let server: Awaited<ReturnType<typeof start>>
 beforeAll(async () => {
   program = await buildProgram()
-  const shown = ['index.html', 'main.js', 'sub/index.html', 'ä 100%.txt', 'bare/file', 'assets/file'].map(
-    (file) => `app/${file}`,
-  )
+  const shown = ['index.html', 'main.js', 'sub/index.html', 'ä 100%.txt', 'bare/file', 'assets/file']
+    .concat(packed.map(([file]) => file))
+    .map((file) => `app/${file}`)
   const hidden = ['outside.txt', 'app-private/file', 'app/.env', 'app/.git/config', 'app/sub/.env']
   for (const file of [...shown, ...hidden]) {
     mkdirSync(dirname(at(file)), { recursive: true })
@@ -105,6 +116,16 @@ describe('comity serve', () => {
     })
   })
 
+  it.each(packed)('serves %s with the encoding %s, as %s', async (file, encoding, type) => {
+    const { body, headers } = await server.get(`/${file}`)
+    expect([body, headers['content-encoding'], headers['content-type']]).toEqual([`app/${file}`, encoding, type])
+  })
+
+  it('names no encoding for the page that stands in for a missing file', async () => {
+    const { body, headers } = await server.get('/missing.wasm.br', navigation)
+    expect([body, headers['content-encoding']]).toEqual(['app/index.html', undefined])
+  })
+
   it.each(['/sub?a=1', '//sub?a=1'])('adds the slash to the folder %s, on its own host', async (path) => {
     expect(await server.get(path)).toMatchObject({ status: 302, headers: { location: '/sub/?a=1' } })
   })
@@ -119,20 +140,27 @@ describe('comity serve', () => {
       expect(await server.get(path, options)).toMatchObject({ status: 404, body: 'Not Found\n' })
   })
 
-  it.each(['/missing', '/loop', '/%252e%252e/outside.txt'])('has no file %s', async (path) => {
+  it.each(['/missing', '/loop', '/%252e%252e/outside.txt', '/sub%2Findex.html'])('has no file %s', async (path) => {
     expect(await server.get(path)).toMatchObject({ status: 404, body: 'Not Found\n' })
   })
 
-  it.each(['/game/7', '/game/7/?seat=1', '/user/ann.lee', '/main.js/more', '/assets/'])(
-    'answers a navigation to %s with index.html',
-    async (path) => {
-      expect(await server.get(path, navigation)).toMatchObject({
-        status: 200,
-        body: 'app/index.html',
-        headers: { 'content-type': 'text/html; charset=utf-8', 'cache-control': 'no-cache' },
-      })
-    },
-  )
+  it.each([
+    '/game/7',
+    '/game/7/?seat=1',
+    '/user/ann.lee',
+    '/main.js/more',
+    '/assets/',
+    '/doc/a%2Fb',
+    '/sub%2Findex.html',
+    '/up%2Foutside.txt',
+    '/user/a%5Cb/',
+  ])('answers a navigation to %s with index.html', async (path) => {
+    expect(await server.get(path, navigation)).toMatchObject({
+      status: 200,
+      body: 'app/index.html',
+      headers: { 'content-type': 'text/html; charset=utf-8', 'cache-control': 'no-cache' },
+    })
+  })
 
   it.each([
     { accept: '*/*', 'sec-fetch-mode': 'no-cors' },
@@ -150,7 +178,7 @@ describe('comity serve', () => {
   })
 
   it.each([
-    ['/game/7?a=1', 'localhost:1', 'localhost', '/game/7?a=1'],
+    ['/game/7?a=1', 'localhost', 'localhost', '/game/7?a=1'],
     ['/', '[::1]', '[::1]', '/'],
     ['/', 'made-up.example', '127.0.0.1', '/'],
     ['/', 'localhost@made-up.example', '127.0.0.1', '/'],
@@ -159,7 +187,21 @@ describe('comity serve', () => {
     ['http://made-up.example/', '127.0.0.1', '127.0.0.1', '/'],
   ])('redirects plain http for %s at %s to its own https address', async (target, host, ownHost, path) => {
     const { port } = new URL(server.url)
-    expect(locationIn(await askPlain(port, target, host))).toBe(`https://${ownHost}:${port}${path}`)
+    expect(locationIn(await askPlain(port, target, `${host}:${port}`))).toBe(`https://${ownHost}:${port}${path}`)
+  })
+
+  it.each([
+    ['localhost:8443', 'localhost:8443'],
+    ['[::1]:8443', '[::1]:8443'],
+    ['localhost', 'localhost:80'],
+    ['192.0.2.1:8443', '192.0.2.1:8443'],
+    ['192.0.2.1:PORT', '127.0.0.1:PORT'],
+    ['made-up.example:8443', '127.0.0.1:PORT'],
+    ['localhost:99999', '127.0.0.1:PORT'],
+  ])('behind a mapped port, redirects %s to %s', async (host, target) => {
+    const { port } = new URL(server.url)
+    const answer = await askPlain(port, '/', host.replace('PORT', port))
+    expect(locationIn(answer)).toBe(`https://${target.replace('PORT', port)}/`)
   })
 
   it('prints the name of its certificate, and redirects to no name that only a wildcard covers', async () => {
@@ -169,7 +211,7 @@ describe('comity serve', () => {
     expect(named.url).toBe(`https://laptop.example.org:${port}/`)
     expect(named.output.stdout).toContain('laptop.example.org has to lead to 127.0.0.1')
     for (const host of ['127.0.0.1', 'made-up.example.org', '.example.org', '*.example.org'])
-      expect(locationIn(await askPlain(port, '/', host))).toBe(named.url)
+      expect(locationIn(await askPlain(port, '/', `${host}:${port}`))).toBe(named.url)
     expect(named.output.stderr).toBe('')
   })
 
