@@ -523,5 +523,8 @@ function stampOf({ author, count, user, time, version, kind, bytes }: Action): A
 /** Null for a room in memory, and in Node. Throws if the browser does not allow `localStorage`. */
 function storageOf({ storage, platform }: PagePeer): TextStorage | null {
   if (storage === 'memory') return null
-  return platform.textStorage?.() ?? (typeof document === 'undefined' ? null : localStorage)
+  if (platform.textStorage) return platform.textStorage()
+  if (typeof document === 'undefined') return null
+  if (localStorage === null) throw new TypeError('it is null, as in a WebView without DOM storage')
+  return localStorage
 }

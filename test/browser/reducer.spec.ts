@@ -49,6 +49,26 @@ test('a full localStorage is named, and the roll goes in all the same', async ({
   expect(await tab.page.evaluate(() => [window.game.confirmed.length, window.faults])).toEqual([1, ['unsaved']])
 })
 
+test('storages that are null, as in a WebView, are named, and the roll goes in', async ({ meet }) => {
+  const tab = await (await meet('one browser')).open(({ page }) =>
+    page.evaluate(() => {
+      for (const name of ['localStorage', 'sessionStorage']) Object.defineProperty(window, name, { value: null })
+    }),
+  )
+  const uncaught: Error[] = []
+  tab.page.on('pageerror', (error) => uncaught.push(error))
+  await openGame(tab)
+  await tab.page.evaluate(() => window.game.dispatch('roll'))
+  expect(await tab.page.evaluate(() => [window.game.confirmed.length, window.faults])).toEqual([1, ['unsaved']])
+  await tab.page.evaluate(async () => {
+    const { room, comity } = window.kit
+    await room.variable('title').set('saved')
+    await room.leave()
+    await comity.forget(room.name, { acceptDataLoss: true })
+  })
+  expect(uncaught).toEqual([])
+})
+
 test('large pending actions leave the app its localStorage', async ({ meet }) => {
   const [player, ...others] = (await (await meet('three browsers')).openAll(3)) as [Tab, Tab, Tab]
   await openGame(player)
