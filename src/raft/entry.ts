@@ -1,4 +1,4 @@
-/** A peer's id: the hash of its public key. The core only compares ids. */
+/** A peer's id: a random text. The core only compares ids. */
 export type PeerId = string
 
 /** Identifies an entry: two entries with the same term and index are equal (Raft paper 5.3). */

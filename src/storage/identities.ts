@@ -1,6 +1,6 @@
 /**
  * What a browser (the storage of one origin) knows about itself: its id, the identities of each
- * room with their keys, and the rooms that it has met. A small database beside those of the
+ * room, and the rooms that it has met. A small database beside those of the
  * identities.
  */
 import type { DBSchema, IDBPDatabase } from 'idb'
@@ -9,7 +9,7 @@ import { variablesName, yjsPrefix } from '../shared/life.js'
 import { registryName } from '../shared/registry-name.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
-import { hashOf, newIdentity, randomText } from './new-identity.js'
+import { hashOf, randomText } from './new-identity.js'
 import { deleteDatabase, openDatabase, refuseIfAborted, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
 import type { LogEnd, SharedRecord, Storage, Tombstone } from './storage.js'
@@ -28,13 +28,9 @@ interface Schema extends DBSchema {
   rooms: { key: string | string[]; value: string }
 }
 
+/** Releases up to 0.5.0 also store a key pair as `keys`, which no release reads. */
 export interface StoredIdentity {
   readonly peerId: string
-  /**
-   * The keys cannot be exported, so no script can steal them. Only a copied browser profile has
-   * them twice.
-   */
-  readonly keys: CryptoKeyPair
   readonly lastUsed: number
   /**
    * Set if the identity belongs to a history that has ended (N2, N3). Its database is then an
@@ -188,12 +184,12 @@ export class Identities {
     return Math.max(0, ...(await this.#all()).map(({ archivedWith = 0 }) => archivedWith))
   }
 
-  async create(peerId?: string): Promise<StoredIdentity> {
-    const identity = { ...(await newIdentity()), ...(peerId && { peerId }) }
+  async create(peerId: string = randomText()): Promise<StoredIdentity> {
+    const identity = { peerId, lastUsed: Date.now() }
     try {
       await this.#database.put('identities', identity, [this.#room, identity.peerId])
     } catch (error) {
-      // A private window may open databases but refuse to store keys.
+      // A private window may open databases but refuse to write.
       throw storageFaultOf(error, 'unavailable')
     }
     return identity

@@ -4,7 +4,7 @@
  */
 import type { Incarnation } from '../raft/entry.js'
 import { MemoryDisk, MemoryStorage } from './memory.js'
-import { newIdentity, randomText } from './new-identity.js'
+import { randomText } from './new-identity.js'
 import type { Storage } from './storage.js'
 
 /** What the browser knows although this tab stores nothing. */
@@ -32,7 +32,7 @@ export class MemoryIdentities {
   }
 
   async create(): Promise<{ readonly peerId: string }> {
-    const { peerId } = await newIdentity()
+    const peerId = randomText()
     this.#disks.set(peerId, new MemoryDisk())
     return { peerId }
   }

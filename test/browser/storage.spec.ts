@@ -136,7 +136,7 @@ test('a database that is deleted under its storage: the write is refused, and no
   expect(outcomes).toEqual({ before: 'written', refused: true })
 })
 
-test('identities: one per claim and room, the newest first, with keys that no script can read', async ({ pages }) => {
+test('identities: one per claim and room, the newest first', async ({ pages }) => {
   const [page] = pages
   const seen = await page.evaluate(async () => {
     const { Identities } = window.storagePage
@@ -153,7 +153,7 @@ test('identities: one per claim and room, the newest first, with keys that no sc
     await room.setRoomId('id')
     return {
       shape: /^[A-Za-z0-9_-]{22}$/.test(second.peerId),
-      keys: [first.keys.privateKey.extractable, first.keys.privateKey.usages],
+      members: Object.keys((await room.list())[0] ?? {}),
       opened,
       lives: [before, (await room.lastIncarnation(first.peerId))?.counter],
       others: (await other.list()).length,
@@ -163,7 +163,7 @@ test('identities: one per claim and room, the newest first, with keys that no sc
   })
   expect(seen).toEqual({
     shape: true,
-    keys: [false, ['sign']],
+    members: ['peerId', 'lastUsed'],
     opened: ['first', 'second'],
     lives: [null, 1],
     others: 1,

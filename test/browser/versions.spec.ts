@@ -188,6 +188,16 @@ for (const release of releaseNames) {
   })
 }
 
+test("[F5] a page of 0.5.0 takes over an identity that today's code has stored", async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const tab = await meadow.open()
+  const { peerId } = tab
+  expect(await tab.set('kept', 'by today')).toMatchObject({ ok: true })
+  await loadBuild(tab, '0.5.0')
+  expect(await tab.join(meadow.room)).toBe(peerId)
+  expect(await (await meadow.open()).get('kept')).toBe('by today')
+})
+
 test('[F1] a tab that is too old is refused with an error of its type, and harms no other tab', async ({ meet }) => {
   const meadow = await meet('three browsers')
   const tabs = [await meadow.open(), await meadow.open()]
