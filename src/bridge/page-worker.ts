@@ -26,8 +26,14 @@ export class PageWorker {
   #lastLife = 0
   /** The lives that have ended within `drainFor`, and may still have a transaction. */
   #draining = 0
+  /** The Web Locks that the page shares with the worker. Set when the worker runs. */
+  #locks: Promise<LockManager> | undefined
+  /** Has those locks, if they are not the page's own. */
+  #frame: HTMLIFrameElement | undefined
+  /** That of the first life. */
+  #browserId: string | undefined
 
-  /** `locks` are the browser's own Web Locks. `onRetired` is called once, when the worker takes no more lives. */
+  /** `locks` are the browser's own Web Locks. `onRetired` is called when the worker takes no more lives. */
   constructor(worker: Worker, locks: LockManager, onRetired: () => void) {
     this.#worker = worker
     this.#onRetired = onRetired
@@ -59,7 +65,19 @@ export class PageWorker {
     const life = this.#lastLife
     const endpoint = new LifeEndpoint(life, this.#worker)
     this.#lives.set(life, endpoint)
-    return new WorkerPort(endpoint, (mustDrain) => this.#end(life, endpoint, mustDrain))
+    return new WorkerPort(
+      endpoint,
+      (mustDrain) => this.#end(life, endpoint, mustDrain),
+      ({ browserId }) => {
+        this.#browserId ??= browserId
+        // The site's storage was cleared, so new tabs may not see this worker's locks. The life goes to a new worker.
+        if (browserId !== this.#browserId) {
+          this.#onRetired()
+          endpoint.deliver({ comity: 'lost', failure: null })
+        }
+        return this.#locks
+      },
+    )
   }
 
   #end(life: number, endpoint: LifeEndpoint, mustDrain: boolean): void {
@@ -79,6 +97,7 @@ export class PageWorker {
   #endIfUnused(): void {
     if (this.#lives.size > 0) return
     this.#retire()
+    this.#frame?.remove()
     if (this.#draining === 0) this.#worker.terminate()
   }
 
@@ -96,7 +115,22 @@ export class PageWorker {
       // Each in a microtask, so that an exception in one room does not keep the news from the others.
       for (const endpoint of this.#lives.values()) queueMicrotask(() => endpoint.deliver(lost))
     }
+    const choose = (free: Lock | null): LockManager => (free && !this.isRetired && this.#frameLocks(lose)) || locks
+    this.#locks = locks.request(name, { ifAvailable: true }, choose).catch(() => locks)
     // Rejects when the worker is retired.
-    locks.request(name, { signal: this.#retired.signal }, lose).catch(() => {})
+    this.#locks.then((shared) => shared.request(name, { signal: this.#retired.signal }, lose)).catch(() => {})
+  }
+
+  /**
+   * When a site's storage is cleared, Chromium gives it new Web Locks, and leaves an open page with the old ones. That
+   * page finds the lock of its new worker free. A new frame has the same locks as the worker and as new tabs.
+   */
+  #frameLocks(onremoved: () => void): LockManager | undefined {
+    this.#frame = document.createElement('iframe')
+    this.#frame.style.display = 'none'
+    // Outside the body, whose content an app may replace.
+    const inner = document.documentElement.appendChild(this.#frame).contentWindow
+    inner?.addEventListener('pagehide', onremoved)
+    return inner?.navigator.locks
   }
 }

@@ -48,7 +48,13 @@ function callsOf(endpoint: LifeEndpoint): RemoteCalls {
   }
 }
 
+/** Hears of a life's identity. Resolves with the Web Locks that the page shares with the worker. */
+type OnClaimed = (claimed: Claimed) => Promise<LockManager> | undefined
+
 export class WorkerPort implements HostPort {
+  /** The Web Locks that the page shares with the worker. Set by `claim`. */
+  locks?: LockManager | undefined
+  readonly #onclaimed: OnClaimed | undefined
   readonly #endpoint: LifeEndpoint
   readonly #end: (mustDrain: boolean) => void
   readonly #calls: RemoteCalls
@@ -71,7 +77,8 @@ export class WorkerPort implements HostPort {
   #closed = false
 
   /** `end` ends the life. `mustDrain`: its last transaction may wait for that of another tab. */
-  constructor(endpoint: LifeEndpoint, end: (mustDrain: boolean) => void) {
+  constructor(endpoint: LifeEndpoint, end: (mustDrain: boolean) => void, onclaimed?: OnClaimed) {
+    this.#onclaimed = onclaimed
     this.#endpoint = endpoint
     this.#end = end
     this.#calls = callsOf(endpoint)
@@ -110,7 +117,11 @@ export class WorkerPort implements HostPort {
   }
 
   claim(request: ClaimRequest): Promise<Reply<Claimed>> {
-    return this.#askUnlessFailed(() => this.#calls.claim(request))
+    return this.#askUnlessFailed(async () => {
+      const reply = await this.#calls.claim(request)
+      if (reply.ok) this.locks = await this.#onclaimed?.(reply.value)
+      return reply
+    })
   }
 
   begin(request: BeginRequest, registrar: RegistrarApi | null): Promise<Reply<null>> {

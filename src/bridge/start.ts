@@ -32,7 +32,7 @@ const workers = new Map<Origin, Promise<Reply<PageWorker>>>()
 export async function start(from: Origin, locks: LockManager): Promise<Reply<WorkerPort>> {
   let starting = workers.get(from)
   if (!starting) {
-    const drop = (): void => void workers.delete(from)
+    const drop = (): void => void (workers.get(from) === starting && workers.delete(from))
     starting = launch(from, (worker) => new PageWorker(worker, locks, drop))
     starting.then(({ ok }) => ok || drop(), drop)
     workers.set(from, starting)

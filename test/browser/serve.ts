@@ -60,6 +60,10 @@ const server = createServer(async (request, response) => {
     response.end()
     return
   }
+  if (pathname === '/logout') {
+    response.writeHead(200, { 'clear-site-data': '"storage"', 'cache-control': 'no-store' }).end()
+    return
+  }
   if (pathname.startsWith('/flag/')) {
     if (request.method === 'POST') flags.add(pathname)
     response.writeHead(200, { 'cache-control': 'no-store' }).end(String(flags.has(pathname)))

@@ -16,7 +16,10 @@ type Open = (
   platform: NetworkPlatform,
 ) => PageNetwork
 
-/** The same for all rooms of this page, since the first claim stores it for the browser. */
+/**
+ * The same for the rooms that this page begins to join together, since the first claim stores it for the browser.
+ * It is dropped then: a browser whose storage is cleared later needs another id.
+ */
 let browserId: string | undefined
 
 /**
@@ -59,11 +62,15 @@ export class EarlyNetwork {
     const identity = { ...this.proposal, incarnation: { counter: 1 } }
     const platform = { ...browserNetwork, whenWorkerRuns: (run: () => void) => this.#later(run) }
     this.#network = open(identity, this.#port, events, platform)
-    ended.addEventListener('abort', () => this.#owner ?? this.#network.close())
+    ended.addEventListener('abort', () => {
+      browserId = undefined
+      if (!this.#owner) this.#network.close()
+    })
   }
 
   /** Returns the network for the life that has claimed this identity. If the worker has chosen another, closes it and returns null. */
   adopt(joining: Joining, claimed: Claimed, port: LinksPort, events: PageNetworkEvents): PageNetwork | null {
+    browserId = undefined
     if (claimed.peerId !== this.proposal.peerId || claimed.browserId !== this.proposal.browserId) {
       this.#network.close()
       return null

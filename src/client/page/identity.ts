@@ -12,7 +12,11 @@ export const browserLocks: LockManager = globalThis.navigator?.locks
  * Takes the life lock (L1). Resolves with a function that releases it. Calls `onlost` if the
  * browser takes the lock away.
  */
-export function beginLife({ peerId, incarnation }: Claimed, onlost: () => void): Promise<() => void> {
+export function beginLife(
+  { peerId, incarnation }: Claimed,
+  onlost: () => void,
+  locks: LockManager = browserLocks,
+): Promise<() => void> {
   return new Promise((resolve, reject) => {
     let isHeld = false
     const hold = () =>
@@ -20,7 +24,7 @@ export function beginLife({ peerId, incarnation }: Claimed, onlost: () => void):
         isHeld = true
         resolve(release)
       })
-    browserLocks.request(lifeLockName(peerId, incarnation), hold).catch((error: unknown) => {
+    locks.request(lifeLockName(peerId, incarnation), hold).catch((error: unknown) => {
       if (isHeld) onlost()
       else reject(error)
     })

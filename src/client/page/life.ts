@@ -63,7 +63,7 @@ export class PageLife {
     if (!claim.ok) throw errorOf(claim.failure)
     const claimed = claim.value
     if (claimed.storage === 'indexeddb') platform.rememberIdentity(room, claimed.peerId)
-    this.#releaseLock = await platform.beginLife(claimed, onlost)
+    this.#releaseLock = await platform.beginLife(claimed, onlost, port.locks)
     const notes = claimed.storage === 'indexeddb' && platform.notes(room)
     if (notes) this.note = new GoodbyeNote(notes, claimed, port, connection)
     if (signal.aborted) this.end()

@@ -52,8 +52,8 @@ export interface PagePlatform {
   /** The identity that this tab had before a reload, or null. */
   recallIdentity(room: string): string | null
   rememberIdentity(room: string, peerId: string): void
-  /** Takes the life lock (L1). Resolves with a function that releases it. */
-  beginLife(claimed: Claimed, onlost: () => void): Promise<() => void>
+  /** Takes the life lock (L1), from `locks` if given. Resolves with a function that releases it. */
+  beginLife(claimed: Claimed, onlost: () => void, locks?: LockManager): Promise<() => void>
   /** Sends those of the goodbyes that are for tabs of this browser, synchronously (M1). */
   postTabGoodbyes(room: string, claimed: Claimed, goodbyes: readonly Goodbye[]): void
   /** Shows a warning to the developer. */
