@@ -91,7 +91,7 @@ export class CardView {
         this.#holder,
         actionsRow,
       ),
-      el('div', { class: 'card-body' }, this.#text, this.#input),
+      el('div', { class: 'card-body' }, this.#input, this.#text),
       this.#notice,
       el('div', { class: 'card-foot' }, this.#queue, this.#foot, this.#grant),
     )
@@ -149,7 +149,7 @@ export class CardView {
     this.#input.readOnly = mode === 'closing'
     const wasHidden = this.#input.hidden
     this.#input.hidden = !isEditing && !isAsking && !hasDraft
-    // Until the first key the field follows the room's text. After that, a changed text is shown above it.
+    // Until the first key the field follows the room's text. After that, a changed text is shown below it.
     if (isAsking && !hasDraft) this.fill(card.text)
     this.#text.hidden = !this.#input.hidden && !card.isDraftBehind
     if (wasHidden && !this.#input.hidden) this.#grow()

@@ -8,6 +8,7 @@ import {
   type LockObservation,
   type Revised,
   type Room,
+  RoomLeftError,
   StaleFenceError,
   type Value,
 } from '../../src/index.js'
@@ -177,7 +178,8 @@ export class Paragraph {
       lock = await room.locks.acquire(this.#part.lock, { signal, attributes: self })
     } catch (error) {
       this.#do({ type: 'nothing' })
-      if (!controller.signal.aborted) this.#fail(`The lock was not granted: ${messageOf(error)}.`)
+      const why = error instanceof RoomLeftError ? 'this page has left the room' : messageOf(error)
+      if (!controller.signal.aborted) this.#fail(`The lock was not granted: ${why}.`)
       return
     }
     this.#do({ type: 'opening', lock })
