@@ -11,6 +11,7 @@ import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest'
+import { questions } from '../../examples/quiz/src/questions.js'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
@@ -167,6 +168,56 @@ it(
     const { party, devices } = await begin(...five)
     const newcomer = await party.add('Fay')
     await playThrough('three of five stop', party, { how: 'stopped', absent: devices.slice(2), newcomer })
+  },
+  busy,
+)
+
+it(
+  'a cut link is explained, one name goes to one player, and a second round needs no new link',
+  async () => {
+    const party = new Party()
+    const devices = await Promise.all([party.add('Ann'), party.add('Ben')])
+    const [ann, ben] = devices
+    await ann.page.goto(site)
+    const link = await ann.page.getByLabel('Scan to join').inputValue()
+    await ben.page.goto(link.slice(0, -5))
+    await expect(ben.page.getByRole('alert')).toContainText('This link is incomplete')
+    await expect(ben.page.locator('body')).not.toContainText('Error')
+    await ben.shoot('cut-link')
+    await ben.page.goto(link)
+
+    // Both pages submit at one instant, so each predicts that it has the name.
+    await ann.page.getByLabel('Your name').fill('Ann')
+    await ben.page.getByLabel('Your name').fill(' aNN')
+    const at = Date.now() + 1_000
+    const submit = `setTimeout(() => document.querySelector('form').requestSubmit(), ${at} - Date.now())`
+    await Promise.all(devices.map(({ page }) => page.evaluate(submit)))
+    const objections = () => Promise.all(devices.map(({ page }) => page.getByText('is taken').count()))
+    await expect.poll(async () => (await objections()).sort()).toEqual([0, 1])
+    const refused = devices[(await objections()).indexOf(1)] as Device
+    await refused.shoot('name-taken')
+    await expect(refused.page.locator('p[role=status]')).toBeEmpty()
+    await refused.page.getByLabel('Your name').fill('Cy')
+    await refused.button('Play').click()
+    for (const { page } of devices) await expect(page.locator('.scores span')).toHaveText([/^ann$/i, 'Cy'])
+
+    await party.ask(devices)
+    await party.answer(devices)
+    for (let question = 1; question < questions.length; question++) {
+      await party.ask([ann])
+      await ann.button('Stop waiting').dispatchEvent('click')
+    }
+    await ann.button('Show the result').dispatchEvent('click')
+    await expect(ben.button('Play again')).toBeVisible()
+    for (const device of devices) await device.shoot('result')
+    await ben.button('Play again').click()
+    await ann.button('Start the quiz').click()
+    for (const { page } of devices) {
+      await expect(page.locator('.step span').first()).toHaveText(`Question 1 of ${questions.length}`)
+      await expect(page.locator('.choices button').first()).toBeEnabled()
+      await expect(page.locator('.scores b')).toHaveText(['0', '0'])
+      expect(page.url()).toBe(link)
+    }
   },
   busy,
 )

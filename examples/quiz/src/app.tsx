@@ -2,21 +2,27 @@
 import { useReplicated, useRoom, useWaiting } from 'comity/react'
 import { type ReactNode, useState } from 'react'
 import { Invite } from './invite'
+import { NameForm } from './name-form'
 import { Question } from './question'
 import { questions } from './questions'
-import { type Action, nameMax, type Quiz, rules, scores } from './rules'
+import { type Action, type Move, type Quiz, rules, scores } from './rules'
 
-export type Send = (action: Action) => void
+export type Send = (move: Move) => void
+
+const failed = 'That did not work. Try again, or reload the page.'
+const lost = 'An answer did not count.'
 
 export function App(): ReactNode {
-  const { user } = useRoom()
   const game = useReplicated('quiz', rules)
   const quiz = game.current
 
-  const [error, setError] = useState<Error | false>(false) // failure
-  const send: Send = (action) => void game.dispatch(action).then(() => setError(false), setError) // failure
-  const lost = game.dropped.some(({ action }) => action.type === 'answer') && 'An answer did not count.' // failure
-  const trouble = useWaiting() ? 'Looking for the others…' : error ? error.message : lost // failure
+  const [hasFailed, setFailed] = useState(false) // failure
+  // The rules refuse only names, and the form says why.
+  const settle = (error?: Error) => setFailed(error !== undefined && error.name !== 'ActionRefusedError') // failure
+  const dispatch = (action: Action) => game.dispatch(action).then(() => settle(), settle)
+  const send: Send = (move) => void dispatch({ ...move, round: quiz.round })
+  const isLost = game.dropped.some(({ action }) => action.type === 'answer' && action.round === quiz.round) // failure
+  const trouble = useWaiting() ? 'Looking for the others…' : hasFailed ? failed : isLost && lost // failure
 
   return (
     <>
@@ -25,11 +31,11 @@ export function App(): ReactNode {
         <div className="page">
           <main>
             {quiz.question < 0 && <Lobby quiz={quiz} send={send} />}
-            {questions[quiz.question] && <Question key={quiz.question} game={game} send={send} />}
-            {quiz.question === questions.length && <Result quiz={game.confirmed} />}
+            {questions[quiz.question] && <Question key={`${quiz.round} ${quiz.question}`} game={game} send={send} />}
+            {quiz.question === questions.length && <Result quiz={game.confirmed} send={send} />}
           </main>
           <aside>
-            {!quiz.names.has(user) && quiz.question < questions.length && <NameForm send={send} />}
+            <NameForm quiz={game.confirmed} enter={(name) => dispatch({ type: 'enter', name })} />
             <Scores quiz={game.confirmed} />
             <Invite />
           </aside>
@@ -53,7 +59,7 @@ function Lobby({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
   )
 }
 
-function Result({ quiz }: { quiz: Quiz }): ReactNode {
+function Result({ quiz, send }: { quiz: Quiz; send: Send }): ReactNode {
   const all = scores(quiz)
   const best = all.filter(({ score }) => score === all[0]?.score).map(({ name }) => name)
   return (
@@ -62,22 +68,13 @@ function Result({ quiz }: { quiz: Quiz }): ReactNode {
       <h1>
         {best.join(' and ')} {best.length === 1 ? 'wins' : 'win'}!
       </h1>
-      <a href="./">Start a new quiz</a>
+      <button type="button" className="primary" onClick={() => send({ type: 'again' })}>
+        Play again
+      </button>
+      <small>
+        All players stay, and begin at 0 points. Or <a href="./">start a quiz for other players</a>.
+      </small>
     </>
-  )
-}
-
-function NameForm({ send }: { send: Send }): ReactNode {
-  return (
-    <form className="card" action={(form) => send({ type: 'enter', name: String(form.get('name')) })}>
-      <label htmlFor="name">Your name</label>
-      <p className="row">
-        <input id="name" name="name" required maxLength={nameMax} autoComplete="nickname" />
-        <button type="submit" className="primary">
-          Play
-        </button>
-      </p>
-    </form>
   )
 }
 

@@ -4,6 +4,7 @@ import { RoomProvider } from 'comity/react'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { App } from './app'
+import { Unopened } from './unopened'
 import './style.css'
 
 const invitation = location.hash.slice(1)
@@ -20,7 +21,7 @@ const options: JoinOptions = {
 }
 
 const root = createRoot(document.getElementById('app') as HTMLElement, {
-  onUncaughtError: (why) => root.render(<p role="alert">Cannot open this link. Is it complete? {`${why}`}</p>), // failure
+  onUncaughtError: (error) => root.render(<Unopened error={error} />), // failure
 })
 root.render(
   <StrictMode>

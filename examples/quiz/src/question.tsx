@@ -12,11 +12,12 @@ const lookEvery = 250
 
 export function Question({ game, send }: { game: Game; send: Send }): ReactNode {
   const { user } = useRoom()
-  const { question, endsAt, names, answers } = game.current
+  const { round, question, endsAt, names, answers } = game.current
   const { text, choices, right } = questions[question] as Asked
   const chosen = answers[question]?.get(user)?.choice
   // A prediction could give the solution away, and then take it back.
-  const isSolved = game.confirmed.question === question && game.confirmed.endsAt === null
+  const { confirmed } = game
+  const isSolved = confirmed.round === round && confirmed.question === question && confirmed.endsAt === null
   const secondsLeft = useSecondsLeft(game)
 
   // Any page may say that the time is up.
@@ -70,9 +71,9 @@ export function Question({ game, send }: { game: Game; send: Send }): ReactNode 
 function verdict({ current, confirmed }: Game, user: string, isSolved: boolean): string {
   const { question } = current
   const { choices, right } = questions[question] as Asked
-  const answer = confirmed.answers[question]?.get(user)
+  const answer = confirmed.round === current.round ? confirmed.answers[question]?.get(user) : undefined
   if (!answer && current.answers[question]?.has(user)) return 'Sending your answer…'
-  if (!isSolved) return answer ? `Your answer is in, for ${answer.worth} points.` : ''
+  if (!isSolved) return answer ? `Sent: ${answer.worth} points if it is right.` : ''
   return answer?.choice === right ? `Right! You get ${answer.worth} points.` : `The right answer: ${choices[right]}.`
 }
 

@@ -10,7 +10,7 @@ function play(moves: readonly Move[], from: Quiz = rules.initial): Quiz {
 
 function answer(user: string, question: number, secondsLeft: number, isRight = true): Move {
   const choice = ((questions[question]?.right ?? 0) + (isRight ? 0 : 1)) % 4
-  return [user, { type: 'answer', question, choice, endsAt: secondsLeft * 1_000 }]
+  return [user, { type: 'answer', round: 0, question, choice, endsAt: secondsLeft * 1_000 }]
 }
 
 const pointsOf = (quiz: Quiz): string[] => scores(quiz).map(({ name, score }) => `${name} ${score}`)
@@ -19,7 +19,7 @@ const started = play([
   ['a', { type: 'online', users: ['a', 'b', 'screen'] }],
   ['a', { type: 'enter', name: 'Ann' }],
   ['b', { type: 'enter', name: 'Ben' }],
-  ['screen', { type: 'next', after: -1 }],
+  ['screen', { type: 'next', round: 0, after: -1 }],
 ])
 
 it('shows the solution and the points once all players have answered', () => {
@@ -39,9 +39,9 @@ it('counts only the first answer, and bounds its bonus', () => {
 })
 
 it('gives the same quiz whichever of two groups comes first in a merge', () => {
-  const next = (user: string, after: number): Move => [user, { type: 'next', after }]
+  const next = (user: string, after: number): Move => [user, { type: 'next', round: 0, after }]
   const ahead = [answer('a', 0, 10), next('a', 0), answer('a', 1, 4), next('a', 1)]
-  const behind: Move[] = [answer('b', 0, 2), ['b', { type: 'reveal', question: 0 }], next('b', 0)]
+  const behind: Move[] = [answer('b', 0, 2), ['b', { type: 'reveal', round: 0, question: 0 }], next('b', 0)]
   const merged = play([...ahead, ...behind], started)
   expect(merged).toEqual(play([...behind, ...ahead], started))
   expect([merged.question, merged.endsAt, pointsOf(merged)]).toEqual([2, 20_000, ['Ann 270', 'Ben 110']])
@@ -54,7 +54,53 @@ it('gives an answer the points of its own moment, also if it is applied much lat
 })
 
 it('ends after the last question', () => {
-  const ended = play([['a', { type: 'next', after: questions.length - 1 }]], started)
+  const ended = play([['a', { type: 'next', round: 0, after: questions.length - 1 }]], started)
   expect([ended.question, ended.endsAt]).toEqual([questions.length, null])
-  expect(play([['a', { type: 'next', after: questions.length }]], ended)).toBe(ended)
+  expect(play([['a', { type: 'next', round: 0, after: questions.length }]], ended)).toBe(ended)
+})
+
+const enter = (user: string, name: string): Move => [user, { type: 'enter', name }]
+
+it.each([
+  ['Ann', 'Ann'],
+  ['Ann', ' aNN '],
+  ['Mary Jo', 'mary   jo'],
+  ['Mary Jo', 'MaryJo'],
+  ['Ann', 'A\u200bnn\u00a0'],
+  ['Zo\u00eb', 'ZOE\u0308'],
+  ['Strauß', 'STRAUSS'],
+  ['Sixteen letters!', 'Sixteen letters! And more'],
+])('does not give %j to a second player as %j', (first, second) => {
+  expect(() => play([enter('a', first), enter('b', second)])).toThrow(`“${first}” is taken`)
+})
+
+it.each(['', '   ', '\u200b'])('refuses the blank name %j', (name) => {
+  expect(() => play([enter('a', name)])).toThrow('Enter a name')
+})
+
+it('accepts similar names and a player’s own name, and tidies them', () => {
+  const quiz = play([enter('a', 'ANN'), enter('c', ' Ann   B '), enter('d', 'Fifteen letters😀')], started)
+  expect([...quiz.names.values()]).toEqual(['ANN', 'Ben', 'Ann B', 'Fifteen letters'])
+})
+
+it('keeps the points of a player who enters a name after answering, as after a merge', () => {
+  const quiz = play([answer('c', 0, 10), answer('a', 0, 0), answer('b', 0, 0), enter('c', 'Cy')], started)
+  expect(pointsOf(quiz)[0]).toBe('Cy 150')
+})
+
+const again: Move = ['a', { type: 'again', round: 0 }]
+const finish: Move = ['a', { type: 'next', round: 0, after: questions.length - 1 }]
+
+it('plays again with the same players and no points, but not before the end', () => {
+  expect(play([again], started)).toBe(started)
+  const second = play([answer('a', 0, 10), finish, again], started)
+  expect([second.round, second.question, pointsOf(second)]).toEqual([1, -1, ['Ann 0', 'Ben 0']])
+})
+
+it('ignores late moves of the first round in the second', () => {
+  const second = play([finish, again, ['a', { type: 'next', round: 1, after: -1 }]], started)
+  expect(second.question).toBe(0)
+  expect(play([answer('b', 0, 10), ['b', { type: 'reveal', round: 0, question: 0 }], finish, again], second)).toBe(
+    second,
+  )
 })

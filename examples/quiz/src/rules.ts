@@ -1,6 +1,6 @@
 /**
- * The rules of the quiz. Each action names its question, and an answer's points follow from the moment at which it was
- * made. So it has the same result when it arrives late, or when a merge applies it again.
+ * The rules of the quiz. Each move names its round and its question, and an answer's points follow from the moment at
+ * which it was made. So it has the same result when it arrives late, or when a merge applies it again.
  */
 import type { ActionContext, ReplicateOptions } from 'comity/reducer'
 import { questions } from './questions'
@@ -29,6 +29,8 @@ export interface Quiz {
   readonly names: ReadonlyMap<string, string>
   /** The users that have the quiz open. */
   readonly online: readonly string[] // failure
+  /** How many quizzes this party has played before the present one. */
+  readonly round: number
   /** The index of the present question: -1 before the first one, and `questions.length` after the last one. */
   readonly question: number
   /** When the time for it is up, ms of the room's clock. Null once its solution is shown. */
@@ -37,8 +39,8 @@ export interface Quiz {
   readonly answers: readonly ReadonlyMap<string, Answer>[]
 }
 
-export type Action =
-  | { readonly type: 'enter'; readonly name: string }
+/** What a device does within one round. */
+export type Move =
   /** `endsAt` is the question's, as the player saw it. `version` is set only for an answer of an older one. */
   | {
       readonly type: 'answer'
@@ -49,10 +51,17 @@ export type Action =
     }
   | { readonly type: 'reveal'; readonly question: number }
   | { readonly type: 'next'; readonly after: number }
+  | { readonly type: 'again' }
+
+export type Action =
+  | (Move & { readonly round: number })
+  | { readonly type: 'enter'; readonly name: string }
   | { readonly type: 'online'; readonly users: readonly string[] } // failure
 
+const unplayed = { question: -1, endsAt: null, answers: questions.map(() => new Map<string, Answer>()) }
+
 export const rules: ReplicateOptions<Quiz, Action> = {
-  initial: { names: new Map(), online: [], question: -1, endsAt: null, answers: questions.map(() => new Map()) },
+  initial: { names: new Map(), online: [], round: 0, ...unplayed },
   reduce: (quiz, action, context) => revealIfAnswered(apply(quiz, action, context)),
   online: (users) => ({ type: 'online', users }), // failure: no question waits for a player who is gone
   version,
@@ -60,9 +69,13 @@ export const rules: ReplicateOptions<Quiz, Action> = {
 }
 
 function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: ActionContext): Quiz {
+  if ('round' in action && action.round !== quiz.round) return quiz
   switch (action.type) {
-    case 'enter':
-      return { ...quiz, names: new Map(quiz.names).set(user, action.name.trim().slice(0, nameMax) || 'Nameless') }
+    case 'enter': {
+      const objection = objectionTo(action.name, user, quiz)
+      if (objection) throw new Error(objection)
+      return { ...quiz, names: new Map(quiz.names).set(user, tidy(action.name)) }
+    }
     case 'answer': {
       const given = quiz.answers[action.question]
       const rates = points[action.version ?? version]
@@ -78,9 +91,38 @@ function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: Action
       if (question <= quiz.question || question > questions.length) return quiz
       return { ...quiz, question, endsAt: question < questions.length ? time + secondsToAnswer * 1_000 : null }
     }
+    case 'again':
+      return quiz.question === questions.length ? { ...quiz, ...unplayed, round: quiz.round + 1 } : quiz
     case 'online': // failure
       return { ...quiz, online: action.users } // failure
   }
+}
+
+/** Why this user cannot have that name, as a sentence for the player. Null if the name is free. */
+export function objectionTo(name: string, user: string, { names }: Quiz): string | null {
+  const key = keyOf(tidy(name))
+  if (key === '') return 'Enter a name.'
+  const taken = [...names].find(([other, theirs]) => other !== user && keyOf(theirs) === key)
+  return taken ? `“${taken[1]}” is taken. Choose another name.` : null
+}
+
+/** The name as the scores show it. The cut leaves no half of an emoji. */
+function tidy(name: string): string {
+  return name
+    .replace(/\s+/g, ' ')
+    .trim()
+    .slice(0, nameMax)
+    .replace(/\p{Surrogate}/gu, '')
+    .trim()
+}
+
+/** Equal for names that differ only in case, spaces, invisible characters or the encoding of an accent. */
+function keyOf(name: string): string {
+  return name
+    .normalize('NFKC')
+    .toLowerCase()
+    .toUpperCase()
+    .replace(/[\s\p{Default_Ignorable_Code_Point}]/gu, '')
 }
 
 /** The whole seconds that are left of a question at this time. */
