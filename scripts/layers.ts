@@ -190,9 +190,21 @@ export const layers: readonly Layer[] = [
     packages: ['lib0'],
   },
   {
+    name: 'guests',
+    files: ['guests/**'],
+    may: [
+      ...['aborted', 'arguments', 'disposal', 'errors', 'observable', 'options', 'secret'].map(
+        (name) => `client/${name}.ts`,
+      ),
+      ...['client/page/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
+    ],
+    mayTypes: ['client/**'],
+    packages: ['@noble/ciphers', '@noble/hashes', 'yjs', 'y-protocols'],
+  },
+  {
     name: 'testing',
     files: ['testing/**'],
-    may: ['simulation/**', 'client/**', 'host/log/state-machine.ts', 'shared/**'],
+    may: ['simulation/**', 'client/**', 'guests/**', 'host/log/state-machine.ts', 'signaling/packet.ts', 'shared/**'],
     mayTypes: ['**'],
     packages: [],
   },
@@ -206,8 +218,11 @@ export const layers: readonly Layer[] = [
   {
     name: 'yjs',
     files: ['yjs/**'],
-    may: ['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],
-    mayTypes: ['client/**', 'storage/documents.ts'],
+    may: [
+      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],
+      ...['guests/errors.ts', 'guests/limits.ts', 'guests/guest/part.ts'],
+    ],
+    mayTypes: ['client/**', 'guests/**', 'storage/documents.ts'],
     packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
   },
   {
@@ -215,10 +230,11 @@ export const layers: readonly Layer[] = [
     files: ['node/**'],
     // Page and worker in one thread, without what needs IndexedDB or a bundler.
     may: [
-      ...['client/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
+      ...['client/**', 'guests/**', 'host/**', 'tabs/**', 'network/**', 'shared/**'],
       ...[
         'bridge/worker-links.ts',
         'bridge/worker-server-relay.ts',
+        'signaling/client/platform.ts',
         'signaling/client/socket-pool.ts',
         'signaling/transport/**',
         'yjs/kept-*',

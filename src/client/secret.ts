@@ -57,8 +57,10 @@ export function keysOf(name: string, secret: string): Promise<RoomKeys> {
     requireWebCrypto()
     const keys = await roomKeysOf(name, secret)
     if (keys) return keys
-    const message = 'this is not a secret of this room: copy the whole link, or make one with createSecret'
-    throw new RoomAuthError(message, 'secret')
+    const remedy = /^\s*guest/i.test(secret)
+      ? 'pass a ticket to visit() of comity/guests'
+      : 'copy the whole link, or make one with createSecret'
+    throw new RoomAuthError(`this is not a secret of this room: ${remedy}`, 'secret')
   })
   derived = deriving.catch(() => {})
   return deriving

@@ -11,30 +11,16 @@
  * All of it is synchronous and deterministic, which WebCrypto is not.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
-import { pow } from '@noble/curves/abstract/modular.js'
-import { montgomery } from '@noble/curves/abstract/montgomery.js'
 import { hkdf } from '@noble/hashes/hkdf.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Incarnation } from '../raft/entry.js'
 import { writeBytes, writeCount, writeText, written } from '../shared/bytes.js'
 import type { SealedLane } from './link.js'
+import { x25519 } from './x25519.js'
 
 export const keyBytes = 32
 export const nonceBytes = 16
 export const tagBytes = 8
-
-/** RFC 7748. `ed25519.js` of the same package would add the Edwards curve, 7 KB in the worker. */
-const p = 2n ** 255n - 19n
-const x25519 = montgomery({
-  P: p,
-  type: 'x25519',
-  powPminus2: (x) => pow(x, p - 2n, p),
-  adjustScalarBytes: (bytes: Uint8Array) => {
-    bytes[0] = (bytes[0] ?? 0) & 248
-    bytes[31] = ((bytes[31] ?? 0) & 127) | 64
-    return bytes
-  },
-})
 
 /** One end of a link. */
 export interface Party {

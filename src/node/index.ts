@@ -5,6 +5,7 @@ export * from '../client/errors.js'
 export type { Room } from '../client/room.js'
 export { createSecret, roomAddress } from '../client/secret.js'
 export type { SignalingTransport } from '../signaling/transport/transport.js'
+export { type NodeVisitOptions, visit } from './guests.js'
 export type { NodeForgetOptions, NodeJoinOptions } from './rooms.js'
 
 const rooms = createNodeRooms()

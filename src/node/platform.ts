@@ -12,11 +12,14 @@ import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/plat
 import type { Obstacle } from '../client/page/unreached.js'
 import { randomAuthor } from '../client/variables/author.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
+import { RtcDirect } from '../guests/direct.js'
+import type { GuestPlatform, ServingPlatform } from '../guests/platform.js'
 import { SignalSeal } from '../network/signal-seal.js'
 import type { RtcClasses } from '../network/webrtc.js'
 import type { Clock } from '../shared/instant.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
+import { createPlatform } from '../signaling/client/platform.js'
 import { SocketPool } from '../signaling/client/socket-pool.js'
 import { randomText } from '../storage/new-identity.js'
 import { type Place, placeInDirectory, placeInMemory } from './place.js'
@@ -55,7 +58,7 @@ export interface NodeSettings {
   readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>>
 }
 
-export class NodePlatform implements PagePlatform {
+export class NodePlatform implements PagePlatform, ServingPlatform {
   readonly clock: Clock = looseClock
   readonly timelines = null
   /** Nothing deletes a directory when space is short. */
@@ -71,6 +74,7 @@ export class NodePlatform implements PagePlatform {
   /** Those of the present life. */
   #place: Place | null = null
   #worker: NodeWorker | null = null
+  #rtc: RtcClasses | null = null
 
   constructor(settings: NodeSettings) {
     this.#settings = settings
@@ -84,6 +88,7 @@ export class NodePlatform implements PagePlatform {
   async startWorker(joining: Joining): Promise<StartedWorker> {
     const hasSignaling = joining.urls.length + joining.transports.length > 0
     const rtc = hasSignaling ? await this.#loadWebRtc(joining) : null
+    this.#rtc = rtc
     this.#place = await this.#openPlace(localNameOf(joining))
     const { keeper } = this.#settings
     const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`), Boolean(keeper))
@@ -102,6 +107,10 @@ export class NodePlatform implements PagePlatform {
         { ...networkWith(rtc), ...keeper },
       )
     return { port, links: Promise.resolve(open) }
+  }
+
+  guestPlatform(): GuestPlatform {
+    return guestPlatformWith(this.#rtc)
   }
 
   /** A room of a directory has one peer at a time, which takes the identity that was used last. */
@@ -158,6 +167,16 @@ export class NodePlatform implements PagePlatform {
     return placeInDirectory(directory, room).catch((error: unknown) => {
       throw errorOf(storageFailure(error, 'this peer could not begin'))
     })
+  }
+}
+
+export function guestPlatformWith(rtc: RtcClasses | null): GuestPlatform {
+  return {
+    ...createPlatform({ createSocket: (url) => sockets.open(url) }),
+    createDirect: rtc && ((iceServers) => new RtcDirect(rtc.RTCPeerConnection, rtc.usable?.(iceServers) ?? iceServers)),
+    isHidden: () => false,
+    storage: () => null,
+    listen: () => () => {},
   }
 }
 

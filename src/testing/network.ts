@@ -9,6 +9,7 @@ import { Thread } from '../simulation/doubles/thread.js'
 import { World } from '../simulation/doubles/world.js'
 import { checkDuration } from './duration.js'
 import { requireGlobals } from './globals.js'
+import { TestGuests } from './guests.js'
 import { MemoryPage, type PageSurroundings, type TestPage } from './page.js'
 import { unrestOf } from './rest.js'
 import { type Surroundings, TestRoom } from './room.js'
@@ -82,11 +83,15 @@ class MemoryNetwork implements TestNetwork {
 
   constructor(seed: string, latency: number) {
     this.#world = new World(seed)
-    this.#surroundings = {
+    const surroundings: Surroundings = {
       world: this.#world,
       clock: { rate: 1, wallOffset: Date.now() - epoch, countsSleep: true },
       latency,
       groupOf: (id) => this.#groups.get(id) ?? 0,
+    }
+    this.#surroundings = {
+      ...surroundings,
+      guests: new TestGuests(surroundings),
       keysOf: (name, secret) => this.#keysOf(name, secret),
       roomOf: (joining) => this.#roomOf(joining),
       seats: () => [...this.#rooms.values()].flatMap(({ seats }) => seats),
@@ -135,6 +140,7 @@ class MemoryNetwork implements TestNetwork {
     }
     this.#groups = next
     for (const room of this.#rooms.values()) room.regroup()
+    this.#surroundings.guests.regroup()
   }
 
   heal(): void {
@@ -150,9 +156,10 @@ class MemoryNetwork implements TestNetwork {
 
   async settle(): Promise<void> {
     const quiet = quietFor + quietTrips * this.#surroundings.latency
-    const end = this.#world.now + settleWithin
+    const start = this.#world.now
+    const end = start + settleWithin
     await this.advance(quiet)
-    for (let unrest = this.#unrest(quiet); unrest !== null; unrest = this.#unrest(quiet)) {
+    for (let unrest = this.#unrest(quiet, start); unrest !== null; unrest = this.#unrest(quiet, start)) {
       if (this.#world.now >= end)
         throw new DOMException(`after ${settleWithin / 1_000} virtual seconds ${unrest}`, 'TimeoutError')
       await this.advance(lookEvery)
@@ -167,12 +174,12 @@ class MemoryNetwork implements TestNetwork {
     if (this.#world.violation) throw this.#world.violation
   }
 
-  #unrest(quiet: number): string | null {
+  #unrest(quiet: number, start: number): string | null {
     for (const room of this.#rooms.values()) {
       const unrest = unrestOf(room, quiet)
       if (unrest) return `the room ${JSON.stringify(room.name)} is not at rest: ${unrest}`
     }
-    return null
+    return this.#surroundings.guests.unrest(quiet, this.#world.now - start)
   }
 
   #keysOf(name: string, secret: string): Promise<RoomKeys> {

@@ -3,9 +3,13 @@ import { type forget, installed, type join } from '../client/join.js'
 import { disposable, type Subscription } from '../client/observable.js'
 import type { Joining } from '../client/options.js'
 import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
+import type { Visit, VisitOptions } from '../guests/guest/types.js'
+import { visitOn } from '../guests/guest/visit.js'
+import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
 import type { Thread } from '../simulation/doubles/thread.js'
 import type { World } from '../simulation/doubles/world.js'
 import { checkDuration } from './duration.js'
+import type { TestGuests } from './guests.js'
 import type { Seat, TestRoom, Visitor } from './room.js'
 
 /** A page in a tab of its own. It can join any number of rooms. */
@@ -16,9 +20,11 @@ export interface TestPage {
   readonly join: typeof join
   /** As `forget` of `comity`, in this page. */
   readonly forget: typeof forget
+  /** As `visit` of `comity/guests`, in this page. It finds the pages that call `serveGuests`, and needs no `signaling`. */
+  readonly visit: (ticket: string, options?: Partial<VisitOptions>) => Promise<Visit>
   /**
-   * Makes `join` and `forget` of `comity` use this page, until the result is disposed or the network
-   * is closed. Of several installed pages the last one counts.
+   * Makes `join` and `forget` of `comity`, and `visit` of `comity/guests`, use this page, until the result is disposed
+   * or the network is closed. Of several installed pages the last one counts.
    */
   install(): Subscription
   /** Closes the tab. Its peers say goodbye, so that its locks are free at once. */
@@ -32,6 +38,7 @@ export interface TestPage {
 /** What a page needs of its network. */
 export interface PageSurroundings extends Pick<RoomsPlatform, 'keysOf'> {
   readonly world: World
+  readonly guests: TestGuests
   roomOf(joining: Joining): TestRoom
   seats(): readonly Seat[]
 }
@@ -40,7 +47,9 @@ export class MemoryPage implements TestPage {
   readonly browser: string
   readonly join: typeof join
   readonly forget: typeof forget
+  readonly visit: TestPage['visit']
   readonly #network: PageSurroundings
+  readonly #forGuests: GuestPlatform
   readonly #thread: Thread
   readonly #rooms: PageRooms
   readonly #installations = new Set<Subscription>()
@@ -50,22 +59,32 @@ export class MemoryPage implements TestPage {
     this.browser = browser
     this.#network = network
     this.#thread = visitor.thread
+    this.#forGuests = network.guests.platformOf(visitor)
     this.#rooms = createRooms({
       require: () => this.#requireOpen(),
       keysOf: network.keysOf,
-      createPeer: (joining, onClosed) => network.roomOf(joining).createPeer(visitor, joining, onClosed),
+      createPeer: (joining, onClosed) =>
+        network.roomOf(joining).createPeer(visitor, joining, onClosed, this.#forGuests),
       forgetRoom: async (joining) => network.roomOf(joining).forget(visitor),
     })
     this.join = this.#rooms.join
     this.forget = this.#rooms.forget
+    this.visit = async (ticket, options = {}) => {
+      this.#requireOpen()
+      return visitOn(this.#forGuests, ticket, options as VisitOptions)
+    }
   }
 
   install(): Subscription {
     if (this.#isDiscarded) this.#requireOpen()
     const entry = { ...this.#rooms }
+    const forGuests = { ...this.#forGuests }
     installed.push(entry)
+    installedForGuests.push(forGuests)
     const installation = disposable(() => {
-      if (this.#installations.delete(installation)) installed.splice(installed.indexOf(entry), 1)
+      if (!this.#installations.delete(installation)) return
+      installed.splice(installed.indexOf(entry), 1)
+      installedForGuests.splice(installedForGuests.indexOf(forGuests), 1)
     })
     this.#installations.add(installation)
     return installation
@@ -73,6 +92,7 @@ export class MemoryPage implements TestPage {
 
   close(): void {
     for (const { platform } of this.#seats) platform.hide(true)
+    this.#network.guests.hide(this.#thread)
     this.#thread.die()
   }
 

@@ -2,6 +2,7 @@ import { ComityError } from '../client/errors.js'
 import type { Joining } from '../client/options.js'
 import { PagePeer } from '../client/page/peer.js'
 import type { RoomHandle } from '../client/room-handle.js'
+import type { GuestPlatform } from '../guests/platform.js'
 import { defaultSnapshotSizes } from '../host/log/state-machine.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
@@ -104,7 +105,7 @@ export class TestRoom implements Stage {
     return this.#surroundings.groupOf(id)
   }
 
-  createPeer({ browserId, thread }: Visitor, joining: Joining, onClosed: () => void): PagePeer {
+  createPeer({ browserId, thread }: Visitor, joining: Joining, onClosed: () => void, guests: GuestPlatform): PagePeer {
     const { browser, leftovers } = this.#siteOf(browserId)
     // A signaling server forgets a room that is gone. This one does so at once.
     const isStored = [...this.#sites.values()].some((site) => site.browser.roomId !== null)
@@ -120,7 +121,7 @@ export class TestRoom implements Stage {
       warn: (text) => console.warn(text),
       leftovers: () => leftovers.of(thread),
     })
-    const peer = new MortalPeer(thread, joining, platform, () => {
+    const peer = new MortalPeer(thread, joining, Object.assign(platform, { guestPlatform: () => guests }), () => {
       this.#seats.delete(seat)
       onClosed()
     })

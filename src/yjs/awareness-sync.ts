@@ -1,6 +1,6 @@
 /**
  * Shares awareness over a channel of its own, so that cursors do not wait behind a document. A page
- * sends only its own state. An empty message asks the receiver for its state.
+ * sends only its own state and those of its guests. An empty message asks the receiver for its state.
  */
 import {
   type Awareness,
@@ -10,6 +10,7 @@ import {
   removeAwarenessStates,
 } from 'y-protocols/awareness'
 import { ChannelError } from '../client/errors.js'
+import { guestOrigin } from '../shared/guest-documents.js'
 import type { Timer } from '../shared/instant.js'
 import type { Context } from './context.js'
 import type { PeerChannel } from './peer-channel.js'
@@ -34,6 +35,8 @@ export class AwarenessSync {
   readonly #tellPage: (update: Uint8Array) => void
   /** For each client id of another provider, the peer id of its page. */
   readonly #pages = new Map<number, string>()
+  /** The client ids of this page's guests, until their removal is sent. */
+  readonly #guests = new Set<number>()
   /** The page whose update is being applied. */
   #from: string | null = null
   #pause: Timer | null = null
@@ -54,11 +57,11 @@ export class AwarenessSync {
     const own = awareness.meta.get(awareness.clientID)
     // A new `Awareness` of the same document counts from 0.
     if (own) own.clock = Math.max(own.clock, lastClocks.get(awareness.doc) ?? 0)
-    const updated = (changes: Changes) => this.#updated(changes)
+    const updated = (changes: Changes, origin: unknown) => this.#updated(changes, origin)
     signal.addEventListener('abort', () => {
       awareness.off('update', updated)
       this.#pause?.cancel()
-      this.#send(encodeAwarenessUpdate(awareness, [awareness.clientID], new Map()))
+      this.#send(encodeAwarenessUpdate(awareness, [awareness.clientID, ...this.#guests], new Map()))
       this.#remove([...this.#pages.keys()])
     })
     channel.listen((update, from) => this.receive(update as Uint8Array, from))
@@ -101,9 +104,10 @@ export class AwarenessSync {
     if (state !== null) this.#awareness.setLocalState(state)
   }
 
-  #updated({ added, updated, removed }: Changes): void {
+  #updated({ added, updated, removed }: Changes, origin: unknown): void {
     for (const client of [...added, ...updated, ...removed]) {
-      if (client === this.#awareness.clientID) this.#sendOwn()
+      if (origin === guestOrigin) this.#guests.add(client)
+      if (client === this.#awareness.clientID || origin === guestOrigin) this.#sendOwn()
       else if (removed.includes(client)) this.#pages.delete(client)
       else if (this.#from !== null) this.#pages.set(client, this.#from)
     }
@@ -116,7 +120,8 @@ export class AwarenessSync {
       this.#pause = null
       if (this.#isDue) this.#sendOwn()
     })
-    this.#send(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID]))
+    this.#send(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID, ...this.#guests]))
+    for (const client of this.#guests) if (!this.#awareness.states.has(client)) this.#guests.delete(client)
   }
 
   #send(update: Uint8Array): void {

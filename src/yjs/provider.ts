@@ -1,5 +1,5 @@
 import { ObservableV2 } from 'lib0/observable'
-import { Awareness } from 'y-protocols/awareness'
+import { Awareness, applyAwarenessUpdate } from 'y-protocols/awareness'
 import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
 import { checkMembers, checkSignal, checkText } from '../client/arguments.js'
 import type { OpenDocument, Updates } from '../client/documents/documents.js'
@@ -7,12 +7,14 @@ import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
+import type { YjsForGuests } from '../guests/member/document-share.js'
+import { yjsKey } from '../shared/guest-documents.js'
 import { yjsPrefix } from '../shared/life.js'
 import type { Flushed } from './audience.js'
 import { Connection, untilAborted } from './connection.js'
 import { catchUpLexical } from './lexical.js'
 import { nameMax } from './message.js'
-import { decodeUpdate, mergeUpdates } from './packages.js'
+import { decodeUpdate, mergeUpdates, yjs } from './packages.js'
 import { deleteCopy, StoredCopy } from './stored-copy.js'
 
 export interface ProviderOptions {
@@ -75,6 +77,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #forBackup: OpenDocument
   /** The exports that wait for the answers of other pages. */
   readonly #exports: (() => void)[] = []
+  /** Ends the shares of `comity/guests`. */
+  readonly #whenDestroyed = new Set<() => void>()
   #connection: Connection | null = null
   /** Counts this page's edits, and those of them that a flush has covered. What `doc` has at first counts as one. */
   readonly #edits = { made: 0, flushed: 0 }
@@ -115,6 +119,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       merge: (updates) => this.#merge(updates),
     }
     peer.documents.open.add(this.#forBackup)
+    const forGuests: YjsForGuests = { ...yjs, applyAwarenessUpdate, whenDestroyed: this.#whenDestroyed }
+    Object.defineProperty(this, yjsKey, { get: () => (this.#isDestroyed ? undefined : forGuests) })
     doc.on('update', this.#updated)
     doc.on('destroy', this.#destroy)
     statusListenersOf(room).add(this.#follow)
@@ -193,6 +199,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   override destroy(): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
+    for (const end of this.#whenDestroyed) end()
     // Before `loaded` there is no connection yet.
     if (this.#needsLastFlush && !this.#connection) this.#open()
     this.#peer.documents.open.delete(this.#forBackup)

@@ -146,6 +146,11 @@ export class PagePeer implements SharedRoom {
     return localNameOf(this.#joining)
   }
 
+  /** The present options, for `comity/guests`. */
+  get joining(): Joining {
+    return this.#joining
+  }
+
   get hasSecret(): boolean {
     return this.#joining.keys !== null
   }

@@ -1,0 +1,306 @@
+/** A guest's way to one member: it finds the members, greets them until one takes it, and has that link to its end (U5). */
+import type { ComityError } from '../../client/errors.js'
+import { randomText } from '../../shared/random-text.js'
+import type { Direct } from '../direct.js'
+import { Link } from '../link.js'
+import {
+  guestVersion,
+  type Hello,
+  isTicketRefusal,
+  prologue,
+  type Refusal,
+  readAnswer,
+  readSignal,
+  writeMessage,
+  writeSignal,
+} from '../messages.js'
+import { type Begun, beginHandshake, type LinkKeys } from '../noise.js'
+import type { Place, Route } from '../places/place.js'
+import { outageOf, type Ways } from '../places/ways.js'
+import type { GuestPlatform } from '../platform.js'
+import { addressOf, type TicketParts } from '../ticket.js'
+import type { GuestWaiting } from './types.js'
+import { waits } from './waits.js'
+
+/** The next member is greeted if one has not answered within this time, ms: a few slow round trips. */
+const answerWithin = 1_500
+/** The pause after a round in which no member took the guest, ms. It doubles up to the second. */
+const roundPause = 500
+const roundPauseMax = 5_000
+/** The time that the last member of a round gets, ms. A member with a full queue takes 12 s, and is asked again meanwhile. */
+const lastAnswerWithin = 3_000
+/** A hello is made anew after this long, ms. Routers forget the addresses of its offer. */
+const helloLasts = 20_000
+/** An offer waits this long for candidates, ms, if later ones can follow through the relay, and if they cannot. */
+const gatherFor = { relayed: 0, direct: 1_000 } as const
+/** A guest that cannot be served leaves a server with so many others. Waiting guests must not take the members' seats. */
+const crowdMax = 24
+/** A member that has had no time to hear of a new ticket calls it unknown. So that counts only when said again after this long, ms. */
+const unknownAfter = 1_000
+
+export interface LineEvents {
+  message(bytes: Uint8Array): void
+  /** The reason for the present wait, or null while the guest makes progress. */
+  waiting(why: GuestWaiting | null): void
+  /** No place is reached. The line goes on trying, unless each has refused its token. */
+  outage(error: ComityError): void
+  /** The last event. `crowded`: the guest has given up its seat. */
+  ended(reason: Refusal | 'lost' | 'crowded'): void
+}
+
+export interface LineOptions {
+  readonly platform: GuestPlatform
+  readonly ways: Ways
+  readonly ticket: TicketParts
+  readonly browser: Uint8Array
+  /** The member that the guest has lost last. It may be silent, so it is greeted last. */
+  readonly lost: string | null
+  readonly events: LineEvents
+}
+
+/** One first message. Several members may get it, and the first that takes the guest gets its offer. */
+interface Greeting {
+  readonly handshake: Begun
+  readonly direct: Direct | null
+  readonly madeAt: number
+}
+
+export class Line {
+  /** Both are set once a member has taken the guest. */
+  link: Link | null = null
+  member: string | null = null
+  readonly #options: LineOptions
+  #places: readonly Place[]
+  #relay: { readonly place: Place; readonly route: Route } | null = null
+  #greeting: Greeting | 'preparing' | null = null
+  /** The members that this round has greeted, with their answers. */
+  readonly #greeted = new Map<string, Refusal | null>()
+  #round = 0
+  #why: GuestWaiting | null = null
+  #unknownSince: number | null = null
+  /** Set while the line waits for an answer, or for its next round. */
+  #cancelTimer: (() => void) | null = null
+  #isPausing = false
+  #isEnded = false
+
+  constructor(options: LineOptions) {
+    this.#options = options
+    this.#places = options.ways.open({
+      address: addressOf(options.ticket.publicKey),
+      id: randomText(),
+      side: 'guest',
+      events: {
+        changed: () => queueMicrotask(() => this.#review()),
+        signal: (place, from, text) => this.#hear(place, from, text),
+        frame: (place, from, frame) => {
+          if (from === this.member && place === this.#relay?.place && this.#relay.route.isOpen)
+            this.link?.receive(frame)
+        },
+      },
+    })
+    queueMicrotask(() => this.#review())
+  }
+
+  /** The page is visible again, or has its network back. */
+  kick(): void {
+    this.link?.probe()
+    for (const place of this.#places) place.kick()
+  }
+
+  close(): void {
+    this.#isEnded = true
+    this.#cancelTimer?.()
+    this.link?.close('closed')
+    this.#dropGreeting()
+    this.#leavePlaces()
+  }
+
+  #review(): void {
+    if (this.#isEnded) return
+    if (this.link) {
+      if (this.#relay?.route.isOpen === false) this.link.loseRelay()
+      return
+    }
+    const { events } = this.#options
+    const members = this.#members()
+    if (members.size > 0) {
+      const isAwaited = [...this.#greeted].some(([id, answer]) => answer === null && members.has(id))
+      const isNew = [...members.keys()].some((id) => !this.#greeted.has(id))
+      if (!this.#cancelTimer || (!isAwaited && (isNew || !this.#isPausing))) this.#greetNext()
+      if (!this.#isEnded) events.waiting(this.#why)
+      return
+    }
+    this.#stopTimer()
+    this.#greeted.clear()
+    this.#why = null
+    const troubles = this.#places.flatMap(({ trouble }) => trouble?.message ?? [])
+    events.waiting(troubles.length === this.#places.length ? waits.signaling(troubles) : waits.noMember)
+    const outage = outageOf(this.#places)
+    if (outage) events.outage(outage)
+    else if (this.#isCrowded) this.#end('crowded')
+  }
+
+  /** With the first place that shows each. */
+  #members(): Map<string, Place> {
+    return new Map([...this.#places].reverse().flatMap((place) => place.members.map((id) => [id, place] as const)))
+  }
+
+  get #isCrowded(): boolean {
+    return this.#places.some(({ crowd }) => crowd >= crowdMax)
+  }
+
+  #greetNext(): void {
+    const { platform, lost } = this.#options
+    this.#stopTimer()
+    const members = this.#members()
+    const fresh = [...members.keys()].filter((id) => !this.#greeted.has(id))
+    const choices = fresh.length > 1 ? fresh.filter((id) => id !== lost) : fresh
+    const id = choices[Math.floor(platform.random() * choices.length)]
+    const place = members.get(id ?? '')
+    if (id === undefined || !place) {
+      this.#endRound()
+      return
+    }
+    const greeting = this.#greeting
+    if (greeting === 'preparing') return
+    if (!greeting || (this.#greeted.size === 0 && platform.now() - greeting.madeAt > helloLasts))
+      return void this.#prepare(place.routeTo(id) !== null)
+    this.#greeted.set(id, null)
+    const type = this.#round === 0 && choices.length > 1 ? 'hello' : 'last'
+    place.signal(id, writeSignal({ type, bytes: greeting.handshake.message }))
+    this.#after(fresh.length > 1 ? answerWithin : lastAnswerWithin, () => this.#greetNext())
+  }
+
+  async #prepare(isRelayed: boolean): Promise<void> {
+    const { platform, ways, ticket, browser } = this.#options
+    this.#dropGreeting()
+    this.#greeting = 'preparing'
+    const made = await ways.createDirect(this.#places)
+    const offer = (await made?.describe(null, gatherFor[isRelayed ? 'relayed' : 'direct']).catch(() => null)) ?? null
+    if (!offer || this.#isEnded) made?.close()
+    if (this.#isEnded) return
+    const hello: Hello = { version: guestVersion, ticket: ticket.secret, browser, offer }
+    const handshake = beginHandshake(prologue, ticket.publicKey, writeMessage(hello))
+    this.#greeting = { handshake, direct: offer && made, madeAt: platform.now() }
+    this.#review()
+  }
+
+  #endRound(): void {
+    const { platform, events } = this.#options
+    const answers = [...this.#greeted.values()]
+    const silent = [...this.#greeted].flatMap(([id, answer]) => (answer === null ? id : []))
+    if (answers.includes('no-quorum')) this.#why = waits.noQuorum
+    else if (answers.includes('full')) this.#why = waits.full
+    else if (silent.length > 0 && !answers.includes('hidden')) this.#why = waits.silent
+    events.waiting(this.#why)
+    if (answers.every((answer) => answer === 'version')) {
+      this.#end('version')
+      return
+    }
+    if (silent.length === 0 && this.#isCrowded && this.#why) {
+      this.#end('crowded')
+      return
+    }
+    const pause = Math.min(roundPauseMax, roundPause * 2 ** this.#round++) * (0.5 + platform.random() / 2)
+    this.#after(pause, () => {
+      this.#greeted.clear()
+      for (const place of this.#places) place.doubt?.(silent)
+      this.#review()
+    })
+    this.#isPausing = true
+  }
+
+  #hear(place: Place, from: string, text: string): void {
+    const greeting = this.#greeting
+    const signal = readSignal(text)
+    if (this.link || !greeting || greeting === 'preparing' || !signal) return
+    if (signal.type === 'busy') {
+      this.#refused(from, 'full')
+      return
+    }
+    const finished = signal.type === 'answer' && greeting.handshake.finish(signal.bytes)
+    if (!finished) return
+    const answer = readAnswer(finished.payload) ?? { type: 'refused', reason: 'version' }
+    if (answer.type === 'refused') {
+      this.#refused(from, answer.reason)
+      return
+    }
+    if (!answer.answer) greeting.direct?.close()
+    const direct = answer.answer && greeting.direct
+    this.#connect(place, from, finished.keys, direct)
+    if (answer.answer && !this.#isEnded) direct?.accept(answer.answer)
+  }
+
+  #refused(from: string, reason: Refusal): void {
+    const now = this.#options.platform.now()
+    if (reason === 'unknown') this.#unknownSince ??= now
+    const isEarly = reason === 'unknown' && now - (this.#unknownSince ?? now) < unknownAfter
+    if (isTicketRefusal(reason) && !isEarly) {
+      this.#end(reason)
+      return
+    }
+    if (this.#greeted.get(from) !== null) return
+    this.#greeted.set(from, reason)
+    this.#review()
+  }
+
+  #connect(place: Place, member: string, keys: LinkKeys, direct: Direct | null): void {
+    const { platform, events } = this.#options
+    const route = place.routeTo(member)
+    this.#stopTimer()
+    this.#greeting = null
+    this.member = member
+    this.#relay = route && { place, route }
+    events.waiting(route ? null : direct ? waits.noLink : waits.noWay)
+    if (!route && !direct) {
+      this.#end('lost')
+      return
+    }
+    const link: Link = new Link({
+      side: 'guest',
+      platform,
+      keys,
+      direct,
+      relay: route?.send ?? null,
+      events: {
+        confirmed: () => {},
+        message: events.message,
+        direct: () => this.#leavePlaces(),
+        candidate: (candidate) => link.send(writeMessage({ type: 'candidate', candidate })),
+        ended: (reason) => this.#end(reason),
+      },
+    })
+    this.link = link
+  }
+
+  #end(reason: Parameters<LineEvents['ended']>[0]): void {
+    if (this.#isEnded) return
+    this.close()
+    this.#options.events.ended(reason)
+  }
+
+  #after(ms: number, run: () => void): void {
+    this.#stopTimer()
+    this.#cancelTimer = this.#options.platform.setTimer(() => {
+      this.#stopTimer()
+      run()
+    }, ms)
+  }
+
+  #stopTimer(): void {
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
+    this.#isPausing = false
+  }
+
+  #dropGreeting(): void {
+    if (this.#greeting !== 'preparing') this.#greeting?.direct?.close()
+    this.#greeting = null
+  }
+
+  #leavePlaces(): void {
+    for (const place of this.#places) place.close()
+    this.#places = []
+    this.#relay = null
+  }
+}

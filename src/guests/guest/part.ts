@@ -1,0 +1,32 @@
+/** What a visit needs of a view or a document, and what it gives them. */
+import type { ComityError } from '../../client/errors.js'
+import type { GuestMessage, MemberMessage } from '../messages.js'
+
+/** Registered, so that it is the same in two bundles of one page. */
+export const attachKey: unique symbol = /* @__PURE__ */ Symbol.for('comity.visit')
+
+export type PartMessage = Extract<MemberMessage, { name: string }>
+
+export interface Part {
+  /** A member has admitted the guest, and knows nothing of this part yet. */
+  linked(): void
+  unlinked?(): void
+  /** False if the message makes no sense, so that the guest begins again with a new link. */
+  receive(message: PartMessage): boolean
+  /** The visit is over. */
+  end(error: ComityError): void
+}
+
+export interface PartPort {
+  /** Drops the message while the guest has no member. */
+  send(message: GuestMessage): void
+  /** Calls the visit's `onError`. */
+  report(error: ComityError): void
+  setTimer(run: () => void, ms: number): () => void
+  /** Frees the name. */
+  detach(): void
+}
+
+export interface Attaching {
+  [attachKey]<P extends Part>(name: string, create: (port: PartPort) => P): P
+}

@@ -1,0 +1,309 @@
+/** `visit`: a guest's stay in a room, over one line after another. */
+import { whenAborted } from '../../client/aborted.js'
+import { checkObject, checkSignal, checkText } from '../../client/arguments.js'
+import { endWithBlock } from '../../client/disposal.js'
+import {
+  ComityError,
+  IncompatiblePeerError,
+  LimitExceededError,
+  RoomLeftError,
+  type SignalingError,
+} from '../../client/errors.js'
+import { type Loadable, type Observable, ObservableValue, report } from '../../client/observable.js'
+import type { Value } from '../../shared/value.js'
+import { backOffMs } from '../../signaling/client/dial-times.js'
+import { TicketError } from '../errors.js'
+import { nameMax, namesMax } from '../limits.js'
+import { type GuestMessage, isTicketRefusal, readMemberMessage, writeMessage } from '../messages.js'
+import { Ways } from '../places/ways.js'
+import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
+import { addressOf, readTicket } from '../ticket.js'
+import { Line, type LineEvents, type LineOptions } from './line.js'
+import { attachKey, type Part, type PartPort } from './part.js'
+import type { GuestWaiting, Visit, VisitOptions, VisitState, VisitStatus } from './types.js'
+import { browserSecretOf } from './user.js'
+import { GuestView } from './view.js'
+import { waits } from './waits.js'
+
+/** A guest hears why it waits after this long, ms: at first as for `join`, and after the time of a change of member. */
+const tellAfter = { first: 2_500, later: 1_000 } as const
+/** A guest that has given up its seat at a server comes back after 3 to 10 s, so that a crowd takes turns. */
+const comeBackAfter = { least: 3_000, spread: 7_000 } as const
+/** A link that has lasted this long ends a series of failures, ms. */
+const stableAfter = 1_000
+
+/**
+ * Enters a room as a guest, with a ticket of `guests.invite()`. Resolves when a member has admitted this page.
+ * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`.
+ *
+ * Rejects with `TypeError` for wrong arguments, with `signal.reason`, `TicketError`, `SignalingError`, the
+ * `RoomAuthError` of a server that refuses the token, and `IncompatiblePeerError`.
+ */
+export async function visit(ticket: string, options: VisitOptions): Promise<Visit> {
+  return visitOn(installed.at(-1) ?? browserPlatform, ticket, options)
+}
+
+/** `visit` on a given platform. The ticket is checked first, so a wrong one is told on any platform. */
+export async function visitOn(
+  platform: GuestPlatform | (() => GuestPlatform),
+  ticket: string,
+  options: VisitOptions,
+): Promise<Visit> {
+  const parts = readTicket(ticket)
+  const given = checkObject(options, 'options')
+  for (const name of ['onWaiting', 'onError'])
+    if (given[name] !== undefined && typeof given[name] !== 'function')
+      throw new TypeError(`options.${name}: expected a function`)
+  const signal = checkSignal(options.signal, 'options.signal')
+  signal?.throwIfAborted()
+  const stay = new Stay(typeof platform === 'function' ? platform() : platform, parts, options)
+  const stop = signal && whenAborted(signal, () => stay.abort(signal.reason))
+  await stay.admitted.finally(stop)
+  return stay
+}
+
+class Stay implements Visit {
+  user = ''
+  role = ''
+  readonly admitted: Promise<void>
+  readonly #options: VisitOptions
+  readonly #lineOptions: Omit<LineOptions, 'lost'>
+  readonly #state = new ObservableValue<VisitState>({ status: 'waiting', waiting: null, error: null })
+  readonly #parts = new Map<string, Part>()
+  readonly #unlisten: () => void
+  /** Null once `visit` has settled. */
+  #admission: { resolve(): void; reject(error: unknown): void } | null = null
+  /** Null between two lines, and while the page is in the back/forward cache. */
+  #line: Line | null = null
+  /** Set while a member has admitted the guest: since when, ms. */
+  #servedSince: number | null = null
+  #lost: string | null = null
+  #failures = 0
+  #why: GuestWaiting = waits.connecting
+  /** True once a server or a transport has answered. */
+  #hasReached = false
+  /** True once the present wait is long enough to be told. */
+  #isTelling = false
+  #cancelTell = (): void => {}
+  #cancelPause = (): void => {}
+
+  constructor(platform: GuestPlatform, ticket: LineOptions['ticket'], options: VisitOptions) {
+    const ways = new Ways(platform, options, (error) => this.#report(error))
+    const events: LineEvents = {
+      message: (bytes) => this.#receive(bytes),
+      waiting: (why) => this.#wait(why),
+      outage: (error) => this.#judgeOutage(error),
+      ended: (reason) => this.#ended(reason),
+    }
+    this.#options = options
+    this.#lineOptions = {
+      platform,
+      ways,
+      ticket,
+      browser: browserSecretOf(platform, addressOf(ticket.publicKey)),
+      events,
+    }
+    this.admitted = new Promise((resolve, reject) => {
+      this.#admission = { resolve, reject }
+    })
+    this.#unlisten = platform.listen({
+      hide: () => this.#hangUp(),
+      wake: () => (this.#line ? this.#line.kick() : this.#dial()),
+    })
+    endWithBlock(this, 'dispose', () => this.leave())
+    this.#tellLater(tellAfter.first)
+    this.#dial()
+  }
+
+  declare [Symbol.dispose]: () => void
+
+  /** Vue puts no proxy around an object with a tag. A proxy cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return 'Visit'
+  }
+
+  get status(): VisitStatus {
+    return this.#state.current.status
+  }
+
+  get waiting(): GuestWaiting | null {
+    return this.#state.current.waiting
+  }
+
+  get error(): ComityError | null {
+    return this.#state.current.error
+  }
+
+  observeStatus(): Observable<VisitState> {
+    return this.#state
+  }
+
+  observe<T = Value>(name: string): Loadable<T | undefined> {
+    const known = this.#parts.get(name)
+    const view = known instanceof GuestView ? known : this[attachKey](name, (port) => new GuestView(name, port))
+    return view as Loadable<T | undefined>
+  }
+
+  /** Adds a view or a document. `comity/yjs` finds this method by its symbol. */
+  [attachKey]<P extends Part>(name: string, create: (port: PartPort) => P): P {
+    checkText(name, 'name', 'shareName', nameMax)
+    if (this.#parts.has(name))
+      throw new ComityError('conflict', `this guest has opened ${JSON.stringify(name)} already`)
+    if (this.#parts.size >= namesMax)
+      throw new LimitExceededError(`a guest asks for at most ${namesMax} names`, 'shareNames', namesMax)
+    const isOwn = (): boolean => this.#parts.get(name) === part
+    const part = create({
+      setTimer: this.#lineOptions.platform.setTimer,
+      send: (message) => isOwn() && this.#send(message),
+      report: (error) => this.#report(error),
+      detach: () => isOwn() && this.#parts.delete(name) && this.#send({ type: 'close', name }),
+    })
+    this.#parts.set(name, part)
+    // In a microtask, so that the caller has the part before its first event.
+    if (this.#isOver) queueMicrotask(() => part.end(this.error ?? leftError()))
+    else if (this.#servedSince !== null) part.linked()
+    return part
+  }
+
+  leave(): void {
+    this.#finish('left', null)
+  }
+
+  abort(reason: unknown): void {
+    if (!this.#admission) return
+    this.#admission.reject(reason)
+    this.leave()
+  }
+
+  get #isOver(): boolean {
+    return this.status === 'left' || this.status === 'failed'
+  }
+
+  #dial(): void {
+    this.#cancelPause()
+    this.#line = new Line({ ...this.#lineOptions, lost: this.#lost })
+  }
+
+  #hangUp(): void {
+    const wasServed = this.#servedSince !== null
+    this.#cancelPause()
+    this.#line?.close()
+    this.#line = null
+    this.#servedSince = null
+    if (!wasServed || this.#isOver) return
+    this.#why = waits.connecting
+    this.#tellLater(tellAfter.later)
+    for (const part of [...this.#parts.values()]) part.unlinked?.()
+    if (!this.#isOver) this.#state.set({ status: 'waiting', waiting: null, error: null })
+  }
+
+  #ended(reason: Parameters<LineEvents['ended']>[0]): void {
+    const { platform } = this.#lineOptions
+    if (isTicketRefusal(reason) || reason === 'version') {
+      const outdated = 'the members run another release of Comity than this guest: reload the older pages'
+      this.#finish('failed', reason === 'version' ? new IncompatiblePeerError(outdated) : new TicketError(reason))
+      return
+    }
+    if (platform.now() - (this.#servedSince ?? Number.POSITIVE_INFINITY) >= stableAfter) this.#failures = 0
+    this.#lost = this.#line?.member ?? this.#lost
+    const pause =
+      reason === 'crowded'
+        ? comeBackAfter.least + comeBackAfter.spread * platform.random()
+        : backOffMs(this.#failures++, platform.random())
+    this.#hangUp()
+    if (reason === 'full' || reason === 'no-quorum') this.#wait(reason === 'full' ? waits.full : waits.noQuorum)
+    if (!this.#isOver) this.#cancelPause = platform.setTimer(() => this.#dial(), pause)
+  }
+
+  /** A full server has a seat soon. Any other outage fails `visit` as it fails `join`, and later only a refused token does. */
+  #judgeOutage(error: ComityError): void {
+    const isFull = /^(room|address)-full$/.test((error as SignalingError).reason)
+    if (error.code === 'room-auth' || (this.#admission && !isFull && !this.#hasReached)) this.#finish('failed', error)
+  }
+
+  #receive(bytes: Uint8Array): void {
+    const message = readMemberMessage(bytes)
+    if (!message) this.#ended('protocol')
+    else if (message.type === 'candidate') this.#line?.link?.addCandidate(message.candidate)
+    else if (message.type === 'status') this.#showQuorum(message.hasQuorum)
+    else if (message.type !== 'welcome') {
+      if (this.#parts.get(message.name)?.receive(message) === false) this.#ended('protocol')
+    } else {
+      this.user = message.user
+      this.role = message.role
+      this.#servedSince = this.#lineOptions.platform.now()
+      for (const part of [...this.#parts.values()]) part.linked()
+      this.#admission?.resolve()
+      this.#admission = null
+      this.#showQuorum(message.hasQuorum)
+    }
+  }
+
+  #send(message: GuestMessage): void {
+    if (this.#servedSince !== null) this.#line?.link?.send(writeMessage(message))
+  }
+
+  #showQuorum(hasQuorum: boolean): void {
+    if (this.#isOver) return
+    this.#cancelTell()
+    this.#isTelling = !hasQuorum
+    if (hasQuorum) this.#state.set({ status: 'ready', waiting: null, error: null })
+    else this.#tell('no-quorum', waits.noQuorum)
+  }
+
+  /** Null keeps a reason that still holds while the next line tries the same again. */
+  #wait(why: GuestWaiting | null): void {
+    const isStale = this.#why.reason === 'signaling' || this.#why.reason === 'no-member'
+    this.#why = why ?? (isStale ? waits.connecting : this.#why)
+    this.#hasReached ||= why?.reason !== 'signaling'
+    if (this.#isTelling && why && !this.#isOver) this.#tell('waiting', why)
+  }
+
+  #tellLater(ms: number): void {
+    this.#cancelTell()
+    this.#isTelling = false
+    this.#cancelTell = this.#lineOptions.platform.setTimer(() => {
+      this.#isTelling = true
+      this.#tell('waiting', this.#why)
+    }, ms)
+  }
+
+  #tell(status: VisitStatus, waiting: GuestWaiting): void {
+    const { onWaiting = ({ message }): void => console.warn(`comity: a guest waits: ${message}`) } = this.#options
+    const isNews =
+      this.waiting?.reason !== waiting.reason || (waiting.reason !== 'signaling' && this.waiting !== waiting)
+    if (isNews || status !== this.status) this.#state.set({ status, waiting, error: null })
+    if (isNews) call(onWaiting, waiting)
+  }
+
+  #finish(status: 'left' | 'failed', error: ComityError | null): void {
+    if (this.#isOver) return
+    this.#servedSince = null
+    this.#hangUp()
+    this.#cancelTell()
+    this.#unlisten()
+    this.#state.set({ status, waiting: null, error })
+    this.#state.end()
+    for (const part of [...this.#parts.values()]) part.end(error ?? leftError())
+    if (this.#admission) this.#admission.reject(error)
+    else if (error) this.#report(error)
+    this.#admission = null
+  }
+
+  #report(error: ComityError): void {
+    call(this.#options.onError ?? console.error, error)
+  }
+}
+
+function leftError(): RoomLeftError {
+  return new RoomLeftError('this guest has left the room: call visit() again to see it')
+}
+
+/** A listener that throws must not leave the visit halfway through a change. */
+function call<T>(listener: (value: T) => void, value: T): void {
+  try {
+    listener(value)
+  } catch (error) {
+    report(error)
+  }
+}

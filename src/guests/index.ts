@@ -1,0 +1,16 @@
+/** `comity/guests`: people who see what a member shows them, and whom the room does not trust. See docs/guests.md. */
+export { guestAddress } from './address.js'
+export { ShareError, type ShareReason, TicketError, type TicketReason } from './errors.js'
+export type { GuestWaiting, Visit, VisitOptions, VisitState, VisitStatus } from './guest/types.js'
+export { visit } from './guest/visit.js'
+export { serveGuests } from './member/serve.js'
+export type {
+  DocumentOptions,
+  Guest,
+  Guests,
+  InviteOptions,
+  OnlineGuest,
+  ServeOptions,
+  ShareOptions,
+  Ticket,
+} from './member/types.js'

@@ -1,0 +1,36 @@
+/** The limits of guests. docs/guests.md lists them. */
+
+/** The most guests of one member. Chromium allows a page 500 connections, and the room needs some of them. */
+export const guestsMax = 250
+/** The most open tickets of a room. Each takes up to three of the store's 4,096 keys. */
+export const ticketsMax = 500
+/** The largest `uses` of a ticket. The list of its users has to fit into one value of the store. */
+export const usesMax = 1_000
+/** The longest role, and the longest name of a share, in UTF-16 code units. The second is that of a Yjs document. */
+export const roleMax = 64
+export const nameMax = 200
+/** The most names that one guest asks for. It bounds what a member keeps for names that are not shared. */
+export const namesMax = 256
+/** The largest encoded view, bytes. A member keeps one for each guest, and compares it at each change. */
+export const viewBytesMax: number = 1024 * 1024
+/** The largest Yjs update of a guest, bytes: a long paste, or a small picture. */
+export const editBytesMax: number = 1024 * 1024
+/** The largest Yjs document that a guest gets, bytes: that of a message between members. */
+export const documentBytesMax: number = 32 * 1024 * 1024
+/** The longest cursor of a guest as JSON, in UTF-16 code units: as much as a member's presence. */
+export const cursorMax = 4_096
+
+/** A number for each second, and how many may come at once. */
+export interface Rate {
+  readonly perSecond: number
+  readonly burst: number
+}
+
+/** The frames that a guest sends. An author's edits and its cursor take 40 a second at most. */
+export const guestPace: Rate = { perSecond: 50, burst: 100 }
+/** The frames that a member takes from a guest. The burst is what waits after the member was blocked for 18 s. */
+export const guestRate: Rate = { perSecond: 100, burst: 1_000 }
+/** The handshakes that a member answers. A signaling server takes 25 frames a second from it. */
+export const handshakeRate: Rate = { perSecond: 25, burst: 25 }
+/** The most handshakes that wait for their turn: more than all guests of a member that has just closed. */
+export const handshakesMax = 300

@@ -1,0 +1,269 @@
+/** `serveGuests`: checks the app's arguments, and connects the parts of a member. */
+import { checkInteger, checkMembers, checkText, typeOf } from '../../client/arguments.js'
+import { endWithBlock } from '../../client/disposal.js'
+import { ComityError, RoomLeftError } from '../../client/errors.js'
+import { type Loadable, type Observable, report, type Subscription } from '../../client/observable.js'
+import type { PagePeer } from '../../client/page/peer.js'
+import { yjsKey } from '../../shared/guest-documents.js'
+import { userMax } from '../../shared/user.js'
+import { TicketError } from '../errors.js'
+import { nameMax, roleMax, usesMax } from '../limits.js'
+import { Ways } from '../places/ways.js'
+import { browserPlatform, type ServingPlatform } from '../platform.js'
+import { addressOf, membersKeyOf, newSecret, readTicket, ticketIdOf, writeTicket } from '../ticket.js'
+import { Access } from './access.js'
+import type { MemberContext, ServingRoom } from './context.js'
+import { DocumentShare, type Provider, type YjsForGuests } from './document-share.js'
+import { Door } from './door.js'
+import type { TicketRecord } from './ends.js'
+import { Roster } from './roster.js'
+import { Seats } from './seats.js'
+import { Shares } from './shares.js'
+import type {
+  DocumentOptions,
+  Guests,
+  InviteOptions,
+  OnlineGuest,
+  ServeOptions,
+  SharedProvider,
+  ShareOptions,
+  Ticket,
+} from './types.js'
+import { ViewShare } from './view-share.js'
+
+/** The key under which a peer has its `Guests`, also for `comity/inspector` in a bundle of its own. */
+const guestsKey: unique symbol = Symbol.for('comity.guests')
+
+type ServingPeer = PagePeer & { [guestsKey]?: RoomGuests | undefined }
+
+/**
+ * Lets this member serve the guests of a private room, until `close()` or the room's end. Guests see nothing until
+ * it is shared. Each member that serves should share the same names, since a guest may come to any of them.
+ *
+ * Throws `TypeError` for an open room, a room without signaling or a wrong option, `RoomLeftError`, and the code
+ * `conflict` if this page serves the room's guests already.
+ */
+export function serveGuests(room: ServingRoom, options?: ServeOptions): Guests {
+  const peer = (room as unknown as Record<symbol, ServingPeer | undefined> | null)?.[Symbol.for('comity.peer')]
+  if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
+  if (room.status === 'left' || room.status === 'failed') throw room.error ?? new RoomLeftError()
+  if (peer[guestsKey]?.isServing)
+    throw new ComityError(
+      'conflict',
+      'this page serves the guests of this room already: use that result of serveGuests(), or close() it first',
+    )
+  peer[guestsKey]?.close()
+  peer[guestsKey] = new RoomGuests(room, peer, checkMembers(options, 'options'))
+  return peer[guestsKey]
+}
+
+class RoomGuests implements Guests {
+  readonly online: Observable<readonly OnlineGuest[]>
+  readonly tickets: Loadable<readonly Ticket[]>
+  readonly #context: MemberContext
+  readonly #closing = new AbortController()
+  readonly #ways: Ways
+  readonly #access: Access
+  readonly #roster: Roster
+  readonly #shares: Shares
+  readonly #seats: Seats
+  /** Null while the page is suspended, and after the end. */
+  #door: Door | null = null
+
+  constructor(room: ServingRoom, peer: PagePeer, options: ServeOptions) {
+    const { joining } = peer
+    const { onError = (error): void => console.error(error) } = options
+    if (!joining.keys)
+      throw new TypeError(
+        'room: expected a private room, since any page can enter an open one as a member: join it with a secret from createSecret()',
+      )
+    if (typeof onError !== 'function') throw new TypeError('options.onError: expected a function')
+    const fail = (error: ComityError): void => {
+      try {
+        onError(error)
+      } catch (thrown) {
+        report(thrown)
+      }
+    }
+    const platform = (peer.platform as Partial<ServingPlatform>).guestPlatform?.() ?? browserPlatform()
+    const {
+      signaling = [...joining.urls, ...joining.transports],
+      token = joining.token ?? undefined,
+      iceServers = joining.hasIceServers ? joining.iceServers : undefined,
+      serverRelay = joining.serverRelay,
+    } = options
+    this.#ways = new Ways(platform, { signaling, token, iceServers, serverRelay }, fail)
+    const key = membersKeyOf(joining.keys)
+    const { signal } = this.#closing
+    const context = {
+      room,
+      peer,
+      clock: peer.platform.clock,
+      platform,
+      key,
+      address: addressOf(key.publicKey),
+      signal,
+      fail,
+    }
+    this.#context = context
+    this.#roster = new Roster(
+      context,
+      () => this.#seats.guests,
+      (key, end) => this.#access.learn(key, end),
+    )
+    this.#access = new Access(context, {
+      changed: () => this.#seats.review(),
+      ended: (key, end) => this.#roster.tellEnd(key, end),
+    })
+    this.#shares = new Shares(context, () => this.#seats.review())
+    this.#seats = new Seats(context, this.#access, this.#shares, () => this.#roster.changed())
+    this.online = this.#roster.online
+    this.tickets = this.#access.tickets
+    const follow = (): void => this.#follow()
+    const unlisten = platform.listen({ hide: () => {}, wake: () => this.#door?.kick() })
+    room.addEventListener('statuschange', follow)
+    signal.addEventListener('abort', () => {
+      room.removeEventListener('statuschange', follow)
+      unlisten()
+    })
+    endWithBlock(this, 'dispose', () => this.close())
+    follow()
+  }
+
+  declare [Symbol.dispose]: () => void
+
+  /** Vue puts no proxy around an object with a tag. A proxy cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return 'Guests'
+  }
+
+  /** A room's event of its end comes a microtask after `leave()`. */
+  get isServing(): boolean {
+    return !this.#closing.signal.aborted && this.#context.room.status !== 'left'
+  }
+
+  /** For `comity/inspector`. */
+  get inspection(): { readonly links: Seats['links']; readonly shares: readonly string[] } {
+    return { links: this.#seats.links, shares: this.#shares.names }
+  }
+
+  share<T>(name: string, source: Observable<T>, options?: ShareOptions<T>): Subscription {
+    checkText(name, 'name', 'shareName', nameMax)
+    if (typeof source?.subscribe !== 'function' || !('current' in source))
+      throw new TypeError('source: expected an observable, such as room.store.observe(key) or room.variable(name)')
+    if ('dispatch' in source)
+      throw new TypeError("source: expected no game, since a game's current value is a prediction of its whole state")
+    const view = onlyFunction(options, 'view')
+    this.#check()
+    return this.#shares.add(name, (context) => new ViewShare(context, source, view as ShareOptions<T>['view']))
+  }
+
+  shareDocument(name: string, provider: SharedProvider, options?: DocumentOptions): Subscription {
+    checkText(name, 'name', 'shareName', nameMax)
+    const yjs = (provider as { [yjsKey]?: YjsForGuests } | null)?.[yjsKey]
+    if (!yjs) throw new TypeError('provider: expected a ComityProvider of comity/yjs that is not destroyed')
+    const mayEdit = onlyFunction(options, 'mayEdit') as DocumentOptions['mayEdit']
+    this.#check()
+    return this.#shares.add(name, (context) => new DocumentShare(context, provider as Provider, yjs, mayEdit))
+  }
+
+  async invite(options?: InviteOptions): Promise<string> {
+    const record = recordFrom(options, this.#context.clock.now().wall)
+    this.#check()
+    const ticket = { publicKey: this.#context.key.publicKey, secret: newSecret() }
+    await this.#access.invite(ticketIdOf(ticket), record)
+    return writeTicket(ticket)
+  }
+
+  async revoke(ticket: string, options?: { readonly keepGuests?: boolean | undefined }): Promise<void> {
+    const id = this.#idOf(ticket)
+    const { keepGuests = false } = only(options, ['keepGuests'])
+    if (typeof keepGuests !== 'boolean') throw new TypeError('options.keepGuests: expected a boolean')
+    this.#check()
+    const users = this.#roster.guests.flatMap((guest) => (guest.ticket === id ? guest.user : []))
+    await this.#access.revoke(id, keepGuests ? users : null)
+  }
+
+  async remove(user: string): Promise<void> {
+    checkUser(user, 'user')
+    this.#check()
+    await this.#access.remove(user)
+  }
+
+  close(): void {
+    this.#closeDoor()
+    this.#closing.abort()
+  }
+
+  #follow(): void {
+    const { status } = this.#context.room
+    if (status === 'left' || status === 'failed') {
+      this.close()
+      return
+    }
+    // A page that closes is suspended first, so its guests move on at once.
+    if (status === 'suspended') this.#closeDoor()
+    else this.#door ??= new Door(this.#context, this.#ways, this.#seats)
+    this.#seats.setQuorum(status === 'ready')
+    if (status === 'ready') this.#access.catchUp()
+  }
+
+  #closeDoor(): void {
+    this.#seats.closeAll()
+    this.#door?.close()
+    this.#door = null
+  }
+
+  #check(): void {
+    if (!this.isServing)
+      throw (
+        this.#context.room.error ??
+        new RoomLeftError('this member has stopped serving guests: call serveGuests() again')
+      )
+  }
+
+  #idOf(ticket: string): string {
+    if (typeof ticket === 'string' && /^[0-9a-f]{32}$/.test(ticket)) return ticket
+    const parts = readTicket(ticket)
+    if (addressOf(parts.publicKey) !== this.#context.address) throw new TicketError('other-room')
+    return ticketIdOf(parts)
+  }
+}
+
+/** A misspelt option would show or allow more than the app has meant, so it is an error. */
+function only(options: unknown, names: readonly string[]): Readonly<Record<string, unknown>> {
+  const given = checkMembers(options, 'options')
+  const unknown = Object.keys(given).find((name) => !names.includes(name))
+  if (unknown !== undefined) throw new TypeError(`options.${unknown}: unknown option, expected ${names.join(', ')}`)
+  return given
+}
+
+function onlyFunction(options: unknown, name: string): unknown {
+  const given = only(options, [name])[name]
+  if (given === undefined || typeof given === 'function') return given
+  throw new TypeError(`options.${name}: expected a function, got ${typeOf(given)}`)
+}
+
+function checkUser(user: unknown, argument: string): string {
+  if (checkText(user, argument, 'user', userMax) === '')
+    throw new RangeError(`${argument}: expected at least one character`)
+  return user as string
+}
+
+function recordFrom(options: unknown, now: number): TicketRecord {
+  const { role = 'guest', user, expires, uses } = only(options, ['role', 'user', 'expires', 'uses'])
+  return {
+    role: checkText(role, 'options.role', 'role', roleMax),
+    ...(user !== undefined && { user: checkUser(user, 'options.user') }),
+    ...(expires !== undefined && { expires: checkExpiry(expires, now) }),
+    ...(uses !== undefined && { uses: checkInteger(uses, 'options.uses', 1, usesMax) }),
+  }
+}
+
+function checkExpiry(given: unknown, now: number): number {
+  const expires = typeof given === 'object' ? given?.valueOf() : given
+  if (typeof expires !== 'number')
+    throw new TypeError(`options.expires: expected a Date or ms since 1970, got ${typeOf(given)}`)
+  if (expires > now && Number.isFinite(expires)) return expires
+  throw new RangeError(`options.expires: expected a time in the future, such as Date.now() + 3_600_000, got ${expires}`)
+}

@@ -1,0 +1,168 @@
+/** What a member shares, which of it each guest has asked for, and when the guests get it (U7). */
+import { ComityError } from '../../client/errors.js'
+import { disposable, type Subscription } from '../../client/observable.js'
+import type { Timer } from '../../shared/instant.js'
+import type { ShareReason } from '../errors.js'
+import { namesMax } from '../limits.js'
+import type { Link } from '../link.js'
+import { type GuestMessage, writeMessage } from '../messages.js'
+import type { MemberContext } from './context.js'
+import type { Guest } from './types.js'
+
+/** The least time between two rounds of messages, ms: as for presence. */
+const sendEvery = 50
+/** A guest hears after this long that a name is not shared, ms. A member that has just loaded has shared it by then. */
+const sharedWithin = 2_000
+
+/** An admitted guest on its link. */
+export interface Seat {
+  readonly guest: Guest
+  readonly link: Link
+}
+
+export type Request = Extract<GuestMessage, { type: 'observe' | 'open' }>
+export type Input = Extract<GuestMessage, { type: 'edit' | 'cursor' }>
+
+/** An observable or a document. It sends only in `flush`, and only on links that are idle. */
+export interface Share {
+  readonly answers: Request['type']
+  /** The guest wants to begin anew. */
+  add(seat: Seat, request: Request): void
+  delete(seat: Seat): void
+  /** False if the guest has sent something that no release sends. */
+  receive?(seat: Seat, input: Input): boolean
+  flush(): void
+  close(): void
+}
+
+/** What a share is given. */
+export interface ShareContext extends Pick<MemberContext, 'fail'> {
+  readonly name: string
+  /** Asks for a `flush`. */
+  changed(): void
+  /** Ends the share. */
+  end(): void
+}
+
+interface Wish {
+  readonly request: Request
+  share: Share | null
+  timer?: Timer
+}
+
+export function sendFault({ link }: Seat, name: string, reason: ShareReason): void {
+  link.send(writeMessage({ type: 'fault', name, reason }))
+}
+
+export class Shares {
+  readonly #context: MemberContext
+  readonly #beforeSending: () => void
+  readonly #shares = new Map<string, Share>()
+  readonly #wishes = new Map<Seat, Map<string, Wish>>()
+  #flushedAt = Number.NEGATIVE_INFINITY
+  #timer: Timer | null = null
+  #isQueued = false
+
+  /** `beforeSending` may remove guests. */
+  constructor(context: MemberContext, beforeSending: () => void) {
+    this.#context = context
+    this.#beforeSending = beforeSending
+    context.signal.addEventListener('abort', () => {
+      this.#timer?.cancel()
+      for (const share of this.#shares.values()) share.close()
+      this.#shares.clear()
+    })
+  }
+
+  get names(): string[] {
+    return [...this.#shares.keys()]
+  }
+
+  add(name: string, create: (context: ShareContext) => Share): Subscription {
+    if (this.#shares.has(name))
+      throw new ComityError('conflict', `${JSON.stringify(name)} is shared already: dispose of that share first`)
+    const end = (): void => {
+      if (this.#shares.get(name) !== share) return
+      this.#shares.delete(name)
+      share.close()
+      this.#serveAll(name)
+    }
+    const share = create({ name, fail: this.#context.fail, changed: () => this.changed(), end })
+    this.#shares.set(name, share)
+    this.#serveAll(name)
+    return disposable(end)
+  }
+
+  /** False if the guest has sent something that no release sends. */
+  receive(seat: Seat, message: Exclude<GuestMessage, { type: 'candidate' }>): boolean {
+    const wishes = this.#wishes.get(seat) ?? new Map<string, Wish>()
+    this.#wishes.set(seat, wishes)
+    const known = wishes.get(message.name)
+    if (message.type === 'edit' || message.type === 'cursor') return known?.share?.receive?.(seat, message) ?? true
+    if (known) this.#forget(seat, known)
+    wishes.delete(message.name)
+    if (message.type === 'close') return true
+    // A name that is not shared must not cost this member the memory of a state vector.
+    const isShared = this.#shares.has(message.name)
+    const request = message.type === 'open' ? { ...message, vector: Uint8Array.of(0) } : message
+    const wish: Wish = { request, share: null }
+    wishes.set(message.name, wish)
+    this.#serve(seat, wish, isShared ? message : request)
+    return wishes.size <= namesMax
+  }
+
+  /** The guest's link has ended. */
+  delete(seat: Seat): void {
+    for (const wish of this.#wishes.get(seat)?.values() ?? []) this.#forget(seat, wish)
+    this.#wishes.delete(seat)
+  }
+
+  /** Sends at once after a pause, so a single change waits for no timer, which a hidden page would delay. */
+  changed(): void {
+    const { clock, signal } = this.#context
+    if (this.#isQueued || signal.aborted || this.#wishes.size === 0) return
+    const dueIn = this.#flushedAt + sendEvery - clock.now().monotonic
+    if (dueIn > 0) {
+      this.#timer ??= clock.after(dueIn, () => this.#flush())
+      return
+    }
+    this.#isQueued = true
+    queueMicrotask(() => this.#flush())
+  }
+
+  #flush(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    this.#isQueued = false
+    this.#flushedAt = this.#context.clock.now().monotonic
+    this.#beforeSending()
+    for (const share of this.#shares.values()) share.flush()
+  }
+
+  #serveAll(name: string): void {
+    for (const [seat, wishes] of this.#wishes) {
+      const wish = wishes.get(name)
+      if (wish) this.#serve(seat, wish, wish.request)
+    }
+  }
+
+  #serve(seat: Seat, wish: Wish, request: Request): void {
+    const share = this.#shares.get(request.name)
+    wish.timer?.cancel()
+    wish.share = share?.answers === request.type ? share : null
+    if (wish.share) wish.share.add(seat, request)
+    else this.#tellLater(seat, wish)
+  }
+
+  #tellLater(seat: Seat, wish: Wish): void {
+    wish.timer = this.#context.clock.after(sharedWithin, () => {
+      if (seat.link.isIdle) sendFault(seat, wish.request.name, 'not-shared')
+      else this.#tellLater(seat, wish)
+    })
+  }
+
+  #forget(seat: Seat, { share, timer }: Wish): void {
+    timer?.cancel()
+    share?.delete(seat)
+  }
+}

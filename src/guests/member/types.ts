@@ -1,0 +1,112 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/** The public types of `serveGuests`. */
+import type { ComityError } from '../../client/errors.js'
+import type { Loadable, Observable, Subscription } from '../../client/observable.js'
+import type { MeetingOptions } from '../places/ways.js'
+
+/** A guest, as `view` and `mayEdit` get it. The guest cannot choose either field. */
+export interface Guest {
+  /** The ticket's `user`, or else `guest:` and 32 hex digits, which are the same for all tabs of the guest's browser. */
+  readonly user: string
+  /** The ticket's `role`. */
+  readonly role: string
+}
+
+export interface OnlineGuest extends Guest {
+  /** The `id` of the ticket by which it has come. */
+  readonly ticket: string
+}
+
+/** A ticket that still admits a guest. The room does not have its text. */
+export interface Ticket {
+  /** For `revoke`. It admits no guest. */
+  readonly id: string
+  readonly role: string
+  readonly user?: string
+  /** In ms since 1970. */
+  readonly expires?: number
+  readonly uses?: number
+  /** With `uses`: how many users it has admitted. */
+  readonly used?: number
+  /** False after `revoke` with `keepGuests`. */
+  readonly isOpen: boolean
+}
+
+/** Each option of meeting defaults to that of the room's `join`. */
+export interface ServeOptions extends MeetingOptions {
+  /**
+   * Gets the faults that belong to no call: the `ShareError` of a `view` that fails, or the `SignalingError` or
+   * `RoomAuthError` of a server at which guests cannot find this member. Default: the console shows them.
+   */
+  readonly onError?: ((error: ComityError) => void) | undefined
+}
+
+export interface InviteOptions {
+  /** Tells the app's `view` and `mayEdit` what such a guest is: at most 64 code units. Default: `guest`. */
+  readonly role?: string | undefined
+  /** The `user` of each guest with this ticket, such as the id of an account: 1 to 128 code units. */
+  readonly user?: string | undefined
+  /** When the ticket ends, with its guests: a `Date`, or ms since 1970. Each member goes by its own clock. */
+  readonly expires?: Date | number | undefined
+  /** The most users that the ticket admits, 1 to 1,000. A user that comes again counts once. */
+  readonly uses?: number | undefined
+}
+
+export interface ShareOptions<T> {
+  /** Returns what this guest sees of the value: anything that the store takes, up to 1 MiB. Default: the whole value. */
+  readonly view?: ((value: T, guest: Guest) => unknown) | undefined
+}
+
+export interface DocumentOptions {
+  /** Asked for each edit and cursor of a guest. Only `true` allows them, for the whole document. Default: guests only read. */
+  readonly mayEdit?: ((guest: Guest) => boolean) | undefined
+}
+
+/** A `ComityProvider` of `comity/yjs`. It is not named here, so that an app without Yjs needs none of its types. */
+export interface SharedProvider {
+  readonly doc: object
+  readonly awareness: object
+  readonly loaded: Promise<void>
+}
+
+/** The guests of a room, as one member serves them. */
+export interface Guests extends Disposable {
+  /** The guests of all members that this member reaches, sorted by `user`. Several tabs of one guest count once. */
+  readonly online: Observable<readonly OnlineGuest[]>
+  /** The tickets that have neither expired nor been revoked, the oldest first. */
+  readonly tickets: Loadable<readonly Ticket[]>
+  /**
+   * Shows an observable to the guests that ask for this name, until the result is disposed. Each guest gets the
+   * latest view, at most once in 50 ms.
+   *
+   * Throws `TypeError`, also for a game, `LimitExceededError` for a name of more than 200 code units, and the code
+   * `conflict` for a name that is shared already.
+   */
+  share<T>(name: string, source: Observable<T>, options?: ShareOptions<T>): Subscription
+  /**
+   * Shows a whole Yjs document and its cursors to the guests that open this name with a `GuestProvider`, until the
+   * result is disposed or the provider is destroyed. Throws as `share` does.
+   */
+  shareDocument(name: string, provider: SharedProvider, options?: DocumentOptions): Subscription
+  /**
+   * Makes a ticket: 90 letters and digits, for the fragment of a link. Resolves when a majority has it.
+   *
+   * Rejects with `TypeError` or `RangeError` for a wrong option, with `LimitExceededError` if the room has 500 open
+   * tickets, and as a write of the store does.
+   */
+  invite(options?: InviteOptions): Promise<string>
+  /**
+   * Ends a ticket, given as its text or its `id`, and with it its guests. They are cut off at once, at each member
+   * in reach. With `keepGuests`, the users that are online now keep their access, and no other user gets any.
+   *
+   * Resolves when a majority has the end. Rejects with `TypeError`, `TicketError`, and as a write of the store does.
+   */
+  revoke(ticket: string, options?: { readonly keepGuests?: boolean | undefined }): Promise<void>
+  /**
+   * Ends this user's access by all present tickets, as `revoke` does. With another browser the person is a new user,
+   * which an open ticket admits. Rejects with `TypeError`, and as a write of the store does.
+   */
+  remove(user: string): Promise<void>
+  /** Stops serving, so that the guests move to another member. Leaving the room does the same. Tickets stay valid. */
+  close(): void
+}

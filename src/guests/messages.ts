@@ -1,0 +1,179 @@
+/**
+ * All that a guest and a member say to each other (U1). Neither trusts the other's bytes. A member closes the link
+ * of a guest that sends anything but a `GuestMessage`.
+ */
+import { readCbor } from '../shared/cbor-reader.js'
+import { base64Url } from '../shared/random-text.js'
+import * as s from '../shared/shape.js'
+import { userMax } from '../shared/user.js'
+import { encodeValue } from '../shared/value.js'
+import { cursorMax, documentBytesMax, editBytesMax, nameMax, roleMax } from './limits.js'
+import { secretBytes } from './ticket.js'
+
+/** Rises when a message changes its meaning. */
+export const guestVersion = 1
+/** Noise mixes this into the handshake, so that no message of another protocol passes for one of these. */
+export const prologue: Uint8Array = /* @__PURE__ */ Uint8Array.from('comity guests', (letter) => letter.charCodeAt(0))
+
+/** The most candidates of one side. A machine has a few for each network interface, and all have to fit into a signal. */
+export const candidatesMax = 24
+/** The longest candidate and the longest description, characters: twice what browsers make for a data channel. */
+export const candidateMax = 320
+const sdpMax = 2_048
+/** The bytes of a message beside its payload: its name as UTF-8, and the fields. */
+const envelopeBytes = 1_024
+/** The largest message of a guest and of a member, bytes. The latter may have a document and its state vector. */
+export const guestMessageMax: number = editBytesMax + envelopeBytes
+export const memberMessageMax: number = documentBytesMax + editBytesMax + envelopeBytes
+/** The most items of a guest's message. Messages are flat, and each item costs the member an object. */
+const guestItemsMax = 64
+
+const bytes = (min: number, max: number): s.Shape<Uint8Array> =>
+  s.where((value) => value instanceof Uint8Array && value.length >= min && value.length <= max)
+const oneOf = <const T extends string>(...choices: readonly T[]): s.Shape<T> =>
+  s.where((value) => choices.includes(value as T))
+const name = s.text(nameMax)
+const candidate = s.where<string>(
+  (text) => typeof text === 'string' && text.length <= candidateMax && !/[\r\n]/.test(text),
+)
+const description = s.object({ sdp: s.where<string>(isDataChannel), candidates: s.list(candidate, candidatesMax) })
+export type Description = s.Of<typeof description>
+
+/** Why a ticket does not admit a guest. */
+const ticketRefusals = ['unknown', 'expired', 'revoked', 'used-up', 'removed'] as const
+export type TicketRefusal = (typeof ticketRefusals)[number]
+
+/**
+ * Why a member does not take a guest, or ends its link. Beside the refusals of tickets:
+ *
+ * - `version`: the two have no common `guestVersion`.
+ * - `full`: the member has as many guests as it may.
+ * - `no-quorum`: the member needs the majority to judge this ticket.
+ * - `hidden`: the member would rather not, and the guest has said that it has a choice.
+ * - `closed`: this end leaves.
+ * - `rate`, `protocol`: the other end has sent too much, or something that is no message.
+ */
+export const refusals = [
+  ...ticketRefusals,
+  'version',
+  'full',
+  'no-quorum',
+  'hidden',
+  'closed',
+  'rate',
+  'protocol',
+] as const
+export type Refusal = (typeof refusals)[number]
+
+export function isTicketRefusal(refusal: string): refusal is TicketRefusal {
+  return ticketRefusals.includes(refusal as TicketRefusal)
+}
+
+/** The payload of the handshake's first message. */
+const hello = s.object({
+  version: s.literal(guestVersion),
+  ticket: bytes(secretBytes, secretBytes),
+  browser: bytes(secretBytes, secretBytes),
+  offer: s.nullable(description),
+})
+export type Hello = s.Of<typeof hello>
+
+/** The payload of its second message. */
+const answer = s.variant('type', {
+  taken: { answer: s.nullable(description) },
+  refused: { reason: oneOf(...refusals) },
+})
+export type Answer = s.Of<typeof answer>
+
+const guestMessage = s.variant('type', {
+  /** A candidate that was found after the handshake. */
+  candidate: { candidate },
+  /** Asks for the views of a shared observable. */
+  observe: { name },
+  /** Asks for a shared document. `vector` is the Yjs state vector of the guest's copy. */
+  open: { name, vector: bytes(1, editBytesMax) },
+  close: { name },
+  edit: { name, update: bytes(1, editBytesMax) },
+  /** An author's awareness state as JSON. The member chooses the id under which others see it. */
+  cursor: { name, state: s.text(cursorMax) },
+})
+export type GuestMessage = s.Of<typeof guestMessage>
+
+const anyBytes = bytes(0, memberMessageMax)
+const memberMessage = s.variant('type', {
+  candidate: { candidate },
+  /** The first message once the guest is admitted. */
+  welcome: { user: s.text(userMax), role: s.text(roleMax), hasQuorum: s.boolean },
+  status: { hasQuorum: s.boolean },
+  /** A whole view, and the difference from the previous one. */
+  view: { name, value: anyBytes },
+  patch: { name, patch: anyBytes },
+  /** The answer to `open`: what the guest lacks, and the member's state vector. */
+  document: { name, update: anyBytes, vector: anyBytes, mayEdit: s.boolean },
+  update: { name, update: anyBytes },
+  /** Awareness states as JSON. `null` removes one. */
+  cursors: { name, states: s.list(s.object({ client: s.integer(), state: s.text() })) },
+  fault: { name, reason: oneOf('not-shared', 'view', 'too-large', 'read-only') },
+})
+export type MemberMessage = s.Of<typeof memberMessage>
+
+export function writeMessage(message: Hello | Answer | GuestMessage | MemberMessage): Uint8Array {
+  return encodeValue(message)
+}
+
+/** `version` for the hello of another release, and undefined for bytes that are no hello. */
+export function readHello(payload: Uint8Array): Hello | 'version' | undefined {
+  const version = read(s.object({ version: s.integer() }), payload, guestItemsMax)?.version
+  return version !== undefined && version !== guestVersion ? 'version' : read(hello, payload, guestItemsMax)
+}
+
+export function readAnswer(payload: Uint8Array): Answer | undefined {
+  return read(answer, payload, guestItemsMax)
+}
+
+export function readGuestMessage(payload: Uint8Array): GuestMessage | undefined {
+  return read(guestMessage, payload, guestItemsMax)
+}
+
+export function readMemberMessage(payload: Uint8Array): MemberMessage | undefined {
+  return read(memberMessage, payload, memberMessageMax)
+}
+
+/**
+ * A handshake on its way through a server or a transport. A guest sends `hello` if it knows of other members, and
+ * `last` if it does not. `busy` has no bytes: too many handshakes wait at the member.
+ */
+export interface Signal {
+  readonly type: 'hello' | 'last' | 'answer' | 'busy'
+  readonly bytes: Uint8Array
+}
+
+export function writeSignal({ type, bytes }: Signal): string {
+  return `${type}.${base64Url(bytes)}`
+}
+
+export function readSignal(text: string): Signal | undefined {
+  const [, type, body = ''] = /^(hello|last|answer|busy)\.([\w-]{0,16000})$/.exec(text) ?? []
+  if (type === undefined || body.length % 4 === 1) return undefined
+  const binary = atob(body.replaceAll('-', '+').replaceAll('_', '/'))
+  return { type: type as Signal['type'], bytes: Uint8Array.from(binary, (letter) => letter.charCodeAt(0)) }
+}
+
+function read<T>(shape: s.Shape<T>, payload: Uint8Array, itemsMax: number): T | undefined {
+  try {
+    return shape(readCbor(payload, { strict: true, tags: {}, itemsMax }))
+  } catch {
+    return undefined
+  }
+}
+
+/** One data channel, and no sound or picture. Candidates come apart from it, where they are counted. */
+function isDataChannel(sdp: unknown): boolean {
+  if (typeof sdp !== 'string' || sdp.length > sdpMax || /a=candidate/i.test(sdp)) return false
+  return (
+    sdp
+      .match(/^\s*m=\S*/gim)
+      ?.join()
+      .trim() === 'm=application'
+  )
+}

@@ -1,0 +1,23 @@
+/** What `comity/guests` and `comity/yjs` have in common. Neither may load the other's packages for an app that lacks them. */
+import { createEncoder, toUint8Array, writeVarString, writeVarUint } from 'lib0/encoding'
+
+/** The origin of the Yjs transactions and awareness changes that come from a guest. */
+export const guestOrigin = 'comity:guest'
+
+/** The key under which a `ComityProvider` has the functions of Yjs. Registered, so that it is the same in two bundles. */
+export const yjsKey: unique symbol = /* @__PURE__ */ Symbol.for('comity.yjs')
+
+/** An awareness update that sets these states, given as JSON. Its clocks follow those in `meta`, so it is always the newest. */
+export function cursorUpdateOf(
+  meta: ReadonlyMap<number, { readonly clock: number }>,
+  states: readonly { readonly client: number; readonly state: string }[],
+): Uint8Array {
+  const encoder = createEncoder()
+  writeVarUint(encoder, states.length)
+  for (const { client, state } of states) {
+    writeVarUint(encoder, client)
+    writeVarUint(encoder, (meta.get(client)?.clock ?? 0) + 1)
+    writeVarString(encoder, state)
+  }
+  return toUint8Array(encoder)
+}

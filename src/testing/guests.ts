@@ -1,0 +1,68 @@
+/** What the guests of a test network, and the members that serve them, get in place of a browser. */
+import type { GuestPlatform, PageEvents } from '../guests/platform.js'
+import type { Thread } from '../simulation/doubles/thread.js'
+import { GuestChannels } from './guest-channels.js'
+import { GuestServer } from './guest-server.js'
+import type { Surroundings, Visitor } from './room.js'
+
+/** The largest ping or acknowledgement of a link, bytes. Those also flow at rest. */
+const pingBytesMax = 25
+/** A guest that a member would take has found it after this long, ms: two of its longest pauses. */
+const foundWithin = 10_000
+
+export class TestGuests {
+  readonly #surroundings: Surroundings
+  readonly #server: GuestServer
+  readonly #channels: GuestChannels
+  /** The `localStorage` of each browser, by its id. */
+  readonly #stored = new Map<string, Map<string, string>>()
+  readonly #listeners = new Map<PageEvents, Thread>()
+  #lastNewsAt = Number.NEGATIVE_INFINITY
+  #platforms = 0
+
+  constructor(surroundings: Surroundings) {
+    const carried = (bytes: number): void => {
+      if (bytes > pingBytesMax) this.#lastNewsAt = surroundings.world.now
+    }
+    this.#surroundings = surroundings
+    this.#server = new GuestServer(surroundings, carried)
+    this.#channels = new GuestChannels(surroundings, carried)
+  }
+
+  platformOf(visitor: Visitor): GuestPlatform {
+    const { browserId, thread } = visitor
+    const prng = this.#surroundings.world.prng.fork(`guests ${++this.#platforms}`)
+    const stored = this.#stored.get(browserId) ?? new Map<string, string>()
+    this.#stored.set(browserId, stored)
+    return {
+      signaling: 'ws://memory.invalid',
+      createSocket: () => this.#server.dial(visitor),
+      createDirect: () => this.#channels.create(visitor),
+      random: () => prng.fraction(),
+      now: () => thread.now.monotonic,
+      setTimer: (run, ms) => thread.clock.after(ms, run).cancel,
+      isHidden: () => false,
+      storage: () => ({ getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value) }),
+      listen: (events) => {
+        this.#listeners.set(events, thread)
+        return () => this.#listeners.delete(events)
+      },
+    }
+  }
+
+  /** The event `pagehide`. */
+  hide(thread: Thread): void {
+    for (const [events, own] of this.#listeners) if (own === thread) events.hide()
+  }
+
+  regroup(): void {
+    this.#server.regroup()
+    this.#channels.regroup()
+  }
+
+  /** Says what is still changing, or null. `waited`: for how long `settle` has been asking, ms. */
+  unrest(quietFor: number, waited: number): string | null {
+    if (this.#server.hasSeeker) return waited < foundWithin ? 'a guest is looking for a member' : null
+    return this.#surroundings.world.now - this.#lastNewsAt < quietFor ? 'guests keep sending or getting messages' : null
+  }
+}
