@@ -15,12 +15,15 @@ export interface Refusal {
 /** The longest text of a relay that is passed on, characters: a sentence or two. */
 const textMax = 200
 
-/** The first match counts. Some relays refuse a time with `blocked:`, and some put `error:` before a prefix. */
+/**
+ * The first match counts. Some relays refuse a time with `blocked:`, and some put `error:` before a prefix.
+ * Others name the limit that the time has passed, as nostr-rs-relay does with `range (+1800sec)`.
+ */
 const patterns: readonly (readonly [RefusalKind, RegExp])[] = [
   ['limit', /^(error: )?(rate-limited|banned):/i],
   ['final', /^(error: )?(pow|restricted|auth-required):/i],
-  ['slow', /event expired|(invalid:|event|created_at).*(too old|too early|in the past)/i],
-  ['fast', /(invalid:|event|created_at).*(too late|in the future)/i],
+  ['slow', /event expired|(invalid:|event|created_at).*(too old|too early|in the past|range \(-\w+\))/i],
+  ['fast', /(invalid:|event|created_at).*(too late|in the future|range \(\+\w+\))/i],
   ['wrong', /invalid:.*(created_at|creation date|timestamp)/i],
   ['final', /^(error: )?blocked:/i],
 ]

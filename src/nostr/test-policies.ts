@@ -101,6 +101,15 @@ export function strfry(plugin: Policy = open): Policy {
   }
 }
 
+/** nostr-rs-relay's example configuration: an event is at most 1,800 s ahead, and may be of any age. */
+export const nostrRsRelay: Policy = {
+  ...open,
+  event: (_address, now, createdAt = 0) =>
+    createdAt > now / 1_000 + 1_800
+      ? 'invalid: The event created_at field is out of the acceptable range (+1800sec) for this relay.'
+      : null,
+}
+
 /** Wants a proof of work (NIP-13) for each event. */
 export const proofOfWork: Policy = { ...open, event: () => 'pow: 28 bits are needed' }
 
