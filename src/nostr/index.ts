@@ -41,10 +41,10 @@ export function nostr(options: NostrOptions): SignalingTransport {
   const topics = new Map<string, Topic[]>()
   const transport: SignalingTransport = {
     isPublic: true,
-    subscribe(name, receive, { signal }) {
+    subscribe(name, receive, { signal, onReconnect = () => {} }) {
       // Not before, so that a page that is rendered on a server can make its transport.
       if (!WebSocket) throw new TypeError("this platform has no WebSocket: pass that of the package 'ws' to nostr()")
-      const topic = new Topic(name, receive, { standings, createSocket })
+      const topic = new Topic(name, receive, { standings, createSocket, onReconnect })
       topics.set(name, [topic, ...(topics.get(name) ?? [])])
       signal.addEventListener('abort', () => {
         topic.close()

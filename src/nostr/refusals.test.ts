@@ -1,8 +1,17 @@
 /** The transport against relays in memory, on a fake clock. */
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { NostrEvent } from './event.js'
 import { nostr } from './index.js'
-import { khatru, membersOnly, noteguard, open, type Policy, proofOfWork, strfry } from './test-policies.js'
+import {
+  khatru,
+  membersOnly,
+  nostrRsRelay,
+  noteguard,
+  open,
+  type Policy,
+  proofOfWork,
+  strfry,
+} from './test-policies.js'
 
 beforeEach(() => void vi.useFakeTimers({ now: 1_800_000_000_000 }))
 afterEach(() => void vi.useRealTimers())
@@ -20,6 +29,8 @@ class FakeRelay {
   /** How far the relay's clock is ahead of the page's, ms. */
   ahead = 0
   isSilent = false
+  /** A proxy closes a socket that has sent nothing for so long, ms. */
+  idleMax: number | null = null
   /** How it refuses an event. */
   refusesBy: 'OK' | 'NOTICE' | 'CLOSED' | 'closing' = 'OK'
   policy: Policy
@@ -37,6 +48,10 @@ class FakeRelay {
 
   receive(socket: FakeSocket, [type, first]: [string, NostrEvent]): void {
     if (this.isSilent) return
+    if (type === 'CLOSE') {
+      socket.deliver(['CLOSED', first, 'error: no such subscription'])
+      return
+    }
     const now = Date.now() + this.ahead
     if (type === 'REQ') {
       this.counts.requests++
@@ -62,6 +77,7 @@ class FakeRelay {
 /** Each way takes 10 ms. */
 class FakeSocket extends EventTarget {
   readonly #relay: FakeRelay
+  #idle: ReturnType<typeof setTimeout> | undefined
 
   constructor(url: string) {
     super()
@@ -74,6 +90,8 @@ class FakeSocket extends EventTarget {
   }
 
   send(text: string): void {
+    clearTimeout(this.#idle)
+    if (this.#relay.idleMax) this.#idle = setTimeout(() => this.close(1006), this.#relay.idleMax)
     setTimeout(() => this.#relay.receive(this, JSON.parse(text)), 10)
   }
 
@@ -110,14 +128,15 @@ function pageAt(...relays: { url: string }[]) {
     WebSocket: FakeSocket,
     onRefusal: (text) => told.push(text),
   })
+  const onReconnect = vi.fn()
   const subscribe = (topic = 'a', { signal } = new AbortController()) =>
     outcomeOf(
-      transport.subscribe(topic, (message) => heard.push(message), { signal }),
+      transport.subscribe(topic, (message) => heard.push(message), { signal, onReconnect }),
       100,
     )
   const publish = (message = 'hello', ms = 500, topic = 'a') => outcomeOf(transport.publish(topic, message), ms)
   const trouble = (): string => Reflect.get(transport, Symbol.for('comity.trouble'))('a')
-  return { transport, heard, told, subscribe, publish, trouble }
+  return { transport, heard, told, onReconnect, subscribe, publish, trouble }
 }
 
 const quote = ({ url }: FakeRelay, text: string): string => `the Nostr relay ${url} says "${text}"`
@@ -241,10 +260,13 @@ it('quotes each relay, also while one is silent', async () => {
 it('sends the last events of a subscription that ends', async () => {
   const relay = new FakeRelay()
   const [ann, bob, leaving] = [pageAt(relay), pageAt(relay), new AbortController()]
-  await bob.subscribe()
+  const staying = new AbortController()
+  await bob.subscribe('a', staying)
   await ann.subscribe('a', leaving)
   for (const message of ['data', 'bye']) void ann.transport.publish('a', message)
   leaving.abort()
+  await pass(100)
+  staying.abort()
   await pass(100)
   expect([bob.heard, vi.getTimerCount()]).toEqual([['data', 'bye'], 0])
 })
@@ -260,6 +282,63 @@ it('a replay is not delivered, also after a new dial', async () => {
   relay.publish('live')
   await pass(100)
   expect([page.heard, relay.counts.sockets]).toEqual([['live'], 2])
+})
+
+describe('a quiet subscription', () => {
+  it('outlasts a proxy that closes a socket after a silent minute, without an event or a request', async () => {
+    const relay = Object.assign(new FakeRelay(), { idleMax: minute })
+    const page = pageAt(relay)
+    await page.subscribe()
+    await pass(hour)
+    expect([relay.counts, page.told]).toEqual([{ events: 0, requests: 1, sockets: 1 }, []])
+    expect(page.onReconnect).not.toHaveBeenCalled()
+  })
+
+  it('is back within a second each time that its socket is cut, and says so', async () => {
+    const relay = new FakeRelay()
+    const page = pageAt(relay)
+    await page.subscribe()
+    for (let cuts = 1; cuts <= 8; cuts++) {
+      await pass(20_000)
+      for (const socket of relay.sockets) socket.close()
+      await pass(1_000)
+      expect([relay.counts.requests, page.onReconnect.mock.calls.length]).toEqual([cuts + 1, cuts])
+    }
+  })
+
+  it('dials less and less often if each socket is cut at once', async () => {
+    const relay = Object.assign(new FakeRelay(), { idleMax: 100 })
+    await pageAt(relay).subscribe()
+    await pass(minute)
+    expect(relay.counts.sockets).toBeLessThan(17)
+  })
+
+  it.each(['online', 'visibilitychange'])('does not wait for its next dial after the event %s', async (type) => {
+    const window = new EventTarget()
+    vi.stubGlobal('addEventListener', window.addEventListener.bind(window))
+    vi.stubGlobal('removeEventListener', window.removeEventListener.bind(window))
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const relay = new FakeRelay()
+    const page = pageAt(relay)
+    await page.subscribe()
+    FakeRelay.all.delete(relay.url)
+    for (const socket of relay.sockets) socket.close()
+    await pass(minute)
+    FakeRelay.all.set(relay.url, relay)
+    window.dispatchEvent(new Event(type))
+    await pass(50)
+    expect([page.onReconnect.mock.calls.length, relay.sockets.size]).toEqual([1, 1])
+  })
+
+  it('causes no endless hellos if a relay ends it at each event', async () => {
+    const [broken, sound] = [Object.assign(new FakeRelay(saying('oops')), { refusesBy: 'closing' }), new FakeRelay()]
+    const page = pageAt(broken, sound)
+    page.onReconnect.mockImplementation(() => page.transport.publish('a', 'hello'))
+    await page.subscribe()
+    await page.publish()
+    await pass(hour)
+    expect(sound.counts.events).toBe(2)
+  })
 })
 
 describe('a wrong clock', () => {
@@ -279,6 +358,20 @@ describe('a wrong clock', () => {
     expect(await page.publish('two')).toBe('done')
     expect([page.heard, page.told]).toEqual([['one', 'two'], []])
     expect(relay.counts.events).toBeLessThanOrEqual(refusals + 2)
+  })
+
+  it.each([1, 5, 24])('that is %i hours fast is corrected at nostr-rs-relay', async (hours) => {
+    const page = pageAt(Object.assign(new FakeRelay(nostrRsRelay), { ahead: -hours * hour }))
+    await page.subscribe()
+    expect([await page.publish(), page.told]).toEqual(['done', []])
+  })
+
+  it('that is slow is corrected at a relay that names only the lower end of its range', async () => {
+    const text = 'invalid:the event created_at field is out of the acceptable range (-24h) for this relay'
+    const event: Policy['event'] = (_, now, at = 0) => (now / 1_000 - at > 86_400 ? text : null)
+    const page = pageAt(Object.assign(new FakeRelay({ ...open, event }), { ahead: 25 * hour }))
+    await page.subscribe()
+    expect([await page.publish(), page.told]).toEqual(['done', []])
   })
 
   it.each(['stored', 'live'])('that is a year off is corrected by the time of a %s event', async (kind) => {

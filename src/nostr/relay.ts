@@ -9,12 +9,23 @@ import type { Standing } from './standing.js'
 export interface RelayListener {
   /** The relay has confirmed the subscription or refused something, or a try has failed. */
   changed(): void
+  /** The relay has confirmed the subscription after a break, in which events may have been missed. */
+  reconnected(): void
   /** A live event, never a stored one. */
   event(event: ReceivedEvent): void
 }
 
 /** The longest frame that is read, characters: an event with the longest message, each character escaped. */
 const frameMax = 70_000
+/** A subscription that has lasted this long ends a series of failures, ms. A relay that turns a page away does so sooner. */
+const stableAfter = 5_000
+/** The time between two frames that keep a socket open, ms. nginx closes one after 60 s of silence, and some proxies after 30 s. */
+const keepAliveEvery = 25_000
+/**
+ * The id that such a frame closes. No subscription has it, so the frame costs a relay nothing. A `REQ` would
+ * count against the limit of the page's address, which newcomers need.
+ */
+const keepAliveId = 'keep-alive'
 
 export class Relay {
   readonly standing: Standing
@@ -26,8 +37,14 @@ export class Relay {
   readonly #outbox: Outbox
   #socket: WebSocketLike | null = null
   #timer: ReturnType<typeof setTimeout> | undefined
-  /** Failed tries since the relay last took an event. */
+  /** Failed tries since the relay last took an event, or kept the subscription for `stableAfter`. */
   #failures = 0
+  /** True from a failed try or the end of a subscription until the next one is confirmed. */
+  #hasBreak = false
+  /** True if an event was sent since the last confirmation, and the relay has taken none since. */
+  #isOwing = false
+  /** The breaks in a row that came while the relay was owing. */
+  #breaksAtEvents = 0
   /** Why the state is `failed`, as the end of a sentence. */
   #failure = ''
   /** An unknown `NOTICE` since the last frame that was sent. It is a refusal if no other answer follows. */
@@ -43,7 +60,13 @@ export class Relay {
     this.#topic = topic
     this.#createSocket = createSocket
     this.#listener = listener
-    this.#outbox = new Outbox(standing, { send: (event) => this.#send(['EVENT', event]), silent: () => this.#silent() })
+    this.#outbox = new Outbox(standing, {
+      send: (event) => {
+        this.#isOwing = true
+        this.#send(['EVENT', event])
+      },
+      silent: () => this.#silent(),
+    })
     standing.watchers.add(this.#obey)
     this.#subscribe()
   }
@@ -63,6 +86,11 @@ export class Relay {
   /** The relay is usable. Until it is up, the event waits. */
   publish(publication: Publication): void {
     this.#outbox.add(publication)
+  }
+
+  /** The network may be back, so a relay that has failed is dialed without its back-off. */
+  hurry(): void {
+    if (this.state === 'failed' && !this.#socket) this.#subscribe()
   }
 
   close(): void {
@@ -118,7 +146,7 @@ export class Relay {
     else if (type === 'EOSE') this.#confirmed()
     else if (type === 'OK' && second === true) this.#taken(String(first))
     else if (type === 'OK') this.#outbox.refused(String(first), readRefusal(third))
-    else if (type === 'CLOSED') this.#unsubscribed(readRefusal(second))
+    else if (type === 'CLOSED' && first !== keepAliveId) this.#unsubscribed(readRefusal(second))
     else if (type === 'NOTICE') this.#noticed(readRefusal(first))
   }
 
@@ -132,14 +160,33 @@ export class Relay {
   }
 
   #taken(id: string): void {
-    if (this.#outbox.taken(id)) this.#failures = 0
+    if (!this.#outbox.taken(id)) return
+    this.#failures = 0
+    this.#isOwing = false
+    this.#breaksAtEvents = 0
   }
 
   #confirmed(): void {
-    clearTimeout(this.#timer)
+    if (this.state === 'up') return
+    // Else a relay that breaks at each event would cause hellos for ever, which the other relays count too.
+    const isNews = this.#hasBreak && !(this.#isOwing && ++this.#breaksAtEvents > 1)
+    this.#hasBreak = false
+    this.#isOwing = false
+    this.#arm(stableAfter, () => {
+      this.#failures = 0
+      this.#keepAlive(keepAliveEvery - stableAfter)
+    })
     this.state = 'up'
     this.#outbox.open()
     this.#listener.changed()
+    if (isNews) this.#listener.reconnected()
+  }
+
+  #keepAlive(ms: number): void {
+    this.#arm(ms, () => {
+      this.#keepAlive(keepAliveEvery)
+      this.#socket?.send(JSON.stringify(['CLOSE', keepAliveId]))
+    })
   }
 
   #noticed(notice: Refusal): void {
@@ -153,6 +200,7 @@ export class Relay {
   /** The relay has refused or ended the subscription. An open socket stays. */
   #unsubscribed(refusal: Refusal | null): void {
     this.state = 'subscribing'
+    this.#hasBreak = true
     this.#arm(0, () => this.#subscribe())
     if (refusal) this.standing.obey(refusal)
     this.#outbox.shut()
@@ -177,6 +225,7 @@ export class Relay {
   #fail(failure: string): void {
     this.#hangUp()
     this.state = 'failed'
+    this.#hasBreak = true
     this.#failure = failure
     this.#outbox.shut()
     this.#arm(Math.max(this.standing.wait, backOffMs(3 + this.#failures++, Math.random())), () => this.#subscribe())

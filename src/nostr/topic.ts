@@ -7,12 +7,16 @@ import type { Standing } from './standing.js'
 export interface TopicOptions {
   readonly standings: readonly Standing[]
   createSocket(url: string): WebSocketLike
+  /** One relay delivers again after a break. */
+  onReconnect(): void
 }
 
 /** The messages that are remembered, so that each counts once: those of some seconds in a full room. */
 const seenMax = 1_024
 /** When a relay that has failed without a refusal may be back, ms: about its first back-off. Asking earlier sends nothing. */
 const backAfter = 1_000
+/** The events of a page after which its network may be back. Android returns it when the phone is unlocked. */
+const wakeEvents = ['online', 'visibilitychange'] as const
 
 export class Topic {
   /** Resolves with the first relay that confirms. Rejects when each one has failed or refused, and the topic goes on. */
@@ -20,7 +24,8 @@ export class Topic {
   readonly #relays: readonly Relay[]
   readonly #seen = new Set<string>()
 
-  constructor(topic: string, receive: (message: string) => void, { standings, createSocket }: TopicOptions) {
+  constructor(topic: string, receive: (message: string) => void, options: TopicOptions) {
+    const { standings, createSocket, onReconnect } = options
     let changed = (): void => {}
     this.subscribed = new Promise((resolve, reject) => {
       changed = () => {
@@ -32,9 +37,11 @@ export class Topic {
       (standing) =>
         new Relay(standing, topic, createSocket, {
           changed,
+          reconnected: onReconnect,
           event: ({ key, content }) => this.#isNew(key) && receive(content),
         }),
     )
+    for (const type of wakeEvents) globalThis.addEventListener?.(type, this.#hurry)
     changed()
   }
 
@@ -62,6 +69,11 @@ export class Topic {
 
   close(): void {
     for (const relay of this.#relays) relay.close()
+    for (const type of wakeEvents) globalThis.removeEventListener?.(type, this.#hurry)
+  }
+
+  readonly #hurry = (): void => {
+    for (const relay of this.#relays) relay.hurry()
   }
 
   #isNew(key: string): boolean {

@@ -12,6 +12,7 @@ import WebSocket from 'ws'
 import { findMosquitto, noMosquitto } from '../../scripts/mosquitto.js'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
+import type { SignalingTransport } from '../../src/index.js'
 import { createSecret, type Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { nostr } from '../../src/nostr/index.js'
@@ -48,27 +49,43 @@ async function meet(quote: string, given: Record<string, unknown>): Promise<void
   expect(rooms[1]?.members.current).toHaveLength(2)
 }
 
+/** The block's transport reports a break of its last socket, and by then hears the answers to what it publishes. */
+async function reconnect(quote: string, given: Record<string, unknown>, cut: () => void): Promise<void> {
+  const names = { ...given, join: () => {}, secret: '', iceServers: [] }
+  const transport = await evaluate<SignalingTransport>(blockOf('docs/meeting.md', quote), names, 'signaling')
+  const { signal } = new AbortController()
+  const heard = new Promise((receive) => {
+    const onReconnect = () => void transport.publish('topic', 'back')
+    void Promise.resolve(transport.subscribe('topic', receive, { signal, onReconnect })).then(cut)
+  })
+  expect(await heard).toBe('back')
+}
+
 it('two peers meet at a Nostr relay', async () => {
   const { url, close } = await startRelay()
   onTestFinished(close)
   await meet('nostr(', { nostr, relays: [url] })
 })
 
-it.skipIf(!mosquitto)('two peers meet at an MQTT broker', async () => {
+it.skipIf(!mosquitto)('two peers meet at an MQTT broker, and a break is reported', async () => {
   const [folder, port] = [mkdtempSync(joinPath(tmpdir(), 'comity-')), await freePort()]
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const settings = joinPath(folder, 'mosquitto.conf')
   writeFileSync(settings, `listener ${port} 127.0.0.1\nallow_anonymous true\n`)
   await serve(port, mosquitto ?? '', ['-c', settings])
+  let cut = (): void => {}
   const connect = (url: string) => {
     const client = connectMqtt(url)
+    cut = () => void client.stream.destroy()
     onTestFinished(() => void client.end(true))
     return client
   }
-  await meet('subscribeAsync', { connect, brokerUrl: `mqtt://127.0.0.1:${port}` })
+  const given = { connect, brokerUrl: `mqtt://127.0.0.1:${port}` }
+  await meet('subscribeAsync', given)
+  await reconnect('subscribeAsync', given, () => cut())
 })
 
-it('two peers meet at the signaling server of y-webrtc', async () => {
+it('two peers meet at the signaling server of y-webrtc, and a break is reported', async () => {
   const port = await freePort()
   // That server has no option for its address.
   const onLoopback = `
@@ -77,13 +94,17 @@ it('two peers meet at the signaling server of y-webrtc', async () => {
     Server.prototype.listen = function (port) { return listen.call(this, port, '127.0.0.1') }
     await import(${JSON.stringify(joinPath(root, 'node_modules/y-webrtc/bin/server.js'))})`
   await serve(port, process.execPath, ['--input-type=module', '--eval', onLoopback])
+  let cut = (): void => {}
   class Client extends WebsocketClient {
     constructor(url: string) {
       super(url)
+      cut = () => this.ws?.close()
       onTestFinished(() => this.destroy())
     }
   }
-  await meet('WebsocketClient', { WebsocketClient: Client, serverUrl: `ws://127.0.0.1:${port}` })
+  const given = { WebsocketClient: Client, serverUrl: `ws://127.0.0.1:${port}` }
+  await meet('WebsocketClient', given)
+  await reconnect('WebsocketClient', given, () => cut())
 })
 
 itRunsEveryBlock('docs/meeting.md', mosquitto ? {} : { subscribeAsync: 'this machine has no mosquitto' })

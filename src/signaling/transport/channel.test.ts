@@ -93,6 +93,66 @@ async function found(peer: ReturnType<typeof enter>, roomId: string): Promise<st
   return winner
 }
 
+/** A transport that passes nothing between `drop` and `reconnect`. */
+function lineTo(bus: Bus): SignalingTransport & { drop(): void; reconnect(): void } {
+  let isUp = true
+  const listeners: ((() => void) | undefined)[] = []
+  return {
+    subscribe(topic, receive, options) {
+      listeners.push(options.onReconnect)
+      bus.subscribe(topic, (text) => isUp && receive(text), options)
+    },
+    publish: (topic, text) => void (isUp && bus.publish(topic, text)),
+    drop() {
+      isUp = false
+    },
+    reconnect() {
+      isUp = true
+      for (const listener of listeners) listener?.()
+    },
+  }
+}
+
+describe('[N7] a linked room whose transport has reconnected', () => {
+  async function quietRoom(seed: string) {
+    const bus = busOf(seed)
+    const line = lineTo(bus)
+    link(['ann', 'bob', 'cat'].map((id) => enter(id, line, { has: 'room' })))
+    await pass(200_000)
+    return { bus, line }
+  }
+
+  it.each([500, 1_900, 2_500])('is found by a guest that came %i ms before', async (ms) => {
+    const { bus, line } = await quietRoom(`gap ${ms}`)
+    line.drop()
+    const found = arrive(enter('guest', bus))
+    await pass(ms)
+    line.reconnect()
+    await pass(5_000)
+    expect(await found).toBe('room')
+  })
+
+  it('meets at once a guest that has founded a room meanwhile', async () => {
+    const { bus, line } = await quietRoom('long gap')
+    line.drop()
+    const guest = enter('guest', bus)
+    void arrive(guest)
+    await pass(100_000)
+    line.reconnect()
+    await pass(500)
+    expect([...guest.shown]).toEqual(['ann'])
+  })
+
+  it('says one hello for all members, and one a minute if the transport keeps reconnecting', async () => {
+    const { bus, line } = await quietRoom('counts')
+    setTimeout(line.reconnect)
+    expect(await sendersWithin(bus, 100_000)).toEqual(['ann'])
+    const flapping = setInterval(line.reconnect, 3_000)
+    expect((await sendersWithin(bus, 600_000)).length).toBeLessThanOrEqual(12)
+    clearInterval(flapping)
+  })
+})
+
 describe('[N7] transports', () => {
   it.each([false, true])(
     'carry signals once and in order, although a fifth is lost; private: %s',

@@ -109,6 +109,10 @@ export class TransportChannel implements SignalingChannel {
       hello: () => this.#write(this.#hello()),
       changed: () => this.#subscriptionChanged(),
       reached: () => this.#greet(),
+      reconnected: () => {
+        this.#hellos.reconnected(this.#now)
+        this.#tick()
+      },
     }
     this.#subscriptions = transports.map((transport) => new Subscription(transport, topic, platform, listener))
   }

@@ -21,6 +21,8 @@ const eagerPauseMax = 35_000
 const blindPause = 1_000
 /** The hellos for events such as a lost link: two at once, then one a minute, which a strict relay takes from several pages. */
 const extraHellos = { perSecond: 1 / 60, burst: 2 } as const
+/** A transport that keeps reconnecting causes two hellos within this time, ms: the same rate. */
+const twoLooksIn = 120_000
 
 export class Hellos {
   /** When this page, or another one of its group, last said hello. */
@@ -30,6 +32,10 @@ export class Hellos {
   /** From when on an event calls for a hello. */
   #wantedAt: number | null = null
   readonly #extra: TokenBucket
+  /** From when on a transport that has reconnected calls for a hello. */
+  #lookAt: number | null = null
+  /** When the last two such hellos were said. They take nothing from `#extra`, which a lost link needs. */
+  #looks: readonly [number, number] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY]
 
   constructor(now: number) {
     this.#extra = new TokenBucket({ ...extraHellos, now })
@@ -37,6 +43,8 @@ export class Hellos {
 
   said(now: number): void {
     if (this.#wantedAt !== null && this.#extra.take(now)) this.#count = 0
+    if (this.#lookAt !== null) this.#looks = [this.#looks[1], now]
+    this.#lookAt = null
     this.at = now
     this.#count += 1
     this.#wantedAt = null
@@ -52,9 +60,14 @@ export class Hellos {
     this.#wantedAt = at === null ? null : Math.min(at, this.#wantedAt ?? at)
   }
 
+  /** A newcomer's hello may have been missed, so even a complete group says one. */
+  reconnected(now: number): void {
+    this.#lookAt ??= Math.max(now, this.#looks[0] + twoLooksIn)
+  }
+
   dueAt(view: HelloView): number {
     const { now, state, turn } = view
-    const regular = this.at + this.#pause(view) + turn
+    const regular = Math.min(this.at + this.#pause(view), this.#lookAt ?? Number.POSITIVE_INFINITY) + turn
     if (this.#wantedAt === null || state === 'complete') return regular
     return Math.min(regular, Math.max(this.#wantedAt + turn, now + this.#extra.waitMs(now)))
   }

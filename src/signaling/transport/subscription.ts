@@ -15,6 +15,8 @@ export interface SubscriptionListener {
   changed(): void
   /** The transport reaches more devices than before. */
   reached(): void
+  /** The transport has reconnected by itself, and may have missed messages. */
+  reconnected(): void
 }
 
 /** The key of a method of Comity's own transports, which says what has become of a topic's connections. */
@@ -80,8 +82,11 @@ export class Subscription {
       this.#echo.received(message, this.#platform.now())
       if (!this.#isPaused) this.#listener.receive(message)
     }
+    const onReconnect = (): void => {
+      if (!signal.aborted && this.up) this.#listener.reconnected()
+    }
     this.#begin(signal, async () => {
-      await this.#transport.subscribe(this.#topic, receive, { signal })
+      await this.#transport.subscribe(this.#topic, receive, { signal, onReconnect })
       if (signal.aborted) return
       this.#isSubscribed = true
       directOf(this.#transport)?.onReach(() => this.#listener.reached(), signal)

@@ -9,7 +9,14 @@
 export interface SignalingTransport {
   /** True if strangers can read the service. `join` then refuses a room without a `secret`. */
   readonly isPublic?: boolean
-  /** Resolves once the topic's messages arrive. The subscription ends with `signal`. */
-  subscribe(topic: string, receive: (message: string) => void, options: { signal: AbortSignal }): void | Promise<void>
+  /**
+   * Resolves once the topic's messages arrive. The subscription ends with `signal`. The transport calls `onReconnect`
+   * each time that they arrive again after a break, and the room then looks for peers that came meanwhile.
+   */
+  subscribe(
+    topic: string,
+    receive: (message: string) => void,
+    options: { signal: AbortSignal; onReconnect?: (() => void) | undefined },
+  ): void | Promise<void>
   publish(topic: string, message: string): void | Promise<void>
 }
