@@ -189,6 +189,8 @@ export type Notice =
   /** The page was alive at `sentAt`, by its own clocks (S4). */
   | { readonly type: 'alive'; readonly sentAt: Instant }
   | { readonly type: 'condition'; readonly condition: PageCondition }
+  /** The page has got a network, so the others may have gone on without it (N6). */
+  | { readonly type: 'online' }
   /** Replaces the host's option `learnerOnly`. */
   | { readonly type: 'role'; readonly learnerOnly: boolean }
   | {

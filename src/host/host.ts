@@ -114,7 +114,9 @@ export class Host {
   }
 
   #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' }>): void {
-    const { inbox, admission, conditions, relay, page, leadership } = this.#parts
+    const { inbox, admission, conditions, relay, page, leadership, context } = this.#parts
+    const isShown = notice.type === 'condition' && notice.condition.visible && !conditions.isVisible
+    if (isShown || notice.type === 'online') context.lookout?.returned()
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
     else if (notice.type === 'condition') conditions.changed(notice.condition)
@@ -122,7 +124,7 @@ export class Host {
       admission.learnerOnly = notice.learnerOnly
       conditions.roleKnown()
     } else if (notice.type === 'signal') relay.signal(notice.to, notice.text)
-    else page.notice(notice)
+    else if (notice.type !== 'online') page.notice(notice)
     // The page has destroyed the vote that it held (M2), which the leader may wait for. Or the page
     // is about to stop, and has no later turn to hand over leadership.
     const isDecisive = notice.type === 'testament' || notice.type === 'condition'

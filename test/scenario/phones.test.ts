@@ -126,7 +126,7 @@ describe('[N6] continueAfter', () => {
     expect(story.now - stoppedAt).toBeGreaterThan(continueAfter)
   })
 
-  it('leaves a hidden page in its history until it is shown', async () => {
+  it('leaves a hidden page in its history until it is shown and has looked for 3 s', async () => {
     const { story, tabs } = await party('hidden', 2)
     tabs[1].look(false)
     await story.pass(100)
@@ -134,7 +134,7 @@ describe('[N6] continueAfter', () => {
     await story.pass(away)
     expect(lineageOf(tabs[1])?.epoch).toBe(0)
     tabs[1].look(true)
-    await story.until(() => tabs[1].page.room.status === 'ready', 1_000)
+    await story.until(() => tabs[1].page.room.status === 'ready', 3_000 + 1_000)
   })
 
   it('brings learners into one fork when their only voter sleeps, and that voter follows them', async () => {
@@ -151,6 +151,61 @@ describe('[N6] continueAfter', () => {
     expect(fork.size).toBe(1)
     await story.settle(overdue, away)
     expect(lineagesOf([voter, ...learners])).toEqual(fork)
+  })
+})
+
+describe('[N6] a hidden page that has run without a network', () => {
+  async function pocket(seed: string, size: number, inPocket: readonly number[]) {
+    const { story, tabs } = await party(seed, size)
+    const { sleepers, awake } = split(tabs, inPocket)
+    for (const tab of sleepers) tab.look(false)
+    await story.pass(5_000)
+    for (const tab of sleepers)
+      story.cutOff(
+        tab,
+        tabs.filter((other) => other !== tab),
+      )
+    await story.pass(away)
+    await story.settle(Promise.all(awake.map(write)))
+    return { story, tabs, sleepers, awake }
+  }
+
+  it.each([
+    ['the leader of three', 3, [0]],
+    ['a follower of three', 3, [2]],
+    ['three of five', 5, [0, 1, 2]],
+  ])('looks for the others when it is shown, and begins no history: %s', async (name, size, inPocket) => {
+    const { story, tabs, sleepers, awake } = await pocket(`pocket ${name}`, size, inPocket)
+    const history = lineagesOf(awake)
+    for (const tab of sleepers) tab.look(true)
+    const reads = sleepers.map((tab) => tab.page.room.store.get(awake[0]?.name ?? ''))
+    await story.pass(1_500)
+    story.heal()
+    for (const read of await story.settle(Promise.all(reads))) expect(read?.value).toBe('written')
+    await allInOne(story, tabs)
+    expect(lineagesOf(tabs)).toEqual(history)
+  })
+
+  it('looks again when it comes online', async () => {
+    const { story, tabs, awake } = await pocket('late network', 3, [1])
+    tabs[1].look(true)
+    const read = tabs[1].page.room.store.get(awake[0]?.name ?? '')
+    await story.pass(2_500)
+    tabs[1].page.connection.notify({ type: 'online' })
+    await story.pass(2_000)
+    story.heal()
+    expect((await story.settle(read))?.value).toBe('written')
+  })
+
+  it('does not hold up a room that it has heard all the time, though a member is away', async () => {
+    const { story, tabs } = await party('glance', 3)
+    tabs[2]?.crash()
+    tabs[0].look(false)
+    await story.pass(1_000)
+    tabs[0].look(true)
+    await story.pass(10)
+    await story.settle(write(tabs[0]), 500)
+    expect(story.leaderOf(tabs)).toBe(tabs[0])
   })
 })
 

@@ -101,7 +101,10 @@ export const browserPlatform: PagePlatform = {
       {
         pagehide: () => peer.suspend(),
         pageshow: ({ persisted }) => (persisted && peer.suspended ? peer.resume() : reconnect()),
-        online: reconnect,
+        online: () => {
+          peer.connection.notify({ type: 'online' })
+          reconnect()
+        },
       },
       { visibilitychange: reconnect, freeze: freezeAll, resume: () => peer.resume() },
     )

@@ -1,7 +1,7 @@
 /**
- * A peer with `continueAfter` that has just started or woken up looks for the other members before
- * it takes part in its history again (N6). They may have gone on in a fork, and peers that slept
- * together could else use their old majority and write a second history.
+ * A peer with `continueAfter` that has just started, woken up or got its network back looks for the other
+ * members before it takes part in its history again (N6). They may have gone on in a fork, and peers that
+ * slept together could else use their old majority and write a second history.
  *
  * During the look no message of the core comes in or goes out, which to Raft is a short partition.
  * The peer counts as one without a quorum, so it follows the first fork that has one.
@@ -53,6 +53,15 @@ export class Lookout {
   /** The host has had no turn since then. */
   paused(since: Instant): void {
     if (elapsedAtMost(since, this.#context.now) >= this.#continueAfter) this.#begin()
+  }
+
+  /**
+   * The page is shown or online again. Android takes the network from a locked phone whose page still
+   * runs, so the silence so far says nothing about the others. A peer that hears its room does not look.
+   */
+  returned(): void {
+    const { raft, peers } = this.#context
+    if (!raft.hasQuorum || !this.#others().some((peerId) => peers.isReachable(peerId))) this.#begin()
   }
 
   /** This peer has moved to a fork. A further attempt before its leader is heard would make the others stand by. */

@@ -223,7 +223,7 @@ export class PageSide {
   notice(
     notice: Exclude<
       Notice,
-      { type: 'frame' | 'condition' | 'role' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }
+      { type: 'frame' | 'condition' | 'role' | 'online' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }
     >,
   ): void {
     if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {
