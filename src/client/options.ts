@@ -340,7 +340,7 @@ function iceServersOf(value: unknown): Joining['iceServers'] {
 function checkIceServers(value: unknown): RTCIceServer[] {
   if (!Array.isArray(value)) throw new TypeError(`options.iceServers: expected an array, got ${typeof value}`)
   const iceServers = value as RTCIceServer[]
-  if (iceServers.length === 0 || typeof RTCPeerConnection === 'undefined') return iceServers
+  if (iceServers.length === 0 || typeof RTCPeerConnection !== 'function') return iceServers
   // Only the browser can check this. With wrong servers each later connection would fail, and the
   // page would never find a room of other browsers.
   try {

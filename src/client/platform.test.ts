@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { requirePlatform } from './platform.js'
 
-const needs = { links: 'auto', urls: [], transports: [], storage: 'indexeddb' } as const
+const needs = { links: 'auto', urls: [], transports: [], storage: 'indexeddb', serverRelay: true } as const
 
 /** The error that `requirePlatform` throws in a page with these globals. */
 function refusal(globals: Record<string, unknown>, more: Partial<Parameters<typeof requirePlatform>[0]> = {}): unknown {
@@ -33,11 +33,14 @@ it.each([
   ['workers', { Worker: undefined }, {}],
   ['web-locks', { navigator: {} }, {}],
   ['indexeddb', { indexedDB: undefined }, {}],
-  ['webrtc', {}, { urls: ['wss://a.example'] }],
+  ['webrtc', {}, { urls: ['wss://a.example'], serverRelay: false }],
+  ['webrtc', {}, { urls: ['wss://a.example'], links: 'webrtc' as const }],
+  ['webrtc', { RTCPeerConnection: null }, { transports: [{ subscribe() {}, publish() {} }] }],
 ])('a browser without %s gets an error that names it', (missing, globals, more) => {
   expect(refusal({ ...browser, ...globals }, more)).toMatchObject({ name: 'UnsupportedError', missing })
 })
 
 it('what is not needed can be missing', () => {
   expect(refusal({ ...browser, indexedDB: undefined }, { storage: 'memory' })).toBeNull()
+  expect(refusal(browser, { urls: ['wss://a.example'] })).toBeNull()
 })

@@ -16,7 +16,8 @@ export function requirePlatform({
   urls,
   transports,
   storage,
-}: Pick<Joining, 'links' | 'urls' | 'transports' | 'storage'>): void {
+  serverRelay,
+}: Pick<Joining, 'links' | 'urls' | 'transports' | 'storage' | 'serverRelay'>): void {
   const isPage = typeof window !== 'undefined' && typeof window.isSecureContext === 'boolean'
   if (!isPage) throw new UnsupportedError('workers', noPage)
   if (!window.isSecureContext) {
@@ -28,9 +29,10 @@ export function requirePlatform({
   const need = (isThere: boolean, missing: Missing, name: string) => {
     if (!isThere) throw new UnsupportedError(missing, `this browser has no ${name}: update it, or use another one`)
   }
-  const isNetworked = urls.length + transports.length > 0 || links === 'webrtc'
+  const mayRelay = serverRelay && urls.length > 0
+  const needsWebRtc = links === 'webrtc' || (!mayRelay && urls.length + transports.length > 0)
   need(typeof Worker !== 'undefined', 'workers', 'workers')
   need(Boolean(navigator.locks), 'web-locks', 'Web Locks')
   need(storage === 'memory' || typeof indexedDB !== 'undefined', 'indexeddb', 'IndexedDB')
-  need(!isNetworked || typeof RTCPeerConnection !== 'undefined', 'webrtc', 'WebRTC')
+  need(!needsWebRtc || typeof RTCPeerConnection === 'function', 'webrtc', 'WebRTC, and no signaling server relays')
 }

@@ -57,6 +57,8 @@ export interface ServerRoutes {
    * so it loses no body while it is listed.
    */
   readonly routes: ReadonlyMap<string, readonly string[]>
+  /** True if the page has no WebRTC, so that there is no direct link to wait for. */
+  readonly isOnlyWay?: boolean
 }
 
 /** A body on its way to or from `peerId` through a signaling server. */

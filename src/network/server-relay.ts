@@ -95,7 +95,7 @@ export class ServerRelayNetwork implements FallbackNetwork {
       if (reach === 'direct' || reach === 'relayed') continue
       const since = before.get(peerId) ?? now
       this.#missingSince.set(peerId, since)
-      if (this.#isOnlyWay || now - since >= patienceOf[reach]) this.#due.add(peerId)
+      if (this.#isOnlyWay || this.#known.isOnlyWay || now - since >= patienceOf[reach]) this.#due.add(peerId)
     }
     this.#links.tick()
   }

@@ -1,6 +1,7 @@
 /** Browsers that get their ICE servers from the signaling server, or reach each other only through it. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { WebSocketRoute } from '@playwright/test'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
 import { buildRelease, isBefore, isInHistory, type Release, releaseNames } from '../released/builds.js'
 import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
@@ -50,6 +51,24 @@ test('[F4] two browsers without WebRTC between them share a room through the ser
   await a.close()
   // One of two voters has a quorum only after the other's goodbye (M2).
   expect(await b.acquire('paragraph', { timeout: 10_000 })).toMatchObject({ ok: true })
+})
+
+const removeWebRtc = ({ page }: Tab): Promise<void> =>
+  page.evaluate(() => void Reflect.deleteProperty(window, 'RTCPeerConnection'))
+
+test('[F4] a page without RTCPeerConnection joins through the server, or hears that nothing relays', async ({
+  serve,
+}) => {
+  const meadow = await serve({})
+  const [a, b] = [await meadow.open(), await meadow.open(removeWebRtc)]
+  await expectLink(b, a, 'server-relay')
+  await expectWrite(b, a, 'from a web view')
+
+  await a.join('no relay', { ...meadow.options, serverRelay: false })
+  expect(await b.page.evaluate((options) => window.kit.join('no relay', options), meadow.options)).toMatchObject({
+    name: 'UnsupportedError',
+    message: expect.stringMatching(/no WebRTC.*does not relay/),
+  })
 })
 
 test('a newcomer whose only way is a relay waits for its code, says so, and joins when that loads', async ({
@@ -152,3 +171,39 @@ for (const release of releaseNames) {
     expect(meadow.signaling?.metrics().refused.malformed).toBe(0)
   })
 }
+
+test('[N6] an unlocked phone that has run without a network finds the others, and begins no history', async ({
+  meet,
+}) => {
+  const meadow = await meet('three browsers', { partition: 'continue', continueAfter: 2_000 })
+  let isOffline = false
+  const sockets: WebSocketRoute[] = []
+  const awake = await meadow.open()
+  const phone = await meadow.open(async (tab) => {
+    await tab.page.routeWebSocket(/./, (socket) => {
+      if (isOffline) return socket.close()
+      sockets.push(socket, socket.connectToServer())
+    })
+    await tab.page.reload()
+    await tab.page.waitForFunction(() => 'kit' in window)
+    await removeWebRtc(tab)
+  })
+  await meadow.openAll(2)
+  const show = (value: DocumentVisibilityState) =>
+    phone.page.evaluate((value) => {
+      Object.defineProperty(document, 'visibilityState', { value, configurable: true })
+      document.dispatchEvent(new Event('visibilitychange'))
+    }, value)
+  await show('hidden')
+  isOffline = true
+  for (const socket of sockets) await socket.close()
+  await expect.poll(() => phone.page.evaluate(() => window.kit.room.status)).toBe('no-quorum')
+  expect(await awake.set('text', 'meanwhile')).toMatchObject({ ok: true })
+  await show('visible')
+  const read = phone.get('text')
+  // The network returns a moment after the screen.
+  await phone.page.waitForTimeout(1_200)
+  isOffline = false
+  await phone.page.evaluate(() => dispatchEvent(new Event('online')))
+  expect(await read).toBe('meanwhile')
+})

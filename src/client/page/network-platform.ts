@@ -19,9 +19,11 @@ export interface NetworkIdentity extends Pick<Claimed, 'peerId' | 'browserId'> {
 
 export interface NetworkPlatform {
   /** Default: the browser's. Null: only signaling servers carry this peer's frames. */
-  readonly rtc?: RtcClasses | null
+  readonly rtc?: RtcClasses | null | undefined
   /** Without WebRTC: why a peer is out of reach when no server relays. */
   readonly withoutRelay?: Obstacle
+  /** Without WebRTC: the failure for a peer that stays out of reach for that reason. Default: none is reported. */
+  readonly stranded?: Failure
   /** Set if the worker still loads: runs the function once the port takes channels. */
   readonly whenWorkerRuns?: (run: () => void) => void
   readonly createSocket: (url: string) => WebSocketLike
@@ -39,7 +41,14 @@ export function prepareSocket(url: string): void {
   if (!sockets.hasPlace(url)) dialEarly(url)
 }
 
+const noRelay = 'this page has no WebRTC, and the signaling server or the other peer does not relay'
+
 export const browserNetwork: NetworkPlatform = {
+  get rtc() {
+    return typeof RTCPeerConnection === 'function' ? undefined : null
+  },
+  withoutRelay: { cause: 'blocked', message: noRelay },
+  stranded: { code: 'unsupported', message: noRelay, details: { missing: 'webrtc' } },
   createSocket: (url) => sockets.open(url),
   whenOnline(listener) {
     addEventListener('online', listener)

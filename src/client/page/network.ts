@@ -109,7 +109,7 @@ export class PageNetwork {
     this.#port = port
     this.#connection = connection
     this.#events = events
-    this.#serverRelay = new PageServerRelay(port, () => this.#signaling)
+    this.#serverRelay = new PageServerRelay(port, () => this.#signaling, platform.rtc === null)
     this.#mesh = this.#createMesh()
     this.#unreached = this.#createUnreached()
     this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
@@ -153,7 +153,7 @@ export class PageNetwork {
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
   get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> {
-    const hasNoRoute = this.#unlinked().some((peerId) => !this.#signaling?.routes.get(peerId)?.length)
+    const hasNoRoute = this.#unlinked().some((peerId) => this.#hasNoWay(peerId))
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     const unheard = this.#dialed().filter((peerId) => !this.#isHeard(peerId))
     const those = (state: string): string[] => unheard.filter((peerId) => this.#unreached.stateOf(peerId) === state)
@@ -249,6 +249,11 @@ export class PageNetwork {
     return this.#dialed().filter((peerId) => !this.#isHeard(peerId) && !this.#mesh.isSound(peerId))
   }
 
+  /** True if this page has no WebRTC, and no server relays to that peer. */
+  #hasNoWay(peerId: string): boolean {
+    return this.#platform.rtc === null && !this.#signaling?.routes.get(peerId)?.length
+  }
+
   /** A peer of an incompatible release does not repeat a greeting that came before the worker. It greets on a new connection. */
   #redialUnheard(): void {
     for (const peerId of this.#wanted) if (!this.#linked.includes(peerId)) this.#mesh.doubt(peerId)
@@ -268,6 +273,7 @@ export class PageNetwork {
       mesh: this.#mesh,
       timers: this.#connection.clock,
       peers: () => this.#unlinked(),
+      undialed: (peerId) => (this.#hasNoWay(peerId) ? this.#platform.stranded : undefined),
       hasRoom: () => this.#members.length > 0,
       sendSignal: (to, text) => this.#sendSignal(to, text),
       failed: (failure) => this.#events.failed(failure),

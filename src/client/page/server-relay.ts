@@ -6,11 +6,13 @@ import type { LinksPort } from './network-platform.js'
 export class PageServerRelay implements RelayListener {
   readonly #port: LinksPort
   readonly #signaling: () => SignalingClient | null
+  readonly #isOnlyWay: boolean
   #wanted: readonly string[] = []
   /** What the worker was told last, as JSON. */
   #told = ''
 
-  constructor(port: LinksPort, signaling: () => SignalingClient | null) {
+  constructor(port: LinksPort, signaling: () => SignalingClient | null, isOnlyWay: boolean) {
+    this.#isOnlyWay = isOnlyWay
     this.#port = port
     this.#signaling = signaling
     port.onpacket = (packet) => signaling()?.relay(packet)
@@ -28,7 +30,7 @@ export class PageServerRelay implements RelayListener {
     const text = JSON.stringify([this.#wanted, [...routes]])
     if (text === this.#told) return
     this.#told = text
-    this.#port.relay({ comity: 'routes', routes: { wanted: this.#wanted, routes } })
+    this.#port.relay({ comity: 'routes', routes: { wanted: this.#wanted, routes, isOnlyWay: this.#isOnlyWay } })
   }
 
   packet(packet: RoutedPacket): void {

@@ -34,6 +34,8 @@ export interface UnreachedOptions {
   readonly timers: Pick<Clock, 'after'>
   /** The peers that signaling shows, that this page dials, and that no link reaches. */
   peers(): readonly string[]
+  /** The failure, if any, for a peer that the mesh does not dial and that has been out of reach for `tellAt` looks. */
+  undialed?(peerId: string): Failure | undefined
   hasRoom(): boolean
   sendSignal(to: string, text: string): void
   failed(failure: Failure): void
@@ -42,6 +44,8 @@ export interface UnreachedOptions {
 interface Outage {
   looks: number
   hasPair: boolean
+  /** The looks at which the mesh has not dialed the peer. */
+  undialedLooks?: number
   /** The peer has answered an attempt or a probe. */
   isThere?: boolean
   /** From the peer's last reply. Released pages send none. */
@@ -152,6 +156,11 @@ export class Unreached {
   #lookAt(peerId: string, outage: Outage): void {
     const { mesh, sendSignal, failed } = this.#options
     const findings = mesh.findingsOf(peerId)
+    if (!findings) {
+      outage.undialedLooks = (outage.undialedLooks ?? 0) + 1
+      const failure = outage.undialedLooks === tellAt && this.#options.undialed?.(peerId)
+      if (failure) failed(failure)
+    }
     if (!findings || (outage.obstacle && outage.obstacle.cause !== 'no-answer')) return
     outage.looks += 1
     outage.isThere ||= mesh.isAnswering(peerId)
