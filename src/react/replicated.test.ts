@@ -1,10 +1,10 @@
 // @vitest-environment jsdom
-import { Activity, createElement as h, type ReactNode, useEffect } from 'react'
+import { Activity, createElement as h, type ReactNode, useEffect, useMemo } from 'react'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Room } from '../index.js'
 import { replicate } from '../reducer/index.js'
 import { createNetwork, type TestNetwork } from '../testing/index.js'
-import { type ReplicatedView, RoomProvider, type UseReplicatedOptions, useReplicated } from './index.js'
+import { type ReplicatedView, RoomProvider, type UseReplicatedOptions, useObservable, useReplicated } from './index.js'
 import { eventually, render } from './test-render.js'
 
 type Options = Partial<UseReplicatedOptions<number, number>>
@@ -209,3 +209,28 @@ it.each<[ReactNode, RegExp]>([
 })
 
 it('names itself outside a provider', () => render(h(Sum)).until(/^MissingProviderError: useReplicated\(\)/))
+
+it('replicate() with an inline reduce in a component tells onError the remedy, although React stops rendering', async () => {
+  await replicate(other, 'sum', sum).dispatch(5)
+  const onError = vi.fn()
+  const Inline = (): ReactNode =>
+    useObservable(replicate(own, 'sum', { initial: 0, reduce: (total, more: number) => total + more, onError }))
+  render(h(Inline))
+  await network.settle()
+  await network.advance(3_000)
+  expect(onError.mock.calls).toMatchObject([
+    [{ name: 'GameError', reason: 'inline', message: expect.stringContaining('useReplicated') }],
+  ])
+})
+
+it('replicate() with an inline reduce in useMemo is no fault, also in two components', async () => {
+  await replicate(other, 'sum', sum).dispatch(5)
+  const Kept = (): ReactNode =>
+    useObservable(
+      useMemo(() => replicate(own, 'sum', { initial: 0, reduce: (total, more: number) => total + more }), []),
+    )
+  await render(h(Kept)).until('5')
+  await render(h(Kept)).until('5')
+  await network.advance(3_000)
+  expect(complaints).toEqual([])
+})

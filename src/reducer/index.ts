@@ -2,6 +2,7 @@
 import { checkObject, checkText, typeOf } from '../client/arguments.js'
 import type { ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
+import type { Clock } from '../shared/instant.js'
 import { encodeValue } from '../shared/value.js'
 import { mergeWhileClosed } from './closed.js'
 import { pack, unpack } from './data.js'
@@ -40,15 +41,20 @@ const nameMax = 100
 /** Most open results for one room and name whose `reduce` has one source text. More mean a call in each render. */
 const twinsMax = 8
 
+/** Time that a component has to subscribe to a new result, ms: enough for a slow render and its effects. */
+const subscribeWithin = 1_000
+
 /** Most closed reducers of a room whose rules a page keeps for a merge: about as many games as a store holds. */
 const closedMax = 1_300
+
+type OnError = (error: ComityError) => void
 
 /** An open reducer, with what it was made from. */
 interface Opened {
   readonly name: string
   readonly version: number
   readonly reduce: unknown
-  readonly replica: unknown
+  readonly replica: Pick<Replica<unknown, unknown>, 'isWatched' | 'pending'>
   hasWarned?: boolean
 }
 
@@ -61,7 +67,7 @@ const closed = new WeakMap<object, Map<string, () => void>>()
  * same order, each once. Its keys in the store begin with `reducer/NAME/`.
  *
  * A second call with the same room, name, `version` and `reduce` returns the same object. In React, use
- * the hook of `comity/react`. Throws `TypeError` for a wrong argument, and `LimitExceededError` for a name of more
+ * the hook of `comity/react`: a call in each render with a new `reduce` gives `onError` a `GameError`. Throws `TypeError` for a wrong argument, and `LimitExceededError` for a name of more
  * than 100 code units or an `initial` of more than 200 KiB.
  */
 export function replicate<S, A>(
@@ -88,8 +94,10 @@ export function replicate<S, A>(
 
   const all = open.get(room) ?? new Set()
   open.set(room, all)
-  const found = findOpen(all, { name, version, reduce }, onError)
-  if (found) return found.replica as Replicated<S, A>
+  const twins = twinsOf(all, { name, version, reduce })
+  const found = twins.find((one) => one.reduce === reduce) ?? twins[twinsMax - 1]
+  if (found && found.reduce !== reduce) tellInline(twins, onError)
+  if (found) return found.replica as Replica<S, A>
   // Names a cycle before `pack` follows it.
   encodeValue(initial, 'options.initial')
   const engine = new Engine(name, { ...options, reduce, initial: unpack(pack(initial, 'options.initial')) as S })
@@ -106,22 +114,37 @@ export function replicate<S, A>(
   const replica = new Replica({ room, peer, engine, online, onError, onClosed })
   const opened: Opened = { name, version, reduce, replica }
   all.add(opened)
+  checkLater(all, opened, peer.connection.clock, onError)
   return replica
 }
 
-function findOpen(
-  all: ReadonlySet<Opened>,
-  { name, version, reduce }: Omit<Opened, 'replica'>,
-  onError: (error: ComityError) => void,
-): Opened | undefined {
-  const named = [...all].filter((one) => one.name === name && one.version === version)
-  const same = named.find((one) => one.reduce === reduce)
-  if (same) return same
-  const twin = named.filter((one) => String(one.reduce) === String(reduce))[twinsMax - 1]
-  if (twin && !twin.hasWarned) {
-    const message = `replicate() is called for ${JSON.stringify(name)} again and again with a new reduce, as in a component, and now keeps an earlier one. Define reduce outside the component, or use useReplicated of comity/react`
-    twin.hasWarned = true
-    queueMicrotask(() => onError(new GameError('inline', message)))
-  }
-  return twin
+/** The open reducers that differ from this one in nothing but the identity of `reduce`, the oldest first. */
+function twinsOf(all: ReadonlySet<Opened>, { name, version, reduce }: Omit<Opened, 'replica'>): Opened[] {
+  return [...all].filter((one) => one.name === name && one.version === version && String(one.reduce) === String(reduce))
+}
+
+/**
+ * React discards a render whose state is the same as before, as the `initial` of a new result is. The component then
+ * stays subscribed to an earlier twin, and renders too seldom to reach `twinsMax`. So a result that is not used, while
+ * only its earlier twins have subscribers, means a call in each render too.
+ */
+function checkLater(all: ReadonlySet<Opened>, opened: Opened, clock: Clock, onError: OnError): void {
+  const watched = (): Opened[] => twinsOf(all, opened).filter(({ replica }) => replica.isWatched)
+  const before = watched()
+  if (before.length === 0) return
+  clock.after(subscribeWithin, () => {
+    const now = watched()
+    const isUnused = all.has(opened) && opened.replica.pending === 0
+    if (isUnused && now.length > 0 && now.every((one) => before.includes(one)))
+      tellInline(twinsOf(all, opened), onError)
+  })
+}
+
+/** Tells `onError` once for all these twins. */
+function tellInline(twins: readonly Opened[], onError: OnError): void {
+  const [first] = twins
+  if (!first || first.hasWarned) return
+  first.hasWarned = true
+  const message = `replicate() is called for ${JSON.stringify(first.name)} again and again with a new reduce, as in a component, which may then never show the loaded state. Define reduce outside the component, or use useReplicated of comity/react`
+  queueMicrotask(() => onError(new GameError('inline', message)))
 }
