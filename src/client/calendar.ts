@@ -9,6 +9,7 @@ import type { Booking } from './calendar-slots.js'
 import { ComityError, ConflictError, IncompatiblePeerError } from './errors.js'
 import { unlessAborted } from './holds/loop.js'
 import type { Loadable } from './observable.js'
+import { warnOfFence } from './options.js'
 import type { Scope } from './scope.js'
 import { checkConsistency, checkKey, checkOptions, checkValue } from './store/arguments.js'
 import { checkPrefix, randomId } from './store/new-keys.js'
@@ -216,6 +217,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
    * of a page take turns, so that a booking finds the slot that an earlier move has freed.
    */
   #inTurn(options: unknown, attempt: (bounds: WaitBounds) => Promise<Booking<A> | null>): Promise<Booking<A>> {
+    warnOfFence(options, 'a calendar')
     const bounds = this.#scope.boundsOf(checkMembers(options, 'options'))
     const turns = this.#scope.once(`calendar ${this.prefix}`, (): { last?: Promise<unknown> } => ({}))
     const write = async () => {

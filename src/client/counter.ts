@@ -1,5 +1,6 @@
 import { counterNameMax } from '../machine/counter/limits.js'
 import { checkInteger, checkText } from './arguments.js'
+import { warnOfFence } from './options.js'
 import type { Scope } from './scope.js'
 
 /**
@@ -38,14 +39,16 @@ export class RoomCounter implements Counter {
     return 'Counter'
   }
 
-  async add(n: number = 1): Promise<number> {
+  async add(n: number = 1, options?: unknown): Promise<number> {
+    warnOfFence(options, 'a counter')
     const by = checkInteger(n, 'n')
     const { type, value } = await this.#scope.write({ type: 'counter.add', name: this.name, by })
     if (type === 'counter.added') return value
     throw new RangeError(`n: the counter is at ${value}, and adding ${by} would not give a safe integer`)
   }
 
-  async compareAndSet(expected: number, next: number): Promise<boolean> {
+  async compareAndSet(expected: number, next: number, options?: unknown): Promise<boolean> {
+    warnOfFence(options, 'a counter')
     const values = { expected: checkInteger(expected, 'expected'), next: checkInteger(next, 'next') }
     const { swapped } = await this.#scope.write({ type: 'counter.compareAndSet', name: this.name, ...values })
     return swapped

@@ -282,7 +282,11 @@ export function localNameOf({ room, keys }: Joining): string {
 function warnOfUnknown(given: Readonly<Record<string, unknown>>): void {
   for (const key of Object.keys(given)) {
     if (Object.hasOwn(optionNames, key)) continue
-    warnOnce(`join() ignores options.${key}. Its options are ${Object.keys(optionNames).join(', ')}.`)
+    const isForSecret = !given['secret'] && /pass|key|secret|private/i.test(key)
+    const hint = isForSecret
+      ? 'The room is open unless options.secret is from createSecret()'
+      : `Its options are ${Object.keys(optionNames).join(', ')}`
+    warnOnce(`join() ignores options.${key}. ${hint}.`)
   }
 }
 
@@ -294,6 +298,12 @@ function warnOfLookalike(room: string): void {
   warnOnce(
     `the room name ${JSON.stringify(room)} ${fault}, so it is another room than ${JSON.stringify(usual)}. Use name.trim().normalize().`,
   )
+}
+
+/** For a write that takes no fence, so that a caller cannot believe that it was guarded. */
+export function warnOfFence(options: unknown, call: string): void {
+  if ((options as { fence?: unknown } | undefined)?.fence)
+    warnOnce(`${call} ignores options.fence. For a fence, use room.store`)
 }
 
 export function warnOnce(message: string): void {

@@ -25,7 +25,7 @@ import { type Intents, RoomIntents } from './presence/intents.js'
 import { type Presence, RoomPresence } from './presence/presence.js'
 import { RoomQueue, type WorkQueue } from './queue.js'
 import { type RolePeer, setRole } from './role.js'
-import type { Member, Metrics, Room, RoomReset, RoomStatus, Settings } from './room.js'
+import type { Member, Metrics, Room, RoomReset, RoomStatus, Settings, StatusView } from './room.js'
 import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
 import { RoomStore, type Store } from './store/store.js'
@@ -69,6 +69,8 @@ const peerKey = 'comity.peer'
 export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> {
   readonly #shared: SharedRoom
   readonly #members: ObservableValue<readonly Member<P>[]>
+  readonly #status: ObservableValue<StatusView>
+  readonly #statusView = memoize((view: StatusView) => view)
   readonly #list = memberLister<P>()
   readonly #missing = memoize((missing: readonly string[]) => missing)
   readonly #settings = memoize((settings: Settings) => settings)
@@ -88,6 +90,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     super()
     this.#shared = shared
     this.#members = new ObservableValue(this.#list(shared.members, shared.peerId))
+    this.#status = new ObservableValue(this.#readStatus())
     const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming }
     this.#scope = new Scope(shared.connection, defaults)
     this.#locks = new RoomLocks(this.#scope)
@@ -200,6 +203,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return this.#ballots
   }
 
+  observeStatus(): Observable<StatusView> {
+    return this.#status
+  }
+
   semaphore(name: string, options: SemaphoreOptions): Semaphore {
     return new RoomSemaphore(this.#scope, name, options)
   }
@@ -243,7 +250,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   }
 
   channel<T = Value>(name: string): Channel<T> {
-    return openChannel<T>(this.#scope, name)
+    return openChannel<T>(this.#scope, name, this.#shared)
   }
 
   async metrics(): Promise<Metrics> {
@@ -293,9 +300,15 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     await Promise.resolve()
     this.#show()
     this.#members.end()
+    this.#status.end()
     for (const stop of this.#stop) stop()
     this.#settleReady.reject(new RoomLeftError())
     await this.#shared.release(this as unknown as RoomHandle<Value>)
+  }
+
+  #readStatus(): StatusView {
+    const { status, missing, error, peerId } = this
+    return this.#statusView({ status, missing, error, peerId })
   }
 
   #show(): void {
@@ -306,6 +319,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     this.#shown = { status, missing, leader, term, peerId }
     if (status === 'ready') this.#settleReady.resolve()
     if (status === 'failed' && connection.ended) this.#settleReady.reject(connection.ended)
+    this.#status.set(this.#readStatus())
     if (peerId !== before.peerId) this.dispatchEvent(new CustomEvent('identitychange', { detail: { peerId } }))
     // The missing peers may become known later than the loss of the quorum, since links look alive
     // for a while after their other end is gone.

@@ -35,6 +35,9 @@ import type { Variable, VariableOptions } from './variables/variable.js'
  */
 export type RoomStatus = 'joining' | 'ready' | 'no-quorum' | 'suspended' | 'failed' | 'left'
 
+/** The value of `room.observeStatus()`. Each field is the room's property of that name. */
+export type StatusView = Pick<Room, 'status' | 'missing' | 'error' | 'peerId'>
+
 /** A peer that belongs to the room. */
 export interface Member<P = Value> {
   readonly peerId: string
@@ -212,6 +215,11 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
   readonly intents: Intents
   /** Votes of the peers on the value of a key. */
   readonly ballots: Ballots
+  /**
+   * Observes `status`, `missing`, `error` and `peerId`, for a user interface. Each call returns the
+   * same observable. Its last value has the status `left`.
+   */
+  observeStatus(): Observable<StatusView>
   /**
    * Returns the semaphore of this name. It exists as soon as it is used. Throws on wrong arguments,
    * and sends nothing.

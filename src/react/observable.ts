@@ -1,10 +1,8 @@
 import { useCallback, useMemo, useRef } from 'react'
 import type { Loadable, Observable } from '../client/observable.js'
-import type { Room } from '../client/room.js'
+import type { StatusView } from '../client/room.js'
 import { useRoomFor } from './context.js'
 import { useSyncExternalStore } from './react-package.js'
-
-type Status = Pick<Room, 'status' | 'missing' | 'error' | 'peerId'>
 
 /**
  * The present value of an observable, or the part of it that `select` returns. The component renders
@@ -40,23 +38,8 @@ export function useObservable<T, R = T>(
 }
 
 /** The state of the provider's room: the same object until a field changes. Throws `MissingProviderError`. */
-export function useStatus(): Status {
-  const room = useRoomFor('useStatus')
-  const { subscribe, read } = useMemo(() => statusStoreOf(room), [room])
-  return useSyncExternalStore(subscribe, read, read)
-}
-
-function statusStoreOf(room: Status & EventTarget): { subscribe(tell: () => void): () => void; read(): Status } {
-  let known: Status | undefined
-  return {
-    subscribe: (tell) => listen(room, ['statuschange', 'identitychange'], tell),
-    read() {
-      const { status, missing, error, peerId } = room
-      if (known?.status !== status || known.missing !== missing || known.error !== error || known.peerId !== peerId)
-        known = { status, missing, error, peerId }
-      return known
-    },
-  }
+export function useStatus(): StatusView {
+  return useObservable(useRoomFor('useStatus').observeStatus())
 }
 
 /** Adds the listener for these events. Returns a function that removes it. */

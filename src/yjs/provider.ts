@@ -102,6 +102,11 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     checkDoc(doc)
     checkOptions(options, doc)
     if (room.status === 'left') throw new RoomLeftError()
+    // The option of `y-webrtc`.
+    if ((options as { password?: unknown }).password && !peer.hasSecret)
+      peer.warn(
+        'is open, since a provider ignores options.password. Pass options.secret from createSecret() to join().',
+      )
     this.#room = room
     this.#roomStatus = room.status
     this.#edits.made = doc.store.clients.size > 0 ? 1 : 0

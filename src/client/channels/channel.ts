@@ -1,8 +1,10 @@
+import type { MemberRecord } from '../../contract/messages.js'
 import { channelNameMax } from '../../shared/channel.js'
 import { encodeValue, type Storable, type Value } from '../../shared/value.js'
 import { whenAborted } from '../aborted.js'
 import { checkMembers, checkSignal, checkText } from '../arguments.js'
 import { disposable, type Observable, ObservableValue, type Unsubscribe } from '../observable.js'
+import { warnOnce } from '../options.js'
 import type { Scope } from '../scope.js'
 
 /** A stream to another page that listens. Its messages arrive whole, once, in order and without gaps. */
@@ -16,7 +18,7 @@ export interface ChannelPeer {
 export type ChannelListener<T> = (value: T, from: string) => void
 
 export interface SendOptions {
-  /** Peer ids. Default: all of `peers`. */
+  /** Peer ids. A `user` is none: it reaches no page, and the console warns. Default: all of `peers`. */
   readonly to?: string | readonly string[]
   /** Drops what has not left yet, and rejects with the signal's reason. The streams go on. */
   readonly signal?: AbortSignal
@@ -52,13 +54,18 @@ export interface Channel<T = Value> {
   readonly send: (value: T & Storable<T>, options?: SendOptions) => Promise<Sent>
 }
 
-/** The channel of that name, the same object for one handle on the room. */
-export function openChannel<T>(scope: Scope, name: string): Channel<T> {
-  checkText(name, 'name', 'channelName', channelNameMax)
-  return scope.once(`channel ${name}`, () => createChannel<T>(scope, name))
+/** The page's peer, as far as a channel needs it. */
+interface Roster {
+  readonly members: readonly MemberRecord[]
 }
 
-function createChannel<T>(scope: Scope, name: string): Channel<T> {
+/** The channel of that name, the same object for one handle on the room. */
+export function openChannel<T>(scope: Scope, name: string, roster: Roster): Channel<T> {
+  checkText(name, 'name', 'channelName', channelNameMax)
+  return scope.once(`channel ${name}`, () => createChannel<T>(scope, name, roster))
+}
+
+function createChannel<T>(scope: Scope, name: string, roster: Roster): Channel<T> {
   const { channels } = scope.connection
   const peers = new ObservableValue<readonly ChannelPeer[]>(channels.peers(name))
   const show = (changed: string) => changed === name && peers.set(channels.peers(name))
@@ -102,10 +109,10 @@ function createChannel<T>(scope: Scope, name: string): Channel<T> {
         const settle = (delivered: readonly string[], found: readonly string[] = []): void => {
           isSettled = true
           stop?.()
-          resolve({
-            delivered,
-            unknown: [...new Set([...to, ...found])].filter((peerId) => !delivered.includes(peerId)),
-          })
+          const unknown = [...new Set([...to, ...found])].filter((peerId) => !delivered.includes(peerId))
+          if (unknown.some((id) => roster.members.some(({ user, browserId }) => id === user || id === browserId)))
+            warnOnce('options.to of send() has a user. Pass a peerId of room.members.')
+          resolve({ delivered, unknown })
         }
         const abort = channels.send(name, to, body, settle, { name, to: options?.to === undefined ? null : to })
         if (!signal || isSettled) return

@@ -24,7 +24,11 @@ export interface Waiting {
   readonly missing: readonly string[]
   /** With `unreachable`: why no link comes up, and a sentence with the remedy. */
   readonly cause?: ConnectionReason
-  /** Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the page uses pairing. */
+  /**
+   * Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the
+   * page uses pairing.
+   * With `no-quorum` it names `continueAfter` if `partition: 'continue'` does not go on, since no call waits.
+   */
   readonly message?: string
 }
 
@@ -191,12 +195,21 @@ export class WaitWatch {
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
     if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why)
     if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
-    const text = JSON.stringify(why)
+    const shown = this.#withHint(why)
+    const text = JSON.stringify(shown)
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
       this.#listeners.set(listener, text)
-      listener(why)
+      listener(shown)
     }
+  }
+
+  /** Says why a page with `'continue'` does not go on, if `continueAfter` would change that. */
+  #withHint(why: Waiting): Waiting {
+    const { connection, leaseIfContinuing, continueAfter } = this.#options
+    if (why.reason !== 'no-quorum' || continueAfter || connection.isWaiting || leaseIfContinuing() === null) return why
+    const hint = "partition: 'continue' goes on only while a call waits, or with continueAfter"
+    return { ...why, message: why.message ? `${why.message}. ${hint}` : hint }
   }
 
   #why(surroundings: Surroundings): Waiting {

@@ -196,7 +196,7 @@ describe('a variable', () => {
     ["options.acks: expected a number, 'majority' or 'all', got 'most'", (x) => x.set(1, { acks: 'most' as never })],
     ['options.acks: expected a whole number from 0 to 1000, got 0.5', (x) => x.set(1, { acks: 0.5 })],
     [
-      'options.ack is not supported by this version',
+      'options.ack is not supported by variables',
       (x) => (x.set as (...all: unknown[]) => Promise<unknown>)(1, { ack: 1 }),
     ],
   ])('refuses wrong values and changes nothing: %s', async (message, run) => {

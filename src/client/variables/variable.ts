@@ -347,9 +347,10 @@ function checkName(value: unknown): string {
 }
 
 /**
- * Options of later versions are refused, so that a caller cannot believe that they had an effect.
+ * Other options, such as those of the store, are refused, so that a caller cannot believe that they had an effect.
  */
 function refuseOptions(options: unknown): void {
   const [key] = Object.keys(checkMembers(options, 'options'))
-  if (key !== undefined) throw new TypeError(`options.${key} is not supported by this version`)
+  if (key !== undefined)
+    throw new TypeError(`options.${key} is not supported by variables. For a fence, use room.store`)
 }
