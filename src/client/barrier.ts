@@ -15,6 +15,7 @@ import { PartyLostError, type PermitLossReason } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
 import { observePart } from './holds/observe.js'
 import { answerOf, type Loss } from './holds/request.js'
+import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 import { checkValue } from './store/arguments.js'
@@ -142,7 +143,7 @@ export interface Party<S = undefined, V = Value> extends HoldEvents, AsyncDispos
 }
 
 /** The state of a barrier for a user interface, read from this peer's copy of the log. */
-export interface BarrierView<S = undefined, V = Value> {
+export interface BarrierView<S = undefined, V = Value> extends Liveness {
   /** The open phase; 1 for a barrier that is new or was forgotten. */
   readonly phase: number
   readonly stage: S

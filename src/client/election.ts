@@ -10,6 +10,7 @@ import { Hold, type HoldEvents, type HoldState, holdOf } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, unlessAborted } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
+import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 
@@ -101,7 +102,7 @@ export interface CandidateView {
 }
 
 /** The state of an election for a user interface, read from this peer's copy of the log. */
-export interface ElectionView {
+export interface ElectionView extends Liveness {
   /**
    * Null while no peer stands. `leaving`: its page was asked to stop, and the first candidate leads
    * after it.

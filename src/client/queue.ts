@@ -11,6 +11,7 @@ import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from '
 import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
+import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
 import { checkKey } from './store/arguments.js'
@@ -89,7 +90,7 @@ export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
 }
 
 /** The state of a queue for a user interface, read from this peer's copy of the log. */
-export interface QueueView {
+export interface QueueView extends Liveness {
   /** The number of tasks that will be handed out. */
   readonly waiting: number
   /** How many of the waiting tasks pause after a failed try. */

@@ -30,6 +30,11 @@ export class Scope {
     this.defaults = defaults
   }
 
+  /** True once this handle was left. */
+  get isLeft(): boolean {
+    return this.#isLeft
+  }
+
   /** Throws if the room has ended or this handle was left. */
   check(): void {
     if (this.connection.ended) throw this.connection.ended

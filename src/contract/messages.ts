@@ -196,15 +196,24 @@ export type Notice =
   | {
       readonly type: 'watch'
       readonly id: WatchId
-      /** With `current` the page is not told of a state that is older than this notice. */
+      /**
+       * With `current` the page is not told of a state that is older than this notice. With `live` each
+       * value has `isLive`, and is sent again when that changes.
+       */
       readonly what:
-        | { readonly type: 'lock'; readonly name: string; readonly current?: true }
+        | { readonly type: 'lock'; readonly name: string; readonly current?: true; readonly live?: true }
         /** Every grant and every end of a lock with this prefix, in order and without a gap. */
         | { readonly type: 'locks'; readonly prefix: string }
         | { readonly type: 'store'; readonly key: string; readonly current?: true }
         | { readonly type: 'entries'; readonly prefix: string; readonly current?: true }
         /** The state of a primitive (`machine/define.ts`) under a name. */
-        | { readonly type: 'part'; readonly primitive: string; readonly name: string; readonly current?: true }
+        | {
+            readonly type: 'part'
+            readonly primitive: string
+            readonly name: string
+            readonly current?: true
+            readonly live?: true
+          }
         /** Changes of the store, from a position on. Null: from now on. */
         | { readonly type: 'changes'; readonly prefix: string; readonly from: WatchPosition | null }
         | InspectionWatch
@@ -279,7 +288,12 @@ export type HostEvent =
       readonly type: 'watched'
       readonly id: WatchId
       readonly value:
-        | { readonly type: 'lock'; readonly holders: readonly LockRecord[]; readonly waiters: readonly LockRecord[] }
+        | {
+            readonly type: 'lock'
+            readonly holders: readonly LockRecord[]
+            readonly waiters: readonly LockRecord[]
+            readonly isLive?: boolean
+          }
         /**
          * In order and without a gap. `resync`: the difference to what the page was told before, as
          * far as it is known (S10).
@@ -293,7 +307,7 @@ export type HostEvent =
             readonly records: readonly (readonly [string, EntryRecord | null])[]
           }
         /** As the primitive's `view` gives it. */
-        | { readonly type: 'part'; readonly view: unknown }
+        | { readonly type: 'part'; readonly view: unknown; readonly isLive?: boolean }
         | ChangesRecord
         | InspectionValue
     }

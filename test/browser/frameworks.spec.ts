@@ -47,3 +47,45 @@ test('components of Svelte, React and Vue follow a key, and unsubscribe when the
   expect(await page.evaluate(watched)).toEqual([false, false])
   expect(errors).toEqual([])
 })
+
+const inline = `
+  import { createElement } from 'react'
+  import { createRoot } from 'react-dom/client'
+  import { useObservable } from '../../../src/react/observable.js'
+  import { replicate } from '../../../src/reducer/index.js'
+  const { room } = window.kit
+  const Sum = () => useObservable(replicate(room, 'sum', { initial: 0, reduce: (sum, more) => sum + more }))
+  createRoot(document.body.appendChild(document.createElement('output'))).render(createElement(Sum))`
+
+test('replicate() with an inline reduce in a component of React names the remedy on the console', async ({ meet }) => {
+  const { page } = await (await meet('one browser')).open()
+  const { outputFiles } = await build({
+    stdin: { contents: inline, resolveDir: join(root, 'test/browser/pages') },
+    bundle: true,
+    write: false,
+  })
+  const told = page.waitForEvent('console', (message) => message.type() === 'error')
+  await page.addScriptTag({ content: outputFiles[0]?.text ?? '' })
+  expect((await told).text()).toMatch(/GameError.*Define reduce outside the component/)
+})
+
+test('a page without a majority shows its status, and the last known holder as not live', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const { leader, others } = await meadow.split(await meadow.openAll(2))
+  const [lone] = others
+  if (!lone) throw new Error('two tabs')
+  await leader.acquire('card')
+  await lone.page.evaluate(() => {
+    const { room } = window.kit
+    const show = (): HTMLElement => document.body.appendChild(document.createElement('output'))
+    const [status, lock] = [show(), show()]
+    room.observeStatus().subscribe((now) => status.replaceChildren(now.status))
+    room.locks.observe('card').subscribe(({ holder, isLive }) => lock.replaceChildren(`${holder} ${isLive}`))
+  })
+  const shown = lone.page.locator('output')
+  await expect(shown).toHaveText(['ready', `${leader.peerId} true`])
+  await leader.crash()
+  await expect(shown).toHaveText(['no-quorum', `${leader.peerId} false`])
+  await expect(() => lone.page.evaluate(() => window.kit.room.recover({ acceptDataLoss: true }))).toPass()
+  await expect(shown).toHaveText(['ready', / true$/])
+})

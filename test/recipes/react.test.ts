@@ -137,6 +137,9 @@ it("Svelte's component shares its field in both directions", async () => {
   await eventually(() => expect(target.querySelector('input')?.value).toBe('theirs'))
   type(target.querySelector('input'), 'mine')
   await eventually(() => expect(other.variable('title').current).toBe('mine'))
+  expect(target.textContent).toContain('Shared')
+  await own.leave()
+  await eventually(() => expect(target.textContent).toContain('Saved on this device'))
   await module.exports.unmount(mounted)
 })
 

@@ -28,6 +28,8 @@ export interface LockInfo {
   readonly revoked?: true
   /** Set while a shared lock waits for its upgrade to exclusive. */
   readonly upgrading?: true
+  /** Only in an intent's `conflicts`, where it means what it does in `locks.observe()`. Not enumerable. */
+  readonly isLive?: boolean
 }
 
 export interface LockManagerSnapshot {

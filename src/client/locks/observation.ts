@@ -2,6 +2,7 @@
 import type { LockRecord } from '../../contract/messages.js'
 import type { Value } from '../../shared/value.js'
 import { type Certainty, watchState } from '../holds/hold.js'
+import { type Liveness, withLiveness } from '../liveness.js'
 import type { Loadable } from '../observable.js'
 import type { RoomConnection } from '../page/connection.js'
 import type { Scope } from '../scope.js'
@@ -10,7 +11,7 @@ import { attributesOf } from './info.js'
 import type { LockMode } from './lock.js'
 
 /** The state of one lock, for a user interface. */
-export interface LockObservation {
+export interface LockObservation extends Liveness {
   /** The peer that holds the lock, or null. Of a shared lock, the first of its holders. */
   readonly holder: string | null
   /** The `room.user` of the holder, or null. */
@@ -27,18 +28,9 @@ export interface LockObservation {
   readonly attributes: Value
 }
 
-const freeLock: LockObservation = {
-  holder: null,
-  user: null,
-  mode: null,
-  waiters: [],
-  mine: 'none',
-  attributes: undefined,
-}
-
 type Mine = Certainty<LockObservation['mine']>
 
-interface Records {
+interface Records extends Liveness {
   readonly holders: readonly LockRecord[]
   readonly waiters: readonly LockRecord[]
 }
@@ -46,14 +38,18 @@ interface Records {
 /** Observes one lock for a user interface. */
 export function observeLock(scope: Scope, name: string): Loadable<LockObservation> {
   const { connection } = scope
-  return scope.observe(`lock ${name}`, freeLock, (value) => {
-    let records: Records = { holders: [], waiters: [] }
+  const free: Records = { holders: [], waiters: [] }
+  const placeholder = observationOf(free, () => mineOf(connection, free))
+  return scope.observe(`lock ${name}`, withLiveness(placeholder, scope), (value) => {
+    let records = free
     const mine = () => mineOf(connection, records)
-    const shown = memoize((now: { records: Records; state: string }) => observationOf(now.records, mine))
+    const shown = memoize((now: { records: Records; state: string }) =>
+      withLiveness(observationOf(now.records, mine), scope, now.records.isLive),
+    )
     const show = () => value.set(shown({ records, state: mine().state }))
     const look = () => ({ ...mine(), ...(!value.isWatched && { deadline: null }) })
     const state = watchState(connection, look, show)
-    const stopWatch = connection.watch({ type: 'lock', name }, (watched) => {
+    const stopWatch = connection.watch({ type: 'lock', name, live: true }, (watched) => {
       if (watched.type !== 'lock') return
       records = watched
       if (!state.check()) show()

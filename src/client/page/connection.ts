@@ -205,6 +205,7 @@ export class RoomConnection {
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
     for (const { detached } of waiting) detached(failure)
+    this.watches.expire()
   }
 
   /** Everything that is held is lost now, because other peers may be told that it is free (M1). */
@@ -230,6 +231,7 @@ export class RoomConnection {
     this.#certainty = []
     for (const go of this.#attached) go()
     this.#attached = []
+    this.watches.expire()
     for (const listener of [...this.#listeners]) listener.ended?.(error)
   }
 

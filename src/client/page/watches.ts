@@ -1,4 +1,5 @@
 import type { HostEvent, Notice, WatchId } from '../../contract/messages.js'
+import type { Liveness } from '../liveness.js'
 
 /** A value that the host sends for a watch. */
 export type Watched = Extract<HostEvent, { type: 'watched' }>['value']
@@ -9,8 +10,8 @@ interface Watch {
   readonly target: () => WatchTarget
   readonly tell: (value: Watched) => void
   readonly restarted: () => void
-  /** True once a host has sent a value. */
-  isTold: boolean
+  /** The last value that a host has sent. */
+  last?: Watched
 }
 
 /** What a page watches in its host. Each new host is asked again. */
@@ -36,7 +37,7 @@ export class HostWatches {
   ): { stop(): void; taken(): void } {
     this.#lastId += 1
     const id = this.#lastId
-    this.#watches.set(id, { target, tell, restarted, isTold: false })
+    this.#watches.set(id, { target, tell, restarted })
     this.#send({ type: 'watch', id, what: target() })
     return {
       stop: () => {
@@ -49,16 +50,22 @@ export class HostWatches {
 
   /** A new host is attached. */
   restart(): void {
-    for (const [id, { target, isTold, restarted }] of this.#watches) {
+    for (const [id, { target, last, restarted }] of this.#watches) {
       restarted()
-      this.#send({ type: 'watch', id, what: isTold ? asCurrent(target()) : target() })
+      this.#send({ type: 'watch', id, what: last ? asCurrent(target()) : target() })
     }
   }
 
-  hear({ id, value }: Extract<HostEvent, { type: 'watched' }>): void {
+  /** The host has gone, so what it has sent as live no longer is. */
+  expire(): void {
+    for (const [id, { last }] of this.#watches)
+      if ((last as Liveness | undefined)?.isLive) this.hear({ id, value: { ...last, isLive: false } as Watched })
+  }
+
+  hear({ id, value }: { readonly id: WatchId; readonly value: Watched }): void {
     const watch = this.#watches.get(id)
     if (!watch) return
-    watch.isTold = true
+    watch.last = value
     watch.tell(value)
   }
 }

@@ -2,6 +2,7 @@ import type { LockRecord } from '../../contract/messages.js'
 import { lockNameMax } from '../../machine/lock/command.js'
 import { checkDuration, checkObject, checkText } from '../arguments.js'
 import { endWithBlock } from '../disposal.js'
+import { withLiveness } from '../liveness.js'
 import { infoOf, type LockInfo } from '../locks/info.js'
 import { type Observable, ObservableValue } from '../observable.js'
 import type { RoomConnection } from '../page/connection.js'
@@ -35,7 +36,7 @@ export interface Intent extends IntentInfo, Disposable {
   /**
    * The intents of other pages for the same resource at the same time, and the locks of that name
    * that other pages hold. Both pages see the same conflict. A conflict is only information; pages
-   * that must exclude each other need a lock.
+   * that must exclude each other need a lock. Each lock has `isLive`, as in `locks.observe()`.
    */
   readonly conflicts: Observable<readonly (IntentInfo | LockInfo)[]>
   /**
@@ -108,14 +109,16 @@ class OwnIntent implements Intent {
   constructor(scope: Scope, page: PageIntents, plan: Plan) {
     this.#page = page
     this.#planned = page.add(plan)
-    const hear = (holders: readonly LockRecord[]) => {
-      this.#locks = holders.filter(({ handle }) => handle === null).map(infoOf)
+    const hear = (holders: readonly LockRecord[], isLive?: boolean) => {
+      this.#locks = holders
+        .filter(({ handle }) => handle === null)
+        .map((one) => withLiveness(infoOf(one), scope, isLive))
       this.#show()
     }
     this.#stop = [
       page.listen(() => this.#show()),
-      scope.connection.watch({ type: 'lock', name: plan.resource }, (value) => {
-        if (value.type === 'lock') hear(value.holders)
+      scope.connection.watch({ type: 'lock', name: plan.resource, live: true }, (value) => {
+        if (value.type === 'lock') hear(value.holders, value.isLive)
       }),
       scope.whenLeft(() => this.withdraw()),
     ]

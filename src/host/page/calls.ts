@@ -337,6 +337,7 @@ export class PageSide {
     this.#carrier?.serve()
     if (this.#deferred && this.#carrier?.isDone) this.#resume()
     this.#reads.serve()
+    this.#watches.follow(this.#status.isReady)
     this.#lease.deliver()
   }
 

@@ -54,6 +54,11 @@ export class RoomStatus {
     return this.#context.machine.settings !== null && this.#phase() !== 'joining'
   }
 
+  /** True if the page's status is `ready`, or becomes so at the end of this turn. */
+  get isReady(): boolean {
+    return this.#phase() === 'ready'
+  }
+
   /** True if this peer has a copy of the room, and its page was told that there is no quorum. */
   get isAlone(): boolean {
     return this.#context.machine.settings !== null && this.#status?.phase === 'no-quorum'

@@ -83,3 +83,20 @@ it('does not begin a watch that has ended while it waited', () => {
   send(lock('a'))
   expect(told()).toEqual([])
 })
+
+it('marks a view as live again only after a read that began since the quorum is back', () => {
+  const liveness = (isReady: boolean): unknown[] => {
+    watches.follow(isReady)
+    watches.flush()
+    return context.emitted
+      .splice(0)
+      .map((event) => event.type === 'watched' && 'isLive' in event.value && event.value.isLive)
+  }
+  watches.watch(1, { type: 'lock', name: 'a', live: true })
+  expect([liveness(true), liveness(false), liveness(true), liveness(false)]).toEqual([[true], [false], [], [false]])
+  expect([liveness(true), liveness(true), reads.length]).toEqual([[], [], 2])
+  reads[0]?.()
+  expect(liveness(true)).toEqual([])
+  reads[1]?.()
+  expect(liveness(true)).toEqual([true])
+})

@@ -31,6 +31,13 @@ export class Watches {
   readonly #whenCurrent: (run: () => void) => void
   /** Watches that wait for `whenCurrent`. */
   readonly #waiting = new Set<WatchId>()
+  #isReady = false
+  /** How often `isReady` has changed. */
+  #changes = 0
+  /** True if the room is ready, and this machine has caught up since it became so. */
+  #isLive = false
+  /** The value of `changes` at the last read for `isLive`. */
+  #askedAt = 0
 
   constructor(context: HostContext, record: (view: LockView) => LockRecord, whenCurrent: (run: () => void) => void) {
     this.#context = context
@@ -91,6 +98,27 @@ export class Watches {
   }
 
   /**
+   * Keeps `isLive` up to date. The first `ready` of a host waits until it has caught up. A later one
+   * does not, so a read has to confirm it. Only a page with a `live` watch pays for that read.
+   */
+  follow(isReady: boolean): void {
+    if (isReady !== this.#isReady) {
+      this.#isReady = isReady
+      this.#changes += 1
+      this.#setLive(this.#changes === 1)
+    }
+    const changes = this.#changes
+    if (!isReady || this.#isLive || this.#askedAt === changes || ![...this.#watches.values()].some(wantsLive)) return
+    this.#askedAt = changes
+    this.#whenCurrent(() => changes === this.#changes && this.#setLive(true))
+  }
+
+  #setLive(isLive: boolean): void {
+    this.#isLive = isLive
+    for (const [id, what] of this.#watches) if (wantsLive(what)) this.#dirty.add(id)
+  }
+
+  /**
    * States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. Keys
    * that this peer's copy has do not wait while there is no leader, as after a start alone (R2).
    * An absent key waits, since each reload begins without a leader.
@@ -104,6 +132,8 @@ export class Watches {
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
       if (!hasRoom && !hasKeys(machine, what)) continue
+      // The read of `follow` is on its way.
+      if (this.#isReady && !this.#isLive && wantsLive(what)) continue
       this.#dirty.delete(id)
       if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
     }
@@ -118,10 +148,15 @@ export class Watches {
       const keys = changed ? [...changed] : listStore(machine, what.prefix).map(({ key }) => key)
       return { type: 'entries', isAll: !changed, records: keys.map((key) => [key, entryOf(machine, key)]) }
     }
-    if (what.type === 'part') return { type: 'part', view: viewOf(machine, what.primitive, what.name) }
+    const live = what.live && { isLive: this.#isLive }
+    if (what.type === 'part') return { type: 'part', view: viewOf(machine, what.primitive, what.name), ...live }
     const { holders, waiters } = observeLock(machine, what.name)
-    return { type: 'lock', holders: holders.map(this.#record), waiters: waiters.map(this.#record) }
+    return { type: 'lock', holders: holders.map(this.#record), waiters: waiters.map(this.#record), ...live }
   }
+}
+
+function wantsLive(what: StateTarget | undefined): boolean {
+  return what !== undefined && 'live' in what
 }
 
 function hasKeys({ store }: MachineState, what: StateTarget | undefined): boolean {
