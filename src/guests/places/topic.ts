@@ -41,6 +41,7 @@ export class TopicPlace implements Place {
         events.changed()
       },
       reached: () => this.#subscription.publish(this.#greeting),
+      reconnected: () => this.#subscription.publish(this.#greeting),
     })
     this.#subscription.connect()
   }
