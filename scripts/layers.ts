@@ -154,7 +154,7 @@ export const layers: readonly Layer[] = [
     name: 'inspector',
     files: ['inspector/**'],
     may: ['client/**', 'shared/**', ...constants],
-    mayTypes: ['contract/**'],
+    mayTypes: ['contract/**', 'guests/member/types.ts'],
     packages: [],
   },
   {

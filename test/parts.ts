@@ -52,6 +52,7 @@ export const mainFiles: readonly string[] = [
   'test/recipes/calendars.test.ts',
   'test/recipes/channels.test.ts',
   'test/recipes/elections.test.ts',
+  'test/recipes/guests.test.ts',
   'test/recipes/inspector.test.ts',
   'test/recipes/keeper.test.ts',
   'test/recipes/node.test.ts',

@@ -1,5 +1,7 @@
 // @vitest-environment jsdom
 import { expect, it, vi } from 'vitest'
+import { serveGuests } from '../guests/index.js'
+import { createSecret } from '../index.js'
 import { createNetwork } from '../testing/index.js'
 import { inspect } from './index.js'
 
@@ -17,4 +19,26 @@ it("runs in an app's unit tests, and gives each room a place of its own in the c
   stop()
   using _again = inspect(first)
   expect(slots()).toEqual(['1', '0'])
+})
+
+it('lists the guests of all members, with their names as text', async () => {
+  await using network = createNetwork()
+  const secret = await createSecret('board')
+  const [own, other] = [await network.page().join('board', { secret }), await network.page().join('board', { secret })]
+  await network.page().visit(await serveGuests(other).invite({ user: 'joe', role: 'reader' }))
+  const guests = serveGuests(own)
+  using _panel = inspect(own, { open: true })
+  const root = document.body.lastElementChild?.shadowRoot
+  const section = [...(root?.querySelectorAll('details') ?? [])].find((one) => one.textContent?.startsWith('Guests'))
+  section?.setAttribute('open', '')
+
+  await network.page().visit(await guests.invite({ user: '<b>eve</b>', role: 'author' }))
+
+  await vi.waitFor(
+    () =>
+      expect(section?.textContent).toMatch(
+        /<b>eve<\/b>author\w{6}(webrtc|at another member)joereader\w{6}at another member/,
+      ),
+    60_000,
+  )
 })

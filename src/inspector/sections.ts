@@ -1,6 +1,7 @@
 /** The tables of the inspector, as data. The panel and the report show the same ones. */
 import type { Member } from '../client/room.js'
 import type { Claim, LimitUse, Listing } from '../contract/inspection.js'
+import type { Guests, OnlineGuest } from '../guests/member/types.js'
 import { variablesBytesMax, variablesMax } from '../replica/limits.js'
 import { channelsMax, unsettledBytesMax, unsettledMax } from '../shared/channel.js'
 import { shortId } from '../shared/log-text.js'
@@ -33,6 +34,7 @@ export const sections: readonly Section[] = [
   { title: 'Presence', startsOpen: false, isList: true, read: presence },
   { title: 'Intents', startsOpen: false, isList: true, read: intents },
   { title: 'Channels', startsOpen: false, isList: true, read: channels },
+  { title: 'Guests', startsOpen: false, isList: true, read: guests },
   { title: 'Limits', startsOpen: false, isList: false, read: limits },
   { title: 'This peer', startsOpen: false, isList: false, read: thisPeer },
   { title: 'Events', startsOpen: false, isList: true, read: events },
@@ -150,6 +152,23 @@ function channels(reader: RoomReader): Table {
     return [{ name }, [...(listening.includes(name) ? ['this page'] : []), ...others].join(', ')]
   })
   return table(['Name', 'Listening'], rows, found.total)
+}
+
+/** What the result of `serveGuests` has for the inspector. It may come from another bundle. */
+interface Serving extends Pick<Guests, 'online'> {
+  readonly inspection: { readonly links: readonly { readonly guest: OnlineGuest; readonly isDirect: boolean }[] }
+}
+
+function guests(reader: RoomReader): Table {
+  const serving = Reflect.get(reader.peer, Symbol.for('comity.guests')) as Serving | undefined
+  const links = serving?.inspection.links ?? []
+  const found = filtered(reader, serving?.online.current ?? [], ({ user }) => user)
+  const rows = found.rows.map(({ user, role, ticket }): Cell[] => {
+    const own = links.filter(({ guest }) => guest.user === user && guest.ticket === ticket)
+    const ways = own.map(({ isDirect }) => (isDirect ? 'webrtc' : 'server-relay'))
+    return [{ name: user }, { name: role }, { name: shortId(ticket) }, ways.join(', ') || 'at another member']
+  })
+  return table(['User', 'Role', 'Ticket', 'Link'], rows, found.total)
 }
 
 function limits({ inventory, peer: { variables, connection } }: RoomReader): Table {

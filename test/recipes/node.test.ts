@@ -1,5 +1,7 @@
 import { EventEmitter, once } from 'node:events'
 import { expect, it, onTestFinished } from 'vitest'
+import { Doc } from 'yjs'
+import { type Guests, serveGuests } from '../../src/guests/index.js'
 import {
   createSecret,
   forget,
@@ -7,9 +9,13 @@ import {
   type NodeForgetOptions,
   type NodeJoinOptions,
   type Room,
+  roomAddress,
+  visit,
 } from '../../src/node/index.js'
+import { createNodeRooms } from '../../src/node/rooms.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
+import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/node.md'
@@ -55,6 +61,66 @@ it('the bot needs its secret, sets a variable that a member saves, and leaves on
   await once(bot, 'statuschange')
   await member.variable('bot').loaded
   expect([bot.status, member.variable('bot').current]).toEqual(['left', 'online'])
+})
+
+it('[U9] a page gives its server the secret, which then serves guests without any page, also after its restart', async () => {
+  type Served = { room: Room; guests: Guests }
+  const patiently = { timeout: 60_000 }
+  const rooms = new Map<string, { name: string; secret: string }>()
+  const keep = { directory: temporaryPath(), secretOf: (address: string) => rooms.get(address) ?? null }
+  const server = await createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0, keep })
+  onTestFinished(() => server.close())
+  const signaling = server.url
+  const forNode = { join, serveGuests, ComityProvider, Doc, signaling, directory: temporaryPath() }
+  const serveRoom = await evaluate<(name: string, secret: string) => Promise<Served>>(
+    blockOf(page, 'function serveRoom'),
+    forNode,
+    'serveRoom',
+  )
+  const served: Promise<Served>[] = []
+  const forBackend = {
+    roomAddress,
+    rooms,
+    isLoggedIn: (request: Request) => request.headers.has('cookie'),
+    serveRoom: (name: string, secret: string) => served[served.push(serveRoom(name, secret)) - 1],
+  }
+  const addRoom = await evaluate<(request: Request) => Promise<Response>>(
+    blockOf(page, 'function addRoom'),
+    forBackend,
+    'addRoom',
+  )
+  const fetch = (path: string, init: RequestInit, headers: HeadersInit = { cookie: 'ann' }) =>
+    addRoom(new Request(`http://127.0.0.1${path}`, { method: 'POST', ...init, headers }))
+  const refused = [
+    await fetch('/', {}, {}),
+    await fetch('/', { body: 'no JSON' }),
+    await fetch('/', { body: '{"name":"a","secret":"b"}' }),
+  ]
+  expect([refused.map(({ status }) => status), rooms.size]).toEqual([[401, 400, 400], 0])
+
+  const forPage = { fetch, join: createNodeRooms().join, name: 'minutes', signaling }
+  const { room, secret } = await evaluate<{ room: Room; secret: string }>(
+    blockOf(page, "fetch('/api/rooms'"),
+    forPage,
+    '{ room, secret }',
+  )
+  const provider = new ComityProvider(room, 'text', new Doc())
+  provider.doc.getText().insert(0, 'Agreed')
+  const first = await (served[0] as Promise<Served>)
+  await Promise.all([provider.flush(), room.variable('title').set('Minutes', { acks: 1 })])
+  const ticket = await first.guests.invite()
+  await room.leave()
+  await first.room.leave()
+  const second = await serveRoom('minutes', secret)
+  onTestFinished(() => second.room.leave())
+
+  const table = await visit(ticket, { signaling, onWaiting: () => {} })
+  const { doc } = new GuestProvider(table, 'text', new Doc())
+  await expect
+    .poll(() => [table.observe('title').current, doc.getText().toString()], patiently)
+    .toEqual(['Minutes', 'Agreed'])
+  doc.destroy()
+  table.leave()
 })
 
 itRunsEveryBlock(page)

@@ -7,6 +7,7 @@ import { compile } from 'svelte/compiler'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import * as vue from 'vue'
 import { root } from '../../scripts/tree.js'
+import { serveGuests } from '../../src/guests/index.js'
 import * as comity from '../../src/index.js'
 import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
@@ -58,6 +59,26 @@ it('the title is shared in both directions', async () => {
   type(element.querySelector('input'), 'mine')
   expect(element.querySelector('input')?.value).toBe('mine')
   await eventually(() => expect(other.variable('title').current).toBe('mine'))
+})
+
+it("a guest's board follows the title, and says when it is not live or has ended", async () => {
+  const room = await network.page().join('board', { secret: await comity.createSecret('board') })
+  const serve = () => {
+    const guests = serveGuests(room)
+    guests.share('title', room.variable('title'))
+    return guests
+  }
+  const guests = serve()
+  const ticket = await guests.invite()
+  const table = await network.page().visit(ticket, { onWaiting: () => {}, onError: () => {} })
+  const { until } = render(React.createElement(await component('Board'), { table }))
+
+  room.variable('title').set('Minutes')
+  await until('Minutes')
+  guests.close()
+  await until('Minutes (not live)')
+  await serve().revoke(ticket)
+  await until('This link has ended.')
 })
 
 it('a clap reaches the other page', async () => {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { serveGuests } from '../../src/guests/index.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blocksOf } from './blocks.js'
 import { evaluate, itRunsEveryBlock } from './harness.js'
@@ -8,7 +9,7 @@ const page = 'docs/testing.md'
 it.each(blocksOf(page))('the test at $at passes', async (block) => {
   const tests: (() => Promise<void>)[] = []
   const test = (_title: string, run: () => Promise<void>) => tests.push(run)
-  await evaluate(block, { createNetwork, expect, test })
+  await evaluate(block, { createNetwork, serveGuests, expect, test })
   expect(tests).toHaveLength(1)
   await tests[0]?.()
 })

@@ -143,8 +143,8 @@ class RoomGuests implements Guests {
   }
 
   /** For `comity/inspector`. */
-  get inspection(): { readonly links: Seats['links']; readonly shares: readonly string[] } {
-    return { links: this.#seats.links, shares: this.#shares.names }
+  get inspection(): { readonly links: Seats['links'] } {
+    return { links: this.#seats.links }
   }
 
   share<T>(name: string, source: Observable<T>, options?: ShareOptions<T>): Subscription {

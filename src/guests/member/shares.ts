@@ -74,10 +74,6 @@ export class Shares {
     })
   }
 
-  get names(): string[] {
-    return [...this.#shares.keys()]
-  }
-
   add(name: string, create: (context: ShareContext) => Share): Subscription {
     if (this.#shares.has(name))
       throw new ComityError('conflict', `${JSON.stringify(name)} is shared already: dispose of that share first`)

@@ -1,0 +1,101 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { Doc } from 'yjs'
+import { type Guests, serveGuests, type TicketReason, type Visit } from '../../src/guests/index.js'
+import * as limits from '../../src/guests/limits.js'
+import { createParty } from '../../src/guests/test-party.js'
+import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
+import { tableOf } from './blocks.js'
+import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+
+const page = 'docs/guests.md'
+
+/** A member that has run the first block, and a function that opens a link as the second one does. */
+async function share() {
+  const party = await createParty()
+  const { room } = await party.join('ann')
+  const made = await party.soon(
+    evaluate<{ guests: Guests; link: string }>(
+      blockOf(page, 'serveGuests(room)'),
+      { room, serveGuests },
+      '{ guests, link }',
+    ),
+  )
+  async function open(link: string) {
+    const shown = { showTitle: vi.fn(), showNotes: vi.fn(), showError: vi.fn(), showWaiting: vi.fn() }
+    const given = { ...shown, visit: party.network.page().visit, location: new URL(link), signaling: '/signal' }
+    return { ...shown, table: await party.soon(evaluate<Visit>(blockOf(page, 'location.hash'), given, 'table')) }
+  }
+  return { ...party, ...made, room, open }
+}
+
+it('a link shows the title and the public notes, also after a chat has put a full stop behind it', async () => {
+  const { room, guests, link, open, soon, network } = await share()
+  const [reader, staff] = [
+    await open(`${link}.`),
+    await open(`https://app.example.org/view#${await soon(guests.invite({ role: 'staff' }))}`),
+  ]
+
+  room.variable('title').set('Minutes')
+  await soon(Promise.all([room.store.set('note/1', { isPublic: true }), room.store.set('note/2', { isPublic: false })]))
+  await network.settle()
+
+  expect(reader.showTitle).toHaveBeenLastCalledWith('Minutes')
+  expect(reader.showNotes).toHaveBeenLastCalledWith([{ isPublic: true }])
+  expect(staff.showNotes).toHaveBeenLastCalledWith([{ isPublic: true }, { isPublic: false }])
+  await expect(open(link.slice(0, -1))).rejects.toMatchObject({ reason: 'damaged' satisfies TicketReason })
+})
+
+it('a reader gets an editor that is read-only, and an author one that edits the room', async () => {
+  const { room, guests, guest, soon, network } = await share()
+  const provider = new ComityProvider(room, 'text', new Doc())
+  await evaluate(blockOf(page, 'shareDocument'), { guests, provider })
+
+  for (const role of ['reader', 'author']) {
+    const { table } = await guest(await soon(guests.invite({ role })))
+    const showEditor = (doc: Doc, _awareness: unknown, { editable }: { editable: boolean }) => {
+      onTestFinished(() => doc.destroy())
+      if (editable) doc.getText().insert(0, role)
+    }
+    await soon(evaluate(blockOf(page, 'new GuestProvider'), { table, GuestProvider, Doc, showEditor }))
+  }
+  await network.settle()
+
+  expect(provider.doc.getText().toString()).toBe('author')
+  provider.destroy()
+})
+
+it('the calls that end access tell a removed guest why, and leave the other tickets', async () => {
+  const { guests, link, open, soon, network } = await share()
+  const [removed, other] = [await open(link), await open(link)]
+  const showGuests = vi.fn()
+
+  await soon(evaluate(blockOf(page, 'keepGuests'), { guests, user: removed.table.user, showGuests }))
+  await network.settle()
+
+  expect(removed.showError).toHaveBeenCalledWith(expect.objectContaining({ name: 'TicketError', reason: 'removed' }))
+  expect(showGuests).toHaveBeenLastCalledWith([
+    { user: other.table.user, role: 'reader', ticket: guests.tickets.current[0]?.id },
+  ])
+  expect(guests.tickets.current).toHaveLength(1)
+})
+
+it('[U13] has the values of the limits', () => {
+  const numbers = tableOf(page, 'Limits and rare cases').flatMap(([, cell = '']) =>
+    [...cell.matchAll(/([\d,]+)( MiB)?/g)].map(
+      ([, digits = '', unit]) => Number(digits.replaceAll(',', '')) * (unit ? 2 ** 20 : 1),
+    ),
+  )
+  expect(numbers).toEqual([
+    ...[
+      limits.guestsMax,
+      limits.ticketsMax,
+      limits.usesMax,
+      limits.viewBytesMax,
+      limits.editBytesMax,
+      limits.documentBytesMax,
+    ],
+    ...[limits.namesMax, limits.guestRate.perSecond, limits.handshakeRate.perSecond, limits.handshakesMax],
+  ])
+})
+
+itRunsEveryBlock(page)
