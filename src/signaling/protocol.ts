@@ -245,3 +245,8 @@ function refusalOf(raw: unknown, path: string): Parsed<never> {
 export function isSignalData(data: string): boolean {
   return data.length <= dataBytesMax && new TextEncoder().encode(data).length <= dataBytesMax
 }
+
+/** Whether this is the browser id with which a guest or its member enters the address of guests, which is no room (U5). */
+export function meetsGuests(browserId: string): boolean {
+  return browserId === 'guest' || browserId === 'member'
+}

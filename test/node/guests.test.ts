@@ -14,6 +14,7 @@ import {
 } from '../../src/signaling/index.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
+import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 
 const patiently = { timeout: 60_000, interval: 20 }
 
@@ -64,6 +65,18 @@ it('[U5] a server with tokens needs one for the guest address, and says so to bo
   expect((await enter(ticket, { signaling, token: tokenFor(address), webrtc: false })).observe('title').current).toBe(
     'first',
   )
+})
+
+it('[U5] a server that keeps rooms does not take the address of guests for one', async () => {
+  const secret = await createSecret('hall')
+  const [address, lines] = [await roomAddress('hall', secret), [] as string[]]
+  const secretOf = (asked: string) => (asked === address ? { name: 'hall', secret } : null)
+  const server = await startServer({ keep: { directory: temporaryPath(), secretOf, log: (line) => lines.push(line) } })
+  const { guests } = await serve(secret, { signaling: server.url, webrtc: false })
+
+  await enter(await guests.invite(), { signaling: server.url, webrtc: false })
+
+  expect([lines, server.metrics().keptDeclined]).toEqual([[], 0])
 })
 
 it('[U5] more guests than a server has seats all get a direct link', async () => {

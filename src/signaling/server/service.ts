@@ -9,6 +9,7 @@ import {
   closeCodes,
   type Enter,
   type Ice,
+  meetsGuests,
   type Refusal,
   refusalNames,
   refusals,
@@ -342,7 +343,7 @@ export class SignalingService implements ConnectionListener {
   /** A kept room is open before its first page is answered, so that the page does not found it again (M7). */
   async #keepThenSeat(connection: Connection, message: Enter): Promise<void> {
     try {
-      const opens = connection.open && !message.frees
+      const opens = connection.open && !message.frees && !meetsGuests(message.browserId)
       const obstacle = this.keeper && opens ? await this.keeper.enter(connection, message.room) : null
       if (obstacle !== null) connection.refuse('server-full', obstacle)
     } catch {
