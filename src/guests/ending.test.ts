@@ -19,7 +19,7 @@ describe('revoke', () => {
   it('[U6] shuts out the guests of all members at once, and tells them why', async () => {
     const { ann, bob, guest, soon, until, attempt, network } = await two()
     const [ticket, another] = [await soon(ann.guests.invite()), await soon(ann.guests.invite({ role: 'author' }))]
-    const ended = []
+    const ended: Awaited<ReturnType<typeof guest>>[] = []
     for (let count = 0; count < 6; count++) ended.push(await guest(ticket))
     const titles = ended.map(({ table }) => table.observe('title'))
     const stays = await guest(another)
