@@ -67,7 +67,9 @@ export class RtcDirect implements Direct {
     if (offer) await this.#take('offer', offer)
     await this.#connection.setLocalDescription()
     const sdp = this.#connection.localDescription?.sdp.replace(/^a=(candidate:.*|end-of-candidates)\r\n/gm, '') ?? ''
-    await Promise.race([gathered, new Promise((resolve) => (timer = setTimeout(resolve, gatherFor)))])
+    // A hidden page would delay even a timer of 0 ms by a second.
+    if (gatherFor > 0)
+      await Promise.race([gathered, new Promise((resolve) => (timer = setTimeout(resolve, gatherFor)))])
     clearTimeout(timer)
     this.#isDescribed = offer !== null
     return { sdp, candidates: this.#found.splice(0) }

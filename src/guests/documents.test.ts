@@ -84,6 +84,19 @@ it('[U8] a sync that changes nothing is no edit, also with a stored copy that ha
   expect([reader.text.toString(), reader.errors]).toEqual(['tes', []])
 })
 
+it('[U8] the edits in the stored copy of an author arrive at its next visit', async () => {
+  const { ann, open, network } = await createDesk()
+  const before = await open('author')
+  before.table.leave()
+  before.text.insert(7, ' of May')
+  const next = await open('author')
+
+  Y.applyUpdate(next.provider.doc, Y.encodeStateAsUpdate(before.provider.doc), 'the stored copy')
+  await network.settle()
+
+  expect(ann.text.toString()).toBe('Minutes of May')
+})
+
 it('[U8] mayEdit is asked for each edit, and a later one brings those that were refused', async () => {
   let isOpen = true
   const { ann, open, network } = await createDesk(() => isOpen)

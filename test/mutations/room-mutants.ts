@@ -1969,6 +1969,25 @@ const modelled: readonly RoomMutant[] = [
   },
 ]
 
+const guests: readonly RoomMutant[] = [
+  {
+    name: "a member admits guests by last night's tickets",
+    file: 'guests/member/seats.ts',
+    find: '!this.#access.isCurrent || ',
+    replace: '',
+    cites: ['U6'],
+    tests: { files: ['src/guests/ending.test.ts'], title: 'slept' },
+  },
+  {
+    name: 'an end of access that a merge has only listed is forgotten',
+    file: 'guests/member/access.ts',
+    find: 'list.filter(({ key }) => key.startsWith(this.#prefix))',
+    replace: 'list.slice(0, 0)',
+    cites: ['U6'],
+    tests: { files: ['src/guests/ending.test.ts'], title: 'merge' },
+  },
+]
+
 export const roomMutants: readonly RoomMutant[] = [
   {
     name: 'the next holder hears of its lock by and by',
@@ -2010,6 +2029,7 @@ export const roomMutants: readonly RoomMutant[] = [
   ...reads,
   ...updates,
   ...secrets,
+  ...guests,
   ...semaphores,
   ...modelled,
 ]
