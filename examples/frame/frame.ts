@@ -22,8 +22,8 @@ byId<HTMLAnchorElement>('next').href = location.href
 /** Each browser counts its own tabs, so guests from several browsers begin at a random number. */
 const hasGuests = document.querySelector('[data-guests]') !== null
 const firstSeat = hasGuests ? 100 + Math.floor(900 * Math.random()) : 1
-/** The number of this tab, from `firstSeat`. It stays over a reload. */
-export const seat: number = await takeSeat(Number(sessionStorage.getItem(location.pathname) ?? firstSeat))
+/** The number of this tab, from `firstSeat`. It stays over a reload, unless `sessionStorage` is null, as in Android's WebView. */
+export const seat: number = await takeSeat(Number(sessionStorage?.getItem(location.pathname) ?? firstSeat))
 export const me = `${hasGuests ? 'Guest' : 'Tab'} ${seat}`
 /** Set by `serve.ts`. */
 declare const SIGNALING_URL: string
@@ -57,7 +57,7 @@ function takeSeat(wanted: number): Promise<number> {
   return new Promise((resolve) => {
     void navigator.locks.request(`${roomName} ${wanted}`, { ifAvailable: true }, (lock) => {
       if (!lock) return resolve(takeSeat(wanted + 1))
-      sessionStorage.setItem(location.pathname, String(wanted))
+      sessionStorage?.setItem(location.pathname, String(wanted))
       resolve(wanted)
       return new Promise(() => {})
     })

@@ -325,3 +325,9 @@ test('chess: a second browser takes the free seat, and sees a move', async ({ in
   await expect(guest.locator('#moves')).toHaveText('e4')
   await guest.close()
 })
+
+test('a pattern opens where sessionStorage is null, as in Android’s WebView', async ({ index, page }) => {
+  await page.addInitScript(() => void Object.defineProperty(window, 'sessionStorage', { value: null }))
+  await page.goto(`${index}search/`)
+  await expect(page.locator('.own')).toHaveText('Tab 1')
+})

@@ -214,6 +214,20 @@ test('a backup restores title and text as a new note, and another file is refuse
   expect(location.hash).not.toContain(secret)
 })
 
+test('a person logs in and out where localStorage is null', async () => {
+  vi.stubGlobal('localStorage', null)
+  onTestFinished(() => void vi.unstubAllGlobals())
+  visit('/')
+  fireEvent.change(screen.getByLabelText('Your name'), { target: { value: 'Ann' } })
+  await press('Continue')
+  await press('New note')
+  await screen.findByText('Ann (you)')
+
+  await press('Log out')
+  await screen.findByLabelText('Your name')
+  expect(location.hash).toBe('')
+})
+
 test('logging out deletes the note from this browser, unless another tab has it open', async () => {
   const { ben, secret } = await meet()
   await ben.store.set('title', 'Groceries')

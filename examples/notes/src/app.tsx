@@ -15,7 +15,8 @@ function secretInLink(): string | null {
 
 export function App(): ReactNode {
   const [secret, setSecret] = useState(secretInLink)
-  const [name, setName] = useState(() => localStorage.getItem('name'))
+  // Android's WebView may have null for `localStorage`. The app then asks for the name at each visit.
+  const [name, setName] = useState<string | null>(() => localStorage?.getItem('name') ?? null)
   const [logout, setLogout] = useState<'running' | Error | null>(null)
   useEffect(() => {
     const follow = () => setSecret(secretInLink())
@@ -24,7 +25,7 @@ export function App(): ReactNode {
   }, [])
 
   function logIn(given: string): void {
-    localStorage.setItem('name', given)
+    localStorage?.setItem('name', given)
     setName(given)
   }
 
@@ -37,7 +38,7 @@ export function App(): ReactNode {
     setLogout('running')
     await room.leave()
     await forget(roomName, { secret, acceptDataLoss: true })
-    localStorage.removeItem('name')
+    localStorage?.removeItem('name')
     history.replaceState(null, '', location.pathname)
     setName(null)
     setSecret(null)
