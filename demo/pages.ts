@@ -7,6 +7,7 @@ import type { Plugin } from 'vite'
 export const pages: Readonly<Record<string, string>> = {
   '/': '/demo/index.html',
   '/document': '/demo/document/index.html',
+  '/view': '/demo/reader/index.html',
   '/board': '/demo/board/index.html',
   '/game': '/demo/game/index.html',
 }

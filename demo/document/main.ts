@@ -5,6 +5,7 @@ import { parts } from './content.js'
 import { LockTable } from './lock-table.js'
 import { Paragraph } from './paragraph.js'
 import { CardView } from './paragraph-view.js'
+import { addViewLinkButton, connectViewLink, linkKey } from './view-link.js'
 
 /** The certainty of a lock ends without an event: the paragraphs are rendered anew this often, ms. */
 const renderEvery = 250
@@ -15,7 +16,8 @@ function render(): void {
   for (const paragraph of paragraphs) paragraph.render()
 }
 
-function showDocument({ room, self, directory, log, panel, status }: RoomPage): () => Promise<unknown> {
+function showDocument(page: RoomPage): () => Promise<unknown> {
+  const { room, self, directory, log, panel, status } = page
   const live = byId('announce', HTMLElement)
   const table = new LockTable(room, () => {
     panel.showLocks(table.held, table.pending)
@@ -37,15 +39,16 @@ function showDocument({ room, self, directory, log, panel, status }: RoomPage): 
   room.members.subscribe(render)
   room.unmerged.subscribe((unmerged) => {
     render()
-    // The count of grants is no person's work.
+    // Neither the count of grants nor the view-only link is a person's work.
     const counts = unmerged.filter(
-      ({ key, reason }) => reason !== 'pending' && parts.some(({ grantKey }) => grantKey === key),
+      ({ key, reason }) => reason !== 'pending' && (key === linkKey || parts.some(({ grantKey }) => grantKey === key)),
     )
     if (counts.length === 0) return
     room.dismiss(counts.map(({ id }) => id)).catch((error: unknown) => log.add(`Error: ${messageOf(error)}`))
   })
   setInterval(render, renderEvery)
   table.refresh()
+  connectViewLink(page)
   warnOfUnsaved(() => paragraphs.some(({ unsaved }) => unsaved))
   return () => Promise.all(paragraphs.map((paragraph) => paragraph.done()))
 }
@@ -107,5 +110,6 @@ function keepFieldInSight(): void {
 
 keepFieldInSight()
 showSkeletons()
+addViewLinkButton()
 const pause = 'You can edit this browser’s last copy; it is merged when you meet.'
 void openRoomPage({ rooms: '', show: showDocument, render, pause, partition: 'continue' })

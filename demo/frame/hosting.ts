@@ -5,6 +5,9 @@ declare const builtFor: 'server' | 'static'
 
 export const hasServer: boolean = builtFor === 'server'
 
+/** The address of the signaling server, if `hasServer`. */
+export const signalingUrl: string = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
+
 /** What follows a page's name in its address. A static host serves files by their names. */
 export const pageSuffix: string = hasServer ? '' : '.html'
 

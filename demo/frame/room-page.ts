@@ -5,7 +5,7 @@ import { byId } from './dom.js'
 import { enterByLink } from './entrance.js'
 import { EventLog } from './event-log.js'
 import { connectFaults, connectLinksSwitch, SignalingSwitch } from './faults.js'
-import { hasServer } from './hosting.js'
+import { hasServer, signalingUrl } from './hosting.js'
 import { MemberNews } from './member-news.js'
 import { takeInvitation } from './pairing/address.js'
 import { Devices } from './pairing/devices.js'
@@ -19,6 +19,7 @@ import { rememberWorkers } from './workers.js'
 
 export interface RoomPage {
   readonly room: Room<Person>
+  readonly isPrivate: boolean
   readonly self: Person
   readonly directory: Directory
   readonly log: EventLog
@@ -69,12 +70,11 @@ export async function openRoomPage(content: Content): Promise<void> {
 
   let room: Room<Person>
   try {
-    const server = `${location.protocol.replace('http', 'ws')}//${location.host}/signal`
     const { name, ...secret } = await roomBehind(link, rooms)
     // 'local': the page shows the room from the first moment, also while the room has no majority.
     room = await join<Person>(name, {
       ...secret,
-      signaling: hasServer ? [server, devices.transport] : devices.transport,
+      signaling: hasServer ? [signalingUrl, devices.transport] : devices.transport,
       // The inviter has the room.
       create: invitation === null,
       links,
@@ -91,7 +91,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   room.addEventListener('identitychange', ({ detail }) => showSelf(detail.peerId))
   status.follow(room, directory)
   const panel = new Panel(room, directory)
-  const finish = show({ room, self, directory, log, panel, status })
+  const finish = show({ room, isPrivate: link.secret !== null, self, directory, log, panel, status })
   agreeOnColors(room, directory, () => {
     showSelf(room.peerId)
     panel.showMembers()

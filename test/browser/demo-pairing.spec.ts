@@ -114,6 +114,10 @@ test('on a static host all pages open from a subfolder, also without the host, a
   }
   await page.goto(`${host.url}index.html#minutes`)
   await expect(page).toHaveURL(`${host.url}document.html#minutes`)
+  await page.getByTestId('view-link').click()
+  await expect(page.getByTestId('view').getByText('this copy of the demo has none')).toBeVisible()
+  await page.goto(`${host.url}view.html#guest1`)
+  await expect(page.getByRole('heading')).toHaveText('No view-only links here')
   expect([...host.missed, ...complaints]).toEqual([])
 })
 
