@@ -1,6 +1,5 @@
 /** What the members of the document share with its readers. A reader's page gets nothing else of the room. */
 import type { Shown } from '../frame/person.js'
-import type { Part } from './content.js'
 import type { Stored } from './stored.js'
 
 /** The name of the share that has `Texts`. */
@@ -8,10 +7,8 @@ export const textsShare = 'texts'
 /** One for each of `parts`. */
 export type Texts = readonly Stored[]
 
-/** The name of the share that has the `Editor` of this paragraph. */
-export function editorShare({ number }: Part): string {
-  return `editor/${number}`
-}
+/** The name of the share that has the `Editor` of each of `parts`. */
+export const editorsShare = 'editors'
 /** The member that holds a paragraph's lock; null while the lock is free. */
 export type Editor = Omit<Shown, 'you'> | null
 

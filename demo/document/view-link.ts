@@ -1,13 +1,13 @@
 /** "Share a view-only link": serves the document's readers, and has the dialog that makes, shows and ends their link. */
-import { type Guests, serveGuests } from '../../src/guests/index.js'
+import { type Guests, type Source, serveGuests } from '../../src/guests/index.js'
 import type { Loadable, Revised, Room } from '../../src/index.js'
 import { button, byId, el, messageOf, setText } from '../frame/dom.js'
 import { hasServer, pageSuffix, signalingUrl } from '../frame/hosting.js'
-import { chip, type Person } from '../frame/person.js'
+import { chip, type Directory, type Person } from '../frame/person.js'
 import { showQrCode } from '../frame/qr-code.js'
 import type { RoomPage } from '../frame/room-page.js'
 import { parts } from './content.js'
-import { type Editor, editorShare, readerOf, type Texts, textsShare } from './shares.js'
+import { type Editor, editorsShare, readerOf, type Texts, textsShare } from './shares.js'
 import { parseStored } from './stored.js'
 
 /** The key of the `Link`. Comity keeps only a ticket's hash, and each member has to show the link. */
@@ -15,7 +15,9 @@ export const linkKey = 'view-link'
 
 type Link = {
   readonly ticket: string
-  /** In ms since 1970. It also tells which of `guests.tickets` this one is. */
+  /** Its `id` among `guests.tickets`. */
+  readonly id: string
+  /** In ms since 1970. */
   readonly expires: number
 }
 
@@ -63,16 +65,28 @@ function serveReaders({ room, directory, log }: RoomPage): Guests {
   guests.share(textsShare, room.store.observeAll('paragraph/'), {
     view: (stored): Texts => parts.map((part) => parseStored(stored.get(part.key)?.value, part)),
   })
-  for (const part of parts) {
-    guests.share(editorShare(part), room.locks.observe(part.lock), {
-      view({ holder }): Editor {
+  guests.share(editorsShare, editorsOf(room, directory))
+  return guests
+}
+
+/** Follows the locks, and the names and colours, which may arrive after a lock. */
+function editorsOf(room: Room<Person>, directory: Directory): Source<readonly Editor[]> {
+  const locks = parts.map((part) => room.locks.observe(part.lock))
+  return {
+    get current() {
+      return locks.map(({ current: { holder } }) => {
         if (holder === null) return null
         const { name, color } = directory.show(holder)
         return { name, color }
-      },
-    })
+      })
+    },
+    subscribe(listener) {
+      const stops = [...locks.map((lock) => lock.subscribe(listener)), directory.onChange(listener)]
+      return () => {
+        for (const stop of stops) stop()
+      }
+    },
   }
-  return guests
 }
 
 function showStep(step: 'static' | 'public' | 'none' | 'link'): void {
@@ -113,7 +127,7 @@ class LinkDialog {
   async #makeLink(): Promise<void> {
     const expires = Date.now() + linkLasts
     const ticket = await this.#guests.invite({ role: 'reader', expires })
-    await this.#room.store.set(linkKey, { ticket, expires } satisfies Link)
+    await this.#room.store.set(linkKey, { ticket, id: this.#guests.idOf(ticket), expires } satisfies Link)
   }
 
   /** Ends all tickets, since two members may each have made one at the same time. */
@@ -150,9 +164,9 @@ class LinkDialog {
 
   /** Null if the room has none, or its ticket has ended. Other peers wrote it, so it is checked. */
   #link(): Link | null {
-    const { ticket, expires } = this.#stored.current?.value ?? {}
+    const { ticket, id = '', expires } = this.#stored.current?.value ?? {}
     if (typeof ticket !== 'string' || typeof expires !== 'number') return null
-    return this.#guests.tickets.current.some((open) => open.expires === expires) ? { ticket, expires } : null
+    return this.#guests.tickets.current.some((open) => open.id === id) ? { ticket, id, expires } : null
   }
 
   #render(): void {

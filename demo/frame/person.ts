@@ -98,7 +98,14 @@ export function shortId(peerId: string): string {
 export class Directory {
   readonly #names = new Map<string, string>()
   readonly #colors = new Map<string, number>()
+  readonly #listeners = new Set<() => void>()
   #self = ''
+
+  /** Calls the listener when a name or a colour may have changed, until the result is called. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
 
   isSelf(peerId: string): boolean {
     return peerId === this.#self
@@ -114,10 +121,12 @@ export class Directory {
       const person = parsePerson(state)
       if (person && !self) this.#names.set(peerId, person.name)
     }
+    for (const listener of this.#listeners) listener()
   }
 
   setColor(peerId: string, color: number): void {
     this.#colors.set(peerId, color)
+    for (const listener of this.#listeners) listener()
   }
 
   /** A peer that this page has never met, such as one whose tab crashed before, goes by its id. */

@@ -1,49 +1,37 @@
 /** The page that a view-only link opens. It is a guest of the document's room, so it has no worker and stores no text. */
 import { type GuestWaiting, type Visit, visit } from '../../src/guests/index.js'
-import type { ComityError } from '../../src/index.js'
 import { parts } from '../document/content.js'
-import { type Editor, editorShare, readerOf, type Texts, textsShare } from '../document/shares.js'
+import { type Editor, editorsShare, readerOf, type Texts, textsShare } from '../document/shares.js'
 import { byId, el, setText } from '../frame/dom.js'
 import { hasServer, signalingUrl } from '../frame/hosting.js'
 import { chip, paint } from '../frame/person.js'
 import { type Ending, endingOf, noServer, waits } from './words.js'
 
-/** The pause before the next visit while the server is out of reach, ms. Each visit has tried several times. */
-const retryAfter = 2_000
-
 const list = byId('paragraphs', HTMLElement)
 
-/** `visit` gives up if it reaches no server at first. A reader would rather wait. */
-async function enter(ticket: string): Promise<Visit> {
-  for (;;) {
-    try {
-      return await visit(ticket, { signaling: signalingUrl, onWaiting: ({ reason }) => showWait(reason) })
-    } catch (error) {
-      if ((error as ComityError).code !== 'signaling') throw error
-      showWait('signaling')
-      await new Promise((resolve) => setTimeout(resolve, retryAfter))
-    }
-  }
+function enter(ticket: string): Promise<Visit> {
+  return visit(ticket, { signaling: signalingUrl, onWaiting: ({ reason }) => showWait(reason) })
 }
 
 function follow(stay: Visit): void {
   byId('me', HTMLElement).replaceChildren(chip({ ...readerOf(stay.user), you: true }))
   const texts = stay.observe<Texts>(textsShare)
-  const cards = parts.map((part) => ({ card: new Card(part.number), editor: stay.observe<Editor>(editorShare(part)) }))
+  const editors = stay.observe<readonly Editor[]>(editorsShare)
+  const cards = parts.map((part) => new Card(part.number))
   const render = (): void => {
     if (stay.status === 'failed') {
       showEnding(endingOf(stay.error))
       return
     }
     const isLive = stay.status === 'ready' && texts.isLoaded
-    if (texts.isLoaded && list.childElementCount === 0) list.append(...cards.map(({ card }) => card.element))
+    if (texts.isLoaded && list.childElementCount === 0) list.append(...cards.map((card) => card.element))
     list.dataset['live'] = String(isLive)
-    for (const [index, { card, editor }] of cards.entries())
-      card.render(texts.current?.[index], isLive ? (editor.current ?? null) : null)
+    for (const [index, card] of cards.entries())
+      card.render(texts.current?.[index], isLive ? (editors.current?.[index] ?? null) : null)
     if (isLive) showStatus('calm', 'Live: you see each change as it is typed.')
     else showWait(stay.waiting?.reason)
   }
-  for (const source of [stay.observeStatus(), texts, ...cards.map(({ editor }) => editor)]) source.subscribe(render)
+  for (const source of [stay.observeStatus(), texts, editors]) source.subscribe(render)
 }
 
 class Card {

@@ -48,6 +48,7 @@ describe('revoke', () => {
     for (const { guests } of [ann, bob]) {
       const ticket = await soon(guests.invite().then((ticket) => ({ ticket, id: guests.tickets.current[0]?.id ?? '' })))
 
+      expect(guests.idOf(ticket.ticket)).toBe(ticket.id)
       await soon(guests.revoke(ticket.id))
 
       expect(await attempt(ticket.ticket)).toBe('revoked')

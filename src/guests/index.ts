@@ -12,5 +12,6 @@ export type {
   OnlineGuest,
   ServeOptions,
   ShareOptions,
+  Source,
   Ticket,
 } from './member/types.js'

@@ -112,7 +112,7 @@ it('[U5] guests that wait for a member leave it a seat at the server', async () 
   expect((await Promise.any(visits)).status).toBe('ready')
 })
 
-it('[U5] a relayed guest goes on after a restart of the server, and a first visit without one rejects', async () => {
+it('[U5] a relayed guest goes on after a restart of the server, and a first visit waits for it', async () => {
   const first = await startServer()
   const signaling = first.url
   const { guests, title } = await serve(await createSecret('hall'), { signaling, webrtc: false })
@@ -120,15 +120,15 @@ it('[U5] a relayed guest goes on after a restart of the server, and a first visi
   const table = await enter(ticket, { signaling, webrtc: false })
 
   await first.close()
-  await expect(visit(ticket, { signaling, onWaiting: () => {} })).rejects.toMatchObject({
-    name: 'SignalingError',
-    reason: 'unreachable',
-  })
+  const waits: string[] = []
+  const late = enter(ticket, { signaling, webrtc: false, onWaiting: ({ reason }) => waits.push(reason) })
+  await expect.poll(() => waits, patiently).toEqual(['signaling'])
   await expect.poll(() => table.waiting?.reason, patiently).toBe('signaling')
   title.set('second')
   await startServer({ port: Number(new URL(signaling).port) })
 
   await expect.poll(() => table.observe('title').current, patiently).toBe('second')
+  expect((await late).observe('title').current).toBe('second')
 })
 
 it('[U5] guests meet their member over a transport that loses a fifth, and send nothing there once linked', async () => {

@@ -36,8 +36,9 @@ const stableAfter = 1_000
  * Enters a room as a guest, with a ticket of `guests.invite()`. Resolves when a member has admitted this page.
  * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`.
  *
- * Rejects with `TypeError` for wrong arguments, with `signal.reason`, `TicketError`, `SignalingError`, the
- * `RoomAuthError` of a server that refuses the token, and `IncompatiblePeerError`.
+ * Rejects with `TypeError` for wrong arguments, with `signal.reason`, `TicketError` and `IncompatiblePeerError`. It
+ * waits for a server that is down, and rejects with `RoomAuthError` or `SignalingError` if each refuses this page's
+ * token, origin or version.
  */
 export async function visit(ticket: string, options: VisitOptions): Promise<Visit> {
   return visitOn(installed.at(-1) ?? browserPlatform, ticket, options)
@@ -80,8 +81,6 @@ class Stay implements Visit {
   #lost: string | null = null
   #failures = 0
   #why: GuestWaiting = waits.connecting
-  /** True once a server or a transport has answered. */
-  #hasReached = false
   /** True once the present wait is long enough to be told. */
   #isTelling = false
   #cancelTell = (): void => {}
@@ -215,10 +214,10 @@ class Stay implements Visit {
     if (!this.#isOver) this.#cancelPause = platform.setTimer(() => this.#dial(), pause)
   }
 
-  /** A full server has a seat soon. Any other outage fails `visit` as it fails `join`, and later only a refused token does. */
+  /** A guest waits for a server that is down or full. It gives up only on one that will refuse it again. */
   #judgeOutage(error: ComityError): void {
-    const isFull = /^(room|address)-full$/.test((error as SignalingError).reason)
-    if (error.code === 'room-auth' || (this.#admission && !isFull && !this.#hasReached)) this.#finish('failed', error)
+    const { reason } = error as SignalingError
+    if (error.code === 'room-auth' || reason === 'origin' || reason === 'version') this.#finish('failed', error)
   }
 
   #receive(bytes: Uint8Array): void {
@@ -255,7 +254,6 @@ class Stay implements Visit {
   #wait(why: GuestWaiting | null): void {
     const isStale = this.#why.reason === 'signaling' || this.#why.reason === 'no-member'
     this.#why = why ?? (isStale ? waits.connecting : this.#why)
-    this.#hasReached ||= why?.reason !== 'signaling'
     if (this.#isTelling && why && !this.#isOver) this.#tell('waiting', why)
   }
 

@@ -27,6 +27,7 @@ import type {
   ServeOptions,
   SharedProvider,
   ShareOptions,
+  Source,
   Ticket,
 } from './types.js'
 import { ViewShare } from './view-share.js'
@@ -147,7 +148,7 @@ class RoomGuests implements Guests {
     return { links: this.#seats.links }
   }
 
-  share<T>(name: string, source: Observable<T>, options?: ShareOptions<T>): Subscription {
+  share<T>(name: string, source: Source<T>, options?: ShareOptions<T>): Subscription {
     checkText(name, 'name', 'shareName', nameMax)
     if (typeof source?.subscribe !== 'function' || !('current' in source))
       throw new TypeError('source: expected an observable, such as room.store.observe(key) or room.variable(name)')
@@ -175,8 +176,15 @@ class RoomGuests implements Guests {
     return writeTicket(ticket)
   }
 
+  idOf(ticket: string): string {
+    if (typeof ticket === 'string' && /^[0-9a-f]{32}$/.test(ticket)) return ticket
+    const parts = readTicket(ticket)
+    if (addressOf(parts.publicKey) !== this.#context.address) throw new TicketError('other-room')
+    return ticketIdOf(parts)
+  }
+
   async revoke(ticket: string, options?: { readonly keepGuests?: boolean | undefined }): Promise<void> {
-    const id = this.#idOf(ticket)
+    const id = this.idOf(ticket)
     const { keepGuests = false } = only(options, ['keepGuests'])
     if (typeof keepGuests !== 'boolean') throw new TypeError('options.keepGuests: expected a boolean')
     this.#check()
@@ -220,13 +228,6 @@ class RoomGuests implements Guests {
         this.#context.room.error ??
         new RoomLeftError('this member has stopped serving guests: call serveGuests() again')
       )
-  }
-
-  #idOf(ticket: string): string {
-    if (typeof ticket === 'string' && /^[0-9a-f]{32}$/.test(ticket)) return ticket
-    const parts = readTicket(ticket)
-    if (addressOf(parts.publicKey) !== this.#context.address) throw new TicketError('other-room')
-    return ticketIdOf(parts)
   }
 }
 

@@ -52,6 +52,13 @@ export interface InviteOptions {
   readonly uses?: number | undefined
 }
 
+/** Any observable of Comity, or an object of your own, such as one that combines two of them. */
+export interface Source<T> {
+  readonly current: T
+  /** Calls the listener after each change, until the result is called. */
+  subscribe(listener: () => void): () => void
+}
+
 export interface ShareOptions<T> {
   /** Returns what this guest sees of the value: anything that the store takes, up to 1 MiB. Default: the whole value. */
   readonly view?: ((value: T, guest: Guest) => unknown) | undefined
@@ -82,7 +89,7 @@ export interface Guests extends Disposable {
    * Throws `TypeError`, also for a game, `LimitExceededError` for a name of more than 200 code units, and the code
    * `conflict` for a name that is shared already.
    */
-  share<T>(name: string, source: Observable<T>, options?: ShareOptions<T>): Subscription
+  share<T>(name: string, source: Source<T>, options?: ShareOptions<T>): Subscription
   /**
    * Shows a whole Yjs document and its cursors to the guests that open this name with a `GuestProvider`, until the
    * result is disposed or the provider is destroyed. Throws as `share` does.
@@ -95,6 +102,8 @@ export interface Guests extends Disposable {
    * tickets, and as a write of the store does.
    */
   invite(options?: InviteOptions): Promise<string>
+  /** The `id` that this ticket has in `tickets` and `online`. Throws `TypeError` and `TicketError`. */
+  idOf(ticket: string): string
   /**
    * Ends a ticket, given as its text or its `id`, and with it its guests. They are cut off at once, at each member
    * in reach. With `keepGuests`, the users that are online now keep their access, and no other user gets any.

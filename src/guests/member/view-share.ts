@@ -1,12 +1,12 @@
 /** One shared observable: each guest gets its own view of it, as a difference from the last one (U7). */
-import type { Loadable, Observable } from '../../client/observable.js'
+import type { Loadable } from '../../client/observable.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { ShareError } from '../errors.js'
 import { viewBytesMax } from '../limits.js'
 import { writeMessage } from '../messages.js'
 import { difference } from '../patch.js'
 import { type Seat, type Share, type ShareContext, sendFault } from './shares.js'
-import type { Guest, ShareOptions } from './types.js'
+import type { Guest, ShareOptions, Source } from './types.js'
 
 /** How many different views of a round are compared with the next one. Most apps have one for each role. */
 const recentMax = 8
@@ -27,14 +27,14 @@ interface Viewer {
 export class ViewShare<T> implements Share {
   readonly answers = 'observe'
   readonly #context: ShareContext
-  readonly #source: Observable<T>
+  readonly #source: Source<T>
   readonly #view: ShareOptions<T>['view']
   readonly #viewers = new Map<Seat, Viewer>()
   /** The guests whose views may be out of date. */
   readonly #due = new Set<Seat>()
   readonly close: () => void
 
-  constructor(context: ShareContext, source: Observable<T>, view: ShareOptions<T>['view']) {
+  constructor(context: ShareContext, source: Source<T>, view: ShareOptions<T>['view']) {
     this.#context = context
     this.#source = source
     this.#view = view
@@ -56,7 +56,8 @@ export class ViewShare<T> implements Share {
   }
 
   flush(): void {
-    if (this.#due.size === 0 || (this.#source as Partial<Loadable<T>>).isLoaded === false) return
+    if (this.#due.size === 0 || (this.#source as Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>>).isLoaded === false)
+      return
     const value = this.#source.current
     const recent: Rendered[] = []
     let common: Rendered | ShareError | undefined
