@@ -34,13 +34,18 @@ it('two browsers share a lock in the newest Vite: development server and build',
   await shareLock(browser, await consumer.serve('dist'))
 })
 
-it.each(['comity', 'comity/signaling', 'comity/inspector', 'comity/raft', 'comity/testing', 'comity/node'])(
-  '%s can be imported in Node',
-  async (name) => {
-    const imported = await consumer.node(
-      `const module = await import('${name}'); console.log(Object.keys(module).length)`,
-    )
-    expect(imported.status, imported.text).toBe(0)
-    expect(Number(imported.stdout)).toBeGreaterThan(0)
-  },
-)
+it.each([
+  'comity',
+  'comity/signaling',
+  'comity/inspector',
+  'comity/raft',
+  'comity/testing',
+  'comity/node',
+  'comity/guests',
+])('%s can be imported in Node', async (name) => {
+  const imported = await consumer.node(
+    `const module = await import('${name}'); console.log(Object.keys(module).length)`,
+  )
+  expect(imported.status, imported.text).toBe(0)
+  expect(Number(imported.stdout)).toBeGreaterThan(0)
+})

@@ -4,9 +4,11 @@ import { root } from '../../scripts/tree.js'
 import type { Project } from './project.js'
 
 const page = `import { join } from 'comity'
+import { type Visit, visit } from 'comity/guests'
 import * as raft from 'comity/raft'
 
 export const core: object = raft
+export const table: Promise<Visit> = visit('ticket', { signaling: '/signal' })
 export async function token(): Promise<number> {
   const room = await join('t')
   return room.locks.request('x', async (lock) => lock?.token ?? 0)
