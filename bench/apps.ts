@@ -41,6 +41,9 @@ export interface Query {
   readonly room: string
   readonly server?: string
   readonly shares?: string
+  readonly ticket?: string
+  /** If present, a guest does without the server's relay. */
+  readonly direct?: ''
 }
 
 /** A page that has reached its goal, and is still open. */
@@ -64,7 +67,7 @@ export async function openApp(folder: string, name: string): Promise<App> {
   mkdirSync(project, { recursive: true })
   const page = `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,"><script type="module" src="${script}"></script>`
   writeFileSync(join(project, 'index.html'), page)
-  const alias = { comity: join(root, 'dist/index.js') }
+  const alias = { 'comity/guests': join(root, 'dist/guests/index.js'), comity: join(root, 'dist/index.js') }
   await build({ root: project, configFile: false, logLevel: 'error', resolve: { alias } })
   return serve(join(project, 'dist'))
 }

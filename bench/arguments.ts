@@ -39,6 +39,7 @@ const coreNames = [
   'reducer',
   'download',
   'cold-start',
+  'guests',
   'crowd',
   'crowd-simulated',
 ] as const

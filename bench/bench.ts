@@ -11,9 +11,10 @@ import type { Site } from '../scripts/site.js'
 import { root } from '../scripts/tree.js'
 import { isBefore } from '../test/released/builds.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
+import { benchAudience } from './audience.js'
 import { beside } from './beside.js'
 import { benchChannel } from './channel.js'
-import { benchColdStart } from './cold-start.js'
+import { benchColdStart, benchGuestStart } from './cold-start.js'
 import { benchContention } from './contention.js'
 import { benchCrowd } from './crowd.js'
 import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
@@ -58,7 +59,7 @@ const cache = join(root, 'node_modules/.cache/comity')
 
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
-  const loadsApps = args.cores.includes('download') || args.cores.includes('cold-start')
+  const loadsApps = args.cores.some((name) => ['download', 'cold-start', 'guests'].includes(name))
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bench-'))
@@ -85,6 +86,10 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
+    if (args.cores.includes('guests')) {
+      add(await benchGuestStart(folder, args.rounds))
+      add(await benchAudience(folder, args.rounds, args.seconds))
+    }
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
     if (browser && args.places.length > 0) {

@@ -19,8 +19,17 @@ interface Server {
   close(): Promise<void>
 }
 
-interface Library {
+interface Contender {
   readonly id: string
+  /** The names of the apps of the first page and of the newcomer. Default: `id`. */
+  readonly apps?: readonly [first: string, newcomer: string]
+  /** The newcomer is a guest, with the ticket that the first page reports. */
+  readonly guest?: 'relayed' | 'direct'
+  open(): Promise<Server>
+}
+
+interface Library extends Contender {
+  readonly firstApp: App
   readonly app: App
   readonly server: Server
   readonly samples: number[]
@@ -28,26 +37,54 @@ interface Library {
   bytes: number
 }
 
-const servers: Readonly<Record<string, () => Promise<Server>>> = {
-  comity: () => createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0 }),
-  'y-webrtc': openYjsSignaling,
-  trystero: () => startRelay(),
-}
+const openSignaling = (): Promise<Server> => createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0 })
+const yWebrtc: Contender = { id: 'y-webrtc', open: openYjsSignaling }
 
 /** `rounds`: the newcomers of each library, which take turns. `folder`: where the apps are built. */
-export async function benchColdStart(folder: string, rounds: number): Promise<Part> {
+export function benchColdStart(folder: string, rounds: number): Promise<Part> {
+  const trystero = { id: 'trystero', open: () => startRelay() }
+  return compare(folder, rounds, [{ id: 'comity', open: openSignaling }, yWebrtc, trystero])
+}
+
+/** The same for a guest: with its default options, and without the server's relay. */
+export async function benchGuestStart(folder: string, rounds: number): Promise<Part> {
+  const common = { apps: ['member', 'guest'], open: openSignaling } as const
+  const part = await compare(folder, rounds, [
+    { ...common, id: 'guest', guest: 'relayed' },
+    { ...common, id: 'guest without the relay', guest: 'direct' },
+    yWebrtc,
+  ])
+  const limit = { formula: yWebrtc.id, ms: median(part.rows.at(-1)?.samples ?? []) }
+  return {
+    ...part,
+    id: 'guest-start',
+    title: 'A guest with an empty cache sees a shared value: 1.6 Mbit/s, 150 ms',
+    rows: part.rows.map((row) => (row.id === 'guest' ? { ...row, limit, aim: { timesLimit: 1.1 } } : row)),
+  }
+}
+
+async function compare(folder: string, rounds: number, contenders: readonly Contender[]): Promise<Part> {
+  const apps = new Map<string, App>()
+  const appOf = async (name: string): Promise<App> => {
+    const app = apps.get(name) ?? (await openApp(folder, name))
+    apps.set(name, app)
+    return app
+  }
   const libraries: Library[] = []
   const problems: string[] = []
   const browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
   try {
-    for (const [id, open] of Object.entries(servers))
-      libraries.push({ id, app: await openApp(folder, id), server: await open(), samples: [], bytes: 0 })
+    for (const contender of contenders) {
+      const [first, newcomer] = contender.apps ?? [contender.id, contender.id]
+      const [firstApp, app] = [await appOf(first), await appOf(newcomer)]
+      libraries.push({ ...contender, firstApp, app, server: await contender.open(), samples: [], bytes: 0 })
+    }
     for (let round = 0; round < rounds; round++)
       for (const library of libraries)
         await measure(browser, library, `${library.id}-${round}`).catch((error) => problems.push(reasonOf(error)))
   } finally {
     await browser.close()
-    for (const { app } of libraries) app.close()
+    for (const app of apps.values()) app.close()
     await Promise.all(libraries.map(({ server }) => server.close()))
   }
   const yardstick = median(libraries.find(({ id }) => id === 'y-webrtc')?.samples ?? [])
@@ -67,18 +104,23 @@ export async function benchColdStart(folder: string, rounds: number): Promise<Pa
 }
 
 async function measure(browser: Browser, library: Library, room: string): Promise<void> {
-  const { app, server } = library
+  const { firstApp, app, server, guest } = library
   const shares = `the value of ${room}`
-  const first = await visit(browser, app.url, { room, server: server.url, shares }, rerouteWebRtc)
+  const first = await visit(browser, firstApp.url, { room, server: server.url, shares }, rerouteWebRtc)
   const line = new SlowLine(phoneLine)
   try {
     await sleep(headStart)
     const before = app.served.length
-    const query = { room, server: await line.to(server.url) }
+    const query = {
+      room,
+      server: await line.to(server.url),
+      ...(guest && { ticket: String(first.result) }),
+      ...(guest === 'direct' && { direct: '' as const }),
+    }
     const newcomer = await visit(browser, await line.to(app.url), query, (context) => rerouteWebRtc(context, line))
     await newcomer.close()
     if (newcomer.result !== shares) throw new Error(`the newcomer in ${room} saw ${JSON.stringify(newcomer.result)}`)
-    if (line.datagrams === 0) throw new Error(`the line has carried no WebRTC in ${room}`)
+    if (line.datagrams === 0 && guest !== 'relayed') throw new Error(`the line has carried no WebRTC in ${room}`)
     library.samples.push(newcomer.after)
     const asked = app.served.slice(before).filter(({ at }) => at <= newcomer.origin + newcomer.after)
     library.bytes = asked.reduce((sum, { bytes }) => sum + bytes, 0)

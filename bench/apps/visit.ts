@@ -6,6 +6,9 @@ export const room: string = query.get('room') ?? ''
 export const server: string = query.get('server') ?? ''
 /** The value that this page shares. Null in the newcomer's page. */
 export const shares: string | null = query.get('shares')
+/** For the page of a guest. */
+export const ticket: string = query.get('ticket') ?? ''
+export const serverRelay: boolean = !query.has('direct')
 
 /** Tells the benchmark that the app has reached its goal with this result, and when. */
 export function report(result: unknown): void {
