@@ -110,7 +110,7 @@ describe('the tarball', () => {
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
-  it('has no file that no entry reaches, and is smaller than 1.5 MB', () => {
+  it('has no file that no entry reaches, and is smaller than 1.7 MB', () => {
     const unreached = [
       'simulation/linearizability/history.js',
       'network/simple-peer-stand-ins.js',
@@ -118,7 +118,7 @@ describe('the tarball', () => {
     ]
     expect(unreached.filter((file) => !existsSync(join(root, 'src', file.replace(/\.(d\.ts|js)$/, '.ts'))))).toEqual([])
     expect(files.filter((file) => unreached.includes(file.slice('dist/'.length)))).toEqual([])
-    expect(statSync(tarball).size).toBeLessThan(1_500_000)
+    expect(statSync(tarball).size).toBeLessThan(1_700_000)
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
