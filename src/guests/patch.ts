@@ -26,6 +26,8 @@ export function difference(before: Value, after: Value): Patch | null {
   const identity = (entry: Entry): Value => entry[isKeyed ? 0 : 1]
   const [findOld, findNew] = [finder(old.map(identity)), finder(now.map(identity))]
   const steps: Step[] = []
+  // One old object in two places would be one item of a Set, or one key of a Map.
+  const taken = new Set<number | undefined>()
   let next = 0
   for (const entry of now) {
     const expected = old[next]
@@ -33,6 +35,8 @@ export function difference(before: Value, after: Value): Patch | null {
     let from = isExpected ? next : findOld(identity(entry))
     // An item in the place of one that is gone is probably its new version.
     if (from === undefined && !isKeyed && expected && findNew(expected[1]) === undefined) from = next
+    if (taken.has(from)) from = undefined
+    if (kind !== 'Array') taken.add(from)
     const step = stepOf(from, old[from ?? -1], entry)
     const last = steps.at(-1)
     if (step[0] === 0 && last?.[0] === 0 && last[1] + last[2] === step[1])

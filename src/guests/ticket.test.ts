@@ -1,0 +1,64 @@
+import * as fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { outcomeOf } from '../../test/damage.js'
+import { IncompatiblePeerError } from '../client/errors.js'
+import { TicketError } from './errors.js'
+import { keyBytes } from './noise.js'
+import { readTicket, secretBytes, writeTicket } from './ticket.js'
+
+const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
+const parts = fc.record({ publicKey: bytes(keyBytes), secret: bytes(secretBytes) }, { noNullPrototype: true })
+const ticket = parts.map(writeTicket)
+
+function reasonOf(text: string): unknown {
+  const outcome = outcomeOf(() => readTicket(text))
+  if ('value' in outcome) return 'read'
+  return outcome.error instanceof TicketError ? outcome.error.reason : outcome.error
+}
+
+it('[U2] reads what it has written, in any case, with outer space, and with appended text', () => {
+  const space = fc.string({ unit: fc.constantFrom(' ', '\t', '\r', '\n', '\u00a0'), maxLength: 3 })
+  const appended = fc.tuple(fc.constantFrom(...'.,)>&?#%/ \n…'), fc.string()).map((both) => both.join(''))
+  const cases = fc.array(fc.boolean(), { minLength: 90, maxLength: 90 })
+  fc.assert(
+    fc.property(parts, cases, space, fc.oneof(space, appended), (parts, isUpper, before, after) => {
+      const text = writeTicket(parts)
+      const mixed = Array.from(text, (letter, i) => (isUpper[i] ? letter.toUpperCase() : letter)).join('')
+
+      expect(text).toMatch(/^guest1[a-z2-7]{84}$/)
+      expect(readTicket(text)).toEqual(parts)
+      expect(readTicket(before + mixed + after)).toEqual(parts)
+    }),
+  )
+})
+
+it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is damaged', () => {
+  fc.assert(
+    fc.property(ticket, fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz0123456789'), (text, letter) => {
+      const wrong = [...text].flatMap((_, at) => {
+        const [head, tail] = [text.slice(0, at), text.slice(at + 1)]
+        // Without its `1`, the ticket's next digit may look like the number of a later release.
+        const dropped = head === 'guest' ? [] : [head + tail]
+        return [head, tail, ...dropped, head + letter + tail, `${head}é${tail}`, head + text[at] + letter + tail]
+      })
+
+      expect(wrong.filter((one) => one !== text && reasonOf(one) !== 'damaged')).toEqual([])
+    }),
+    { numRuns: 5 },
+  )
+})
+
+it('[U2] any other text gets a typed error', () => {
+  const rest = fc.oneof(fc.string({ unit: 'binary' }), fc.stringMatching(/^[a-z0-9]{0,120}$/, { size: 'max' }))
+  fc.assert(
+    fc.property(fc.constantFrom('', 'guest', 'guest1', 'guest2'), rest, (head, rest) => {
+      const reason = reasonOf(head + rest)
+
+      if (!(reason instanceof IncompatiblePeerError)) expect(['damaged', 'secret']).toContain(reason)
+    }),
+  )
+  expect(reasonOf('0123456789'.repeat(4))).toBe('secret')
+  expect(reasonOf(`guest2${'a'.repeat(84)}`)).toBeInstanceOf(IncompatiblePeerError)
+  expect(reasonOf(`guest1${'a'.repeat(100_000)}`)).toBe('damaged')
+  for (const given of [undefined, null, 7, {}]) expect(() => readTicket(given)).toThrow(TypeError)
+})
