@@ -180,7 +180,15 @@ export class Line {
     if (!offer || this.#isEnded) made?.close()
     if (this.#isEnded) return
     const hello: Hello = { version: guestVersion, ticket: ticket.secret, browser, offer }
-    const handshake = beginHandshake(prologue, ticket.publicKey, writeMessage(hello))
+    let handshake: Begun
+    try {
+      handshake = beginHandshake(prologue, ticket.publicKey, writeMessage(hello))
+    } catch {
+      // The ticket is made up: its check is right, and its key is a point of low order.
+      made?.close()
+      this.#end('unknown')
+      return
+    }
     this.#greeting = { handshake, direct: offer && made, madeAt: platform.now() }
     this.#review()
   }

@@ -11,6 +11,9 @@ import { writeMessage } from '../messages.js'
 import { type Input, type Request, type Seat, type Share, type ShareContext, sendFault } from './shares.js'
 import type { DocumentOptions } from './types.js'
 
+/** A round answers no further guest after so many bytes of the document, so that a crowd does not block the page. */
+const roundBytes: number = 1024 * 1024
+
 /** What this file uses of a `ComityProvider`. */
 export interface Provider {
   readonly doc: Y.Doc
@@ -22,14 +25,18 @@ export interface Provider {
 export interface YjsForGuests
   extends Pick<
     typeof Y,
-    'applyUpdate' | 'decodeUpdate' | 'encodeStateAsUpdate' | 'encodeStateVector' | 'mergeUpdates' | 'snapshot'
+    | 'applyUpdate'
+    | 'decodeUpdate'
+    | 'diffUpdate'
+    | 'encodeStateAsUpdate'
+    | 'encodeStateVector'
+    | 'mergeUpdates'
+    | 'snapshot'
   > {
   readonly applyAwarenessUpdate: typeof applyAwarenessUpdate
   /** The provider calls these at its end. */
   readonly whenDestroyed: Set<() => void>
 }
-
-type Decoded = ReturnType<YjsForGuests['decodeUpdate']>
 
 interface Reader {
   /** Set while the guest lacks more than the last round: its state vector. So a slow guest costs no list of updates. */
@@ -39,8 +46,6 @@ interface Reader {
   needsAllCursors: boolean
   /** The ids of the cursors that it has. */
   readonly cursors: Set<number>
-  /** The awareness id of its own cursor, once it has sent one. */
-  client: number | null
   /** True if it has to be told of a refused edit. */
   wasRefused: boolean
 }
@@ -52,6 +57,8 @@ export class DocumentShare implements Share {
   readonly #yjs: YjsForGuests
   readonly #mayEdit: DocumentOptions['mayEdit']
   readonly #readers = new Map<Seat, Reader>()
+  /** The awareness id of each guest that has sent a cursor. It lasts as long as the link, since awareness forgets no id. */
+  readonly #authors = new WeakMap<Seat, number>()
   /** The updates and the changed cursors since the last round, and the state vector of that round. */
   #updates: Uint8Array[] = []
   #clients = new Set<number>()
@@ -83,25 +90,20 @@ export class DocumentShare implements Share {
       isAnswered: false,
       needsAllCursors: true,
       cursors: new Set(),
-      client: null,
       wasRefused: false,
     })
     this.#context.changed()
   }
 
   delete(seat: Seat): void {
-    const client = this.#readers.get(seat)?.client ?? null
-    this.#readers.delete(seat)
-    if (client !== null) this.#putCursor(client, 'null')
+    if (this.#readers.delete(seat)) this.#putCursor(seat, 'null')
     if (this.#readers.size === 0) this.#updates = []
   }
 
   receive(seat: Seat, input: Input): boolean {
     const reader = this.#readers.get(seat)
     if (!reader) return true
-    return input.type === 'edit'
-      ? this.#takeEdit(seat, reader, input.update)
-      : this.#takeCursor(seat, reader, input.state)
+    return input.type === 'edit' ? this.#takeEdit(seat, reader, input.update) : this.#takeCursor(seat, input.state)
   }
 
   flush(): void {
@@ -111,14 +113,18 @@ export class DocumentShare implements Share {
     this.#updates = []
     this.#clients = new Set()
     this.#vector = this.#yjs.encodeStateVector(this.#provider.doc)
-    const update = updates.length > 0 ? this.#yjs.mergeUpdates(updates) : null
-    const message = update && update.length <= documentBytesMax && writeMessage({ type: 'update', name, update })
+    const update = updates.length > 0 && this.#written(() => this.#yjs.mergeUpdates(updates))
+    const message = update instanceof Uint8Array && writeMessage({ type: 'update', name, update })
+    let spent = 0
     for (const [seat, reader] of this.#readers) {
       const { isIdle } = seat.link
       if (update && !(isIdle && message)) reader.vector ??= before
-      if (!isIdle) reader.needsAllCursors ||= clients.size > 0
-      if (!isIdle) continue
-      if (reader.vector) this.#catchUp(seat, reader, reader.vector)
+      if (!isIdle || (reader.vector && spent >= roundBytes)) {
+        reader.needsAllCursors ||= clients.size > 0
+        if (isIdle) this.#context.changed()
+        continue
+      }
+      if (reader.vector) spent += reader.vector.length + this.#catchUp(seat, reader, reader.vector)
       else if (message) seat.link.send(message)
       if (this.#readers.has(seat)) this.#sendCursors(seat, reader, clients)
       if (reader.wasRefused) sendFault(seat, name, 'read-only')
@@ -146,14 +152,15 @@ export class DocumentShare implements Share {
     this.#context.changed()
   }
 
-  #catchUp(seat: Seat, reader: Reader, vector: Uint8Array): void {
+  /** Returns the bytes that this has cost. */
+  #catchUp(seat: Seat, reader: Reader, vector: Uint8Array): number {
     const { name, fail } = this.#context
-    const update = this.#lackOf(vector)
-    if (update.length > documentBytesMax) {
+    const update = this.#written(() => this.#lackOf(vector))
+    if (update instanceof ShareError) {
       this.delete(seat)
-      sendFault(seat, name, 'too-large')
-      fail(new ShareError('too-large', name))
-      return
+      sendFault(seat, name, update.reason)
+      fail(update)
+      return documentBytesMax
     }
     const answer = !reader.isAnswered && { vector: this.#vector, mayEdit: this.#allows(seat) }
     reader.vector = null
@@ -161,6 +168,17 @@ export class DocumentShare implements Share {
     seat.link.send(
       writeMessage(answer ? { type: 'document', name, update, ...answer } : { type: 'update', name, update }),
     )
+    return update.length
+  }
+
+  /** Yjs takes content that it cannot write, and a throw would end the round of all shares. */
+  #written(write: () => Uint8Array): Uint8Array | ShareError {
+    try {
+      const update = write()
+      return update.length > documentBytesMax ? new ShareError('too-large', this.#context.name) : update
+    } catch (cause) {
+      return new ShareError('view', this.#context.name, { cause })
+    }
   }
 
   /** A guest may have the whole document, so a damaged vector only costs it time. */
@@ -172,28 +190,29 @@ export class DocumentShare implements Share {
     }
   }
 
-  #sendCursors({ link }: Seat, reader: Reader, changed: ReadonlySet<number>): void {
+  #sendCursors(seat: Seat, reader: Reader, changed: ReadonlySet<number>): void {
     const all = this.#provider.awareness.getStates()
     const clients = reader.needsAllCursors ? new Set([...reader.cursors, ...all.keys()]) : changed
     const states = [...clients]
-      .filter((client) => client !== reader.client && (all.has(client) || reader.cursors.has(client)))
+      .filter((client) => client !== this.#authors.get(seat) && (all.has(client) || reader.cursors.has(client)))
       .map((client) => ({ client, state: JSON.stringify(all.get(client) ?? null) }))
     reader.needsAllCursors = false
     for (const { client } of states) reader.cursors[all.has(client) ? 'add' : 'delete'](client)
-    if (states.length > 0) link.send(writeMessage({ type: 'cursors', name: this.#context.name, states }))
+    if (states.length > 0) seat.link.send(writeMessage({ type: 'cursors', name: this.#context.name, states }))
   }
 
   #takeEdit(seat: Seat, reader: Reader, update: Uint8Array): boolean {
     const { doc } = this.#provider
     const { name, fail, changed } = this.#context
-    let decoded: Decoded
+    const isAllowed = this.#allows(seat)
     try {
-      decoded = this.#yjs.decodeUpdate(update)
+      // Reads the update and writes it again. With content that Yjs cannot write, no page could get the document.
+      if (isAllowed) this.#yjs.diffUpdate(update, Uint8Array.of(0))
+      else reader.wasRefused ||= this.#changes(update)
     } catch {
       return false
     }
-    if (!this.#allows(seat)) {
-      reader.wasRefused ||= this.#changes(decoded)
+    if (!isAllowed) {
       if (reader.wasRefused) changed()
       return true
     }
@@ -205,15 +224,17 @@ export class DocumentShare implements Share {
     return true
   }
 
-  /** Whether the update has an item or a deletion that the document lacks. */
-  #changes({ structs, ds }: Decoded): boolean {
+  /** Whether the update has an item, or a deletion that the document lacks. Throws for a damaged one. */
+  #changes(update: Uint8Array): boolean {
+    // An update begins with the number of clients that have items. Those are not decoded: a few bytes make a `Y.Doc`.
+    if (update[0] !== 0) return true
+    const { ds } = this.#yjs.decodeUpdate(update)
     this.#snapshot ??= this.#yjs.snapshot(this.#provider.doc)
     const own = this.#snapshot
-    if (structs.some(({ id, length }) => id.clock + length > (own.sv.get(id.client) ?? 0))) return true
     return [...ds.clients].some(([client, ranges]) => !covers(own.ds.clients.get(client) ?? [], ranges))
   }
 
-  #takeCursor(seat: Seat, reader: Reader, state: string): boolean {
+  #takeCursor(seat: Seat, state: string): boolean {
     try {
       const parsed: unknown = JSON.parse(state)
       if (typeof parsed !== 'object' || Array.isArray(parsed)) return false
@@ -221,8 +242,8 @@ export class DocumentShare implements Share {
       return false
     }
     const isAllowed = this.#allows(seat)
-    if (isAllowed) reader.client ??= this.#unusedClient()
-    if (reader.client !== null) this.#putCursor(reader.client, isAllowed ? state : 'null')
+    if (isAllowed && !this.#authors.has(seat)) this.#authors.set(seat, this.#unusedClient())
+    this.#putCursor(seat, isAllowed ? state : 'null')
     return true
   }
 
@@ -231,8 +252,10 @@ export class DocumentShare implements Share {
     return this.#provider.awareness.meta.has(client) ? this.#unusedClient() : client
   }
 
-  #putCursor(client: number, state: string): void {
+  #putCursor(seat: Seat, state: string): void {
     const { awareness } = this.#provider
+    const client = this.#authors.get(seat)
+    if (client === undefined) return
     try {
       this.#yjs.applyAwarenessUpdate(awareness, cursorUpdateOf(awareness.meta, [{ client, state }]), guestOrigin)
     } catch (cause) {

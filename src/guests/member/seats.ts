@@ -64,7 +64,7 @@ export class Seats implements DoorEvents {
     }
     return {
       message: (bytes) => this.#receive(link, bytes),
-      idle: () => this.#shares.changed(),
+      idle: () => this.#shares.resume(),
       ended: () => this.#drop(link),
     }
   }

@@ -62,6 +62,8 @@ export class Shares {
   #flushedAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
   #isQueued = false
+  /** The place of the share that begins a round. */
+  #first = 0
 
   /** `beforeSending` may remove guests. */
   constructor(context: MemberContext, beforeSending: () => void) {
@@ -113,6 +115,12 @@ export class Shares {
     this.#wishes.delete(seat)
   }
 
+  /** A link that was busy takes messages again. Another share begins, or the first one could fill that link each time. */
+  resume(): void {
+    this.#first = (this.#first + 1) % (this.#shares.size || 1)
+    this.changed()
+  }
+
   /** Sends at once after a pause, so a single change waits for no timer, which a hidden page would delay. */
   changed(): void {
     const { clock, signal } = this.#context
@@ -132,7 +140,8 @@ export class Shares {
     this.#isQueued = false
     this.#flushedAt = this.#context.clock.now().monotonic
     this.#beforeSending()
-    for (const share of this.#shares.values()) share.flush()
+    const shares = [...this.#shares.values()]
+    for (const share of [...shares.slice(this.#first), ...shares.slice(0, this.#first)]) share.flush()
   }
 
   #serveAll(name: string): void {
