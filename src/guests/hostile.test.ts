@@ -2,7 +2,7 @@
 import { createEncoder, toUint8Array, writeUint8, writeVarString, writeVarUint } from 'lib0/encoding'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
-import { HostileGuest, kinds, pieceBytes } from '../../test/node/hostile-guest.js'
+import { HostileGuest, type HostileLink, kinds, pieceBytes } from '../../test/node/hostile-guest.js'
 import { ObservableValue } from '../client/observable.js'
 import { decodeValue, encodeValue } from '../shared/value.js'
 import { GuestChannels } from '../testing/guest-channels.js'
@@ -135,7 +135,7 @@ it("[U13] a guest that acknowledges without reading loses its link before the me
 it('[U13] many links that ask for a large document at once get it in turns', async () => {
   const { provider, eve, until, expectOthersToGoOn } = await createScene()
   provider.doc.getText().insert(0, 'a'.repeat(1_100_000))
-  const links = []
+  const links: HostileLink[] = []
   for (let i = 0; i < 5; i++) links.push(Object.assign(await eve.visit('direct'), { isReading: false }))
   const counts = links.map(({ received }) => received.length)
   const steps = new Set<number>()

@@ -110,7 +110,7 @@ it('[U3] a hello of another version is known as such, with any other fields', ()
 
 it('[U5] a signal is read as it was written, and no text makes its parser throw', () => {
   const type = fc.constantFrom('hello', 'last', 'answer', 'busy')
-  const body = fc.oneof(fc.string({ unit: 'binary' }), fc.stringMatching(/^[\w=+/-]*$/))
+  const body = fc.oneof(fc.string(), fc.string({ unit: fc.constantFrom(...'aZ0_-=+/.\né\ud800') }))
   fc.assert(
     fc.property(type, fc.uint8Array({ maxLength: 100 }), body, (type, bytes, body) => {
       expect(readSignal(writeSignal({ type, bytes }))).toEqual({ type, bytes })

@@ -49,7 +49,10 @@ it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is d
 })
 
 it('[U2] any other text gets a typed error', () => {
-  const rest = fc.oneof(fc.string({ unit: 'binary' }), fc.stringMatching(/^[a-z0-9]{0,120}$/, { size: 'max' }))
+  const rest = fc.oneof(
+    fc.string({ unit: fc.nat(0xffff).map((code) => String.fromCharCode(code)) }),
+    fc.string({ unit: fc.constantFrom(...'abfz0127'), maxLength: 120, size: 'max' }),
+  )
   fc.assert(
     fc.property(fc.constantFrom('', 'guest', 'guest1', 'guest2'), rest, (head, rest) => {
       const reason = reasonOf(head + rest)

@@ -62,7 +62,7 @@ async function openHall() {
   await ann.store.set('notes', { all: 'the shown note', staff: hidden.part })
   await ann.variable('plan').set(hidden.variable)
   await ann.variable('beat').set(0)
-  bob.presence.set(hidden.presence)
+  bob.presence.declare(hidden.presence)
   diary.doc.getText().insert(0, hidden.diary)
   provider.doc.getText().insert(0, 'the shown text')
   provider.awareness.setLocalState({ name: 'ann' })
