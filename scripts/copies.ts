@@ -12,7 +12,7 @@ export function writeCopies(dist: string): void {
     .filter((name) => name.endsWith('.js'))
     .map((name) => `signaling/transport/${name}`)
   // The page's entry has these too.
-  copy(dist, ['client/page/network.js'], ['client/page/unkept.js', 'shared/keeper.js'])
+  copy(dist, ['client/page/network/network.js'], ['client/page/waiting/unkept.js', 'shared/keeper.js'])
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
   copy(dist, transport, [

@@ -5,9 +5,9 @@ import { build, normalizePath, type Rolldown } from 'vite'
 import { root } from './tree.js'
 
 /** The modules that an open room does not wait for. Any other `import()` counts, so that a new one is not missed. */
-const notAwaited = ['bridge/late-worker-source.js', 'network/signal-seal.js', 'client/page/meeting.js']
+const notAwaited = ['bridge/late-worker-source.js', 'network/signal-seal.js', 'client/page/network/meeting.js']
 /** The module that only a room with signaling loads. */
-const network = 'client/page/network.js'
+const network = 'client/page/network/network.js'
 
 const appId = '\0one-lock'
 const app = `

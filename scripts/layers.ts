@@ -196,7 +196,7 @@ export const layers: readonly Layer[] = [
       ...['aborted', 'arguments', 'disposal', 'errors', 'observable', 'options', 'secret'].map(
         (name) => `client/${name}.ts`,
       ),
-      ...['client/page/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
+      ...['client/page/network/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
     ],
     mayTypes: ['client/**'],
     packages: ['@noble/ciphers', '@noble/hashes', 'yjs', 'y-protocols'],

@@ -44,7 +44,7 @@ export type { LockOptions, RevokeOptions, WaitOptions } from './client/locks/opt
 export type { LockEvent } from './client/locks/watch.js'
 export { asStore, type Loadable, type Observable, type Subscription, type Unsubscribe } from './client/observable.js'
 export type { JoinOptions } from './client/options.js'
-export type { Waiting } from './client/page/waiting.js'
+export type { Waiting } from './client/page/waiting/waiting.js'
 export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presence/intents.js'
 export type { Presence } from './client/presence/presence.js'
 export type { QueueView, TakeOptions, Task, WorkOptions, WorkQueue } from './client/queue.js'

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { RoomConnection } from '../../src/client/page/connection.js'
+import { RoomConnection } from '../../src/client/page/connection/connection.js'
 import { TestClock, testScope } from '../../src/client/test-port.js'
 import { RoomVariableMap } from '../../src/client/variables/map.js'
 import { PageVariables } from '../../src/client/variables/page-variables.js'

@@ -7,7 +7,7 @@ import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { join } from './join.js'
 import { RoomLocks } from './locks/locks.js'
 import { checkJoin } from './options.js'
-import { RoomConnection } from './page/connection.js'
+import { RoomConnection } from './page/connection/connection.js'
 import { RoomStore } from './store/store.js'
 import { quiet, TestClock, TestPort, testScope } from './test-port.js'
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { arrivalsNeeded } from '../machine/barrier/phase.js'
 import type { Barrier } from '../machine/barrier/state.js'
 import { RoomBarrier } from './barrier.js'
-import { RoomConnection } from './page/connection.js'
+import { RoomConnection } from './page/connection/connection.js'
 import { TestClock, TestPort, testScope } from './test-port.js'
 
 it('a threshold of k / n needs k of n parties, for every k and n', () => {

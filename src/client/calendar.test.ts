@@ -7,7 +7,7 @@ import { put, roomAt, roomOf, type TestRoom } from '../machine/test-script.js'
 import { fullTimes } from '../shared/slots.js'
 import { encodeValue } from '../shared/value.js'
 import { RoomCalendar } from './calendar.js'
-import { RoomConnection } from './page/connection.js'
+import { RoomConnection } from './page/connection/connection.js'
 import { TestClock, TestPort, testScope } from './test-port.js'
 
 type Peer = 'ann' | 'bob'

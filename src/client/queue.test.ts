@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { encodeValue } from '../shared/value.js'
 import { LimitExceededError, StaleFenceError, TaskLostError } from './errors.js'
-import { RoomConnection } from './page/connection.js'
+import { RoomConnection } from './page/connection/connection.js'
 import { RoomQueue, type Task } from './queue.js'
 import type { Scope } from './scope.js'
 import { quiet, TestClock, TestPort, testScope } from './test-port.js'

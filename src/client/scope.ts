@@ -9,7 +9,7 @@ import { checkSignal, checkWhenNoQuorum } from './arguments.js'
 import { RoomLeftError } from './errors.js'
 import type { Loadable } from './observable.js'
 import { type Feed, Observation } from './observation.js'
-import type { RoomConnection } from './page/connection.js'
+import type { RoomConnection } from './page/connection/connection.js'
 import { ask, type WaitBounds, type WhenNoQuorum } from './wait.js'
 
 export interface Defaults {

@@ -6,7 +6,7 @@
 import { defaultLimits, defaultTiming } from '../machine/settings.js'
 import { PageDocuments } from './documents/documents.js'
 import { DocumentKeepers } from './documents/keepers.js'
-import { RoomConnection } from './page/connection.js'
+import { RoomConnection } from './page/connection/connection.js'
 import { RoomHandle } from './room-handle.js'
 import { quiet, TestClock, TestPort } from './test-port.js'
 import { PageUnmerged } from './unmerged.js'

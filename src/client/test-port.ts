@@ -10,7 +10,7 @@ import type { Command } from '../machine/command.js'
 import type { Outcome } from '../machine/outcome.js'
 import { defaultTiming } from '../machine/settings.js'
 import type { Clock, Instant, Timer } from '../shared/instant.js'
-import type { RoomConnection } from './page/connection.js'
+import type { RoomConnection } from './page/connection/connection.js'
 import { Scope } from './scope.js'
 import type { WhenNoQuorum } from './wait.js'
 

@@ -3,7 +3,7 @@ import type { UnmergedRecord } from '../contract/merges.js'
 import { deletedPrefix, isCopyId } from '../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../shared/value.js'
 import type { Loadable } from './observable.js'
-import type { RoomConnection } from './page/connection.js'
+import type { RoomConnection } from './page/connection/connection.js'
 import type { Scope } from './scope.js'
 
 /** A write that a merge has not carried into the room. */

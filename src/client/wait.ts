@@ -2,7 +2,7 @@ import type { Answers, Call, CallType } from '../contract/messages.js'
 import { whenAborted } from './aborted.js'
 import { NoQuorumError, OutcomeUnknownError } from './errors.js'
 import type { WaitOptions } from './locks/options.js'
-import type { RoomConnection } from './page/connection.js'
+import type { RoomConnection } from './page/connection/connection.js'
 
 /** What a call does while the room has no quorum. */
 export type WhenNoQuorum = 'wait' | 'reject'

@@ -1,6 +1,6 @@
 /** A command's short stay in a room: in memory, without a vote, and never as its founder. */
 import process from 'node:process'
-import type { Waiting } from '../client/page/waiting.js'
+import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { Room } from '../client/room.js'
 import { join, roomAddress } from '../node/index.js'
 import { createToken } from '../signaling/server/token.js'

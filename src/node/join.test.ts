@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { Waiting } from '../client/page/waiting.js'
+import type { Waiting } from '../client/page/waiting/waiting.js'
 import { createFence } from '../client/store/fence.js'
 import { createSignalingServer, type SignalingServerOptions } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'

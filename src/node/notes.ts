@@ -1,5 +1,5 @@
 /** A directory's notes of orderly ends (S11). `leave()` resolves after the note is written. */
-import type { NoteStore } from '../client/page/goodbye-note.js'
+import type { NoteStore } from '../client/page/life/goodbye-note.js'
 import type { Directory } from '../storage/lmdb/directory.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { keyPartOf, type Records } from '../storage/lmdb/records.js'

@@ -1,5 +1,5 @@
 /** Where one life of a Node peer stores its room: in a directory, or in memory. */
-import type { NoteStore } from '../client/page/goodbye-note.js'
+import type { NoteStore } from '../client/page/life/goodbye-note.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
 import type { Merges } from '../contract/merges.js'
 import { keeperIdOf } from '../shared/keeper.js'

@@ -2,7 +2,7 @@
 
 import { relaysOf, WorkerLinks } from '../bridge/worker-links.js'
 import { WorkerServerRelay } from '../bridge/worker-server-relay.js'
-import type { LinksPort } from '../client/page/network-platform.js'
+import type { LinksPort } from '../client/page/network/network-platform.js'
 import type { PeerPort } from '../client/page/platform.js'
 import type { HostEvent, Notice, Reply } from '../contract/messages.js'
 import type {

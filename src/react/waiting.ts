@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react'
-import type { Waiting } from '../client/page/waiting.js'
+import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { SharedRoom } from '../client/room-handle.js'
 import { useRoomFor } from './context.js'
 import { listen } from './observable.js'

@@ -3,7 +3,7 @@ import process from 'node:process'
 import { expect, it } from 'vitest'
 import type { Room } from '../index.js'
 import { createNetwork, type TestPage } from '../testing/index.js'
-import { randomOf } from './hash.js'
+import { randomOf } from './game/hash.js'
 import { type ActionContext, type Replicated, replicate } from './index.js'
 
 type Action = { id: string; amount: number }

@@ -1,5 +1,5 @@
 import { checkJoin } from '../client/options.js'
-import type { RoomConnection } from '../client/page/connection.js'
+import type { RoomConnection } from '../client/page/connection/connection.js'
 import { PagePeer } from '../client/page/peer.js'
 import { RoomHandle } from '../client/room-handle.js'
 import type { MemberRecord, PageCondition } from '../contract/messages.js'

@@ -292,7 +292,7 @@ const lives: readonly RoomMutant[] = [
     cites: ['L3', 'M1'],
   },
   {
-    file: 'client/page/identity.ts',
+    file: 'client/page/life/identity.ts',
     tests: { files: ['test/browser/lives.spec.ts'], title: 'life lock' },
     name: 'a page lives on without its life lock',
     find: 'if (isHeld) onlost()\n      else reject(error)',
@@ -422,7 +422,7 @@ const clocks: readonly RoomMutant[] = [
   },
   {
     file: 'shared/instant.ts',
-    tests: { files: ['src/client/page/connection.test.ts'] },
+    tests: { files: ['src/client/page/connection/connection.test.ts'] },
     name: 'a page counts its lease by the clock that stopped',
     find: 'return Math.max(0, now.monotonic - since.monotonic, now.wall - since.wall)',
     replace: 'return Math.max(0, now.monotonic - since.monotonic)',
@@ -584,15 +584,15 @@ const sessions: readonly RoomMutant[] = [
     cites: ['S6'],
   },
   {
-    file: 'client/page/connection.ts',
-    tests: { files: ['src/client/locks/locks.test.ts', 'src/client/page/connection.test.ts'] },
+    file: 'client/page/connection/connection.ts',
+    tests: { files: ['src/client/locks/locks.test.ts', 'src/client/page/connection/connection.test.ts'] },
     name: 'a grant is held before its session is certain',
     find: 'if (this.leaseClock.isCertain(lease)) run()\n    else this.#certainty.push({ lease, run })',
     replace: 'run()',
     cites: ['S8'],
   },
   {
-    file: 'client/page/lease-clock.ts',
+    file: 'client/page/connection/lease-clock.ts',
     tests: { files: ['src/client/locks/extensions.test.ts'] },
     name: 'the clock of the cluster runs as that of the page',
     find: 'return clusterTime + elapsed * roomRate + leaseMargin(elapsed)',
@@ -702,8 +702,8 @@ const sessions: readonly RoomMutant[] = [
     cites: ['S3'],
   },
   {
-    file: 'client/page/lease-clock.ts',
-    tests: { files: ['src/client/page/connection.test.ts'] },
+    file: 'client/page/connection/lease-clock.ts',
+    tests: { files: ['src/client/page/connection/connection.test.ts'] },
     name: 'a page believes until the very end of its lease',
     find: 'return lease * driftRate + clockGrain',
     replace: 'return lease * 0',
@@ -760,7 +760,7 @@ const secrets: readonly RoomMutant[] = [
   },
   {
     name: 'the server is told the name of a private room',
-    file: 'client/page/network.ts',
+    file: 'client/page/network/network.ts',
     find: 'room: keys?.address ?? room,',
     replace: 'room: room ?? keys?.address,',
     cites: ['K5'],
@@ -768,7 +768,7 @@ const secrets: readonly RoomMutant[] = [
   },
   {
     name: 'a signal that does not open is read as a plain one',
-    file: 'client/page/network.ts',
+    file: 'client/page/network/network.ts',
     find: 'this.#seal.open(from, this.#claimed.peerId, text) : text',
     replace: '(this.#seal.open(from, this.#claimed.peerId, text) ?? text) : text',
     cites: ['K6'],

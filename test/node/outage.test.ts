@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { describe, it, type TestContext, vi } from 'vitest'
-import type { Waiting } from '../../src/client/page/waiting.js'
+import type { Waiting } from '../../src/client/page/waiting/waiting.js'
 import type { NodeJoinOptions, Room } from '../../src/node/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
 import { createSignalingServer } from '../../src/signaling/index.js'

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { storedNotes } from '../../src/client/page/stored-notes.js'
+import { storedNotes } from '../../src/client/page/life/stored-notes.js'
 import { decodeFrame, encodeFrame, type Frame } from '../../src/host/wire/frame.js'
 import { SignalSeal } from '../../src/network/signal-seal.js'
 import { readCode, writeCode } from '../../src/pairing/code.js'

@@ -39,6 +39,8 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
     await rm(join(tree, path), { recursive: true, force: true })
     await rename(join(old, path), join(tree, path))
   }
+  // A test of the recipes imports this private module, from the place that it had in those releases.
+  await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
   await symlink(join(root, 'node_modules'), join(tree, 'node_modules'), 'junction')
   return tree
 }

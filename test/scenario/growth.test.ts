@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { contactsMax } from '../../src/client/page/topology.js'
+import { contactsMax } from '../../src/client/page/network/topology.js'
 import { defaultSettings } from '../../src/machine/settings.js'
 import { type Cost, ManyBrowsers, type Spread } from './many-browsers.js'
 import { metricsOf } from './story.js'

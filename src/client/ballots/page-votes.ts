@@ -6,7 +6,7 @@ import { endWithBlock } from '../disposal.js'
 import { OutcomeUnknownError, RoomLeftError, StorageError } from '../errors.js'
 import { answerOf, Request } from '../holds/request.js'
 import { report } from '../observable.js'
-import type { RoomConnection } from '../page/connection.js'
+import type { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import { checkVote, type Identity, type Proposal, type Verdict, verdictOf } from './verdict.js'
 

@@ -5,7 +5,7 @@ import { isKeeperId } from '../../shared/keeper.js'
 import { encodeValue } from '../../shared/value.js'
 import { whenAborted } from '../aborted.js'
 import { type ComityError, InvalidExportError, LimitExceededError, StorageError } from '../errors.js'
-import type { RoomConnection } from '../page/connection.js'
+import type { RoomConnection } from '../page/connection/connection.js'
 
 /** The pause between two surveys, ms: about the time in which a link comes up. */
 const surveyAgainAfter = 100

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Lock } from '../locks/lock.js'
 import { RoomLocks } from '../locks/locks.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import type { Permit } from '../semaphore/permit.js'
 import { RoomSemaphore } from '../semaphore/semaphore.js'
 import { plainRecord, quiet, TestClock, TestPort, testScope } from '../test-port.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { LockLossReason } from '../errors.js'
 import { RoomLocks } from '../locks/locks.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import { quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import { HistogramBuilder } from './histogram.js'
 import { LockMeter, type LockTimeline } from './metrics.js'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ComityError } from '../errors.js'
 import type { Liveness } from '../liveness.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import { quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import { observePart } from './observe.js'
 

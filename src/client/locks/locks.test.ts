@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { LockRecord } from '../../contract/messages.js'
 import { RoomLeftError } from '../errors.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import { plainRecord, quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import type { Lock } from './lock.js'

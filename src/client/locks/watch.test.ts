@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { LockEventRecord } from '../../contract/messages.js'
 import { RoomLeftError, StorageError } from '../errors.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import { quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import { RoomLocks } from './locks.js'

@@ -1,7 +1,7 @@
 /** The events of all locks with a prefix, in the order of the log and without gaps. */
 import type { LockEventRecord } from '../../contract/messages.js'
 import { LimitExceededError, type LockLossReason } from '../errors.js'
-import type { RoomConnection } from '../page/connection.js'
+import type { RoomConnection } from '../page/connection/connection.js'
 import type { LockMode } from './lock.js'
 
 /** A change of one held lock. Events come in the order of the room's log. */

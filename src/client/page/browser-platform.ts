@@ -10,20 +10,20 @@ import { type Joining, localNameOf } from '../options.js'
 import { randomAuthor } from '../variables/author.js'
 import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { Leftovers } from '../variables/leftovers.js'
-import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './condition.js'
-import type { EarlyNetwork } from './early-network.js'
-import { postTabGoodbyes } from './goodbye.js'
-import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './identity.js'
-import { listenToPage } from './listen.js'
+import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './life/condition.js'
+import { postTabGoodbyes } from './life/goodbye.js'
+import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './life/identity.js'
+import { listenToPage } from './life/listen.js'
+import { storedNotes } from './life/stored-notes.js'
+import type { EarlyNetwork } from './network/early-network.js'
 import type { PagePeer } from './peer.js'
 import type { OpenLinks, PagePlatform } from './platform.js'
 import { siteStorage } from './site-storage.js'
-import { storedNotes } from './stored-notes.js'
 
 const linking = 'the script that connects browsers'
-const loadNetwork = /* @__PURE__ */ chunk(linking, 'PageNetwork', () => import('./network.js'))
+const loadNetwork = /* @__PURE__ */ chunk(linking, 'PageNetwork', () => import('./network/network.js'))
 const loadSeal = /* @__PURE__ */ chunk(linking, 'SignalSeal', () => import('../../network/signal-seal.js'))
-const loadTransports = /* @__PURE__ */ chunk(linking, 'Meeting', () => import('./meeting.js'))
+const loadTransports = /* @__PURE__ */ chunk(linking, 'Meeting', () => import('./network/meeting.js'))
 
 const peers = new Set<PagePeer>()
 

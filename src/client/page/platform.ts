@@ -9,9 +9,9 @@ import type { Timelines } from '../holds/metrics.js'
 import type { Joining } from '../options.js'
 import type { Batons } from '../variables/batons.js'
 import type { VariablesPort } from '../variables/page-variables.js'
-import type { RoomConnection } from './connection.js'
-import type { NoteStore } from './goodbye-note.js'
-import type { PageNetwork, PageNetworkEvents } from './network.js'
+import type { RoomConnection } from './connection/connection.js'
+import type { NoteStore } from './life/goodbye-note.js'
+import type { PageNetwork, PageNetworkEvents } from './network/network.js'
 import type { PagePeer } from './peer.js'
 
 /** The port to a worker, without the transfer of channels. */

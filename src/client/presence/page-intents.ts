@@ -6,7 +6,7 @@
  */
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
 import { LimitExceededError } from '../errors.js'
-import type { RoomConnection } from '../page/connection.js'
+import type { RoomConnection } from '../page/connection/connection.js'
 import type { Declared } from './declarations.js'
 
 /** What a page does or is about to do. */

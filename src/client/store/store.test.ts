@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
 import { OutcomeUnknownError, RoomLeftError } from '../errors.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import { quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import { RoomStore } from './store.js'

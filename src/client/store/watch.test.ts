@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { ChangeRecord, ChangesRecord, WatchPosition } from '../../contract/messages.js'
 import { encodeValue } from '../../shared/value.js'
-import { RoomConnection } from '../page/connection.js'
+import { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import { quiet, TestClock, TestPort, testScope } from '../test-port.js'
 import { RoomStore } from './store.js'

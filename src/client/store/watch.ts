@@ -4,7 +4,7 @@ import { decodeValue, type Value } from '../../shared/value.js'
 import { whenAborted } from '../aborted.js'
 import { typeOf } from '../arguments.js'
 import { type ComityError, RoomLeftError } from '../errors.js'
-import type { RoomConnection } from '../page/connection.js'
+import type { RoomConnection } from '../page/connection/connection.js'
 import { checkRevision } from './arguments.js'
 import type { Revised } from './store.js'
 

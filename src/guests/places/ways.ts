@@ -1,6 +1,6 @@
 /** The options by which a guest or a member meets the other side, and the places and data channels that follow from them. */
 import { ComityError, RoomAuthError, SignalingError, type SignalingReason } from '../../client/errors.js'
-import { IceServers } from '../../client/page/ice-servers.js'
+import { IceServers } from '../../client/page/network/ice-servers.js'
 import { parseSignaling } from '../../signaling/client/urls.js'
 import type { SignalingTransport } from '../../signaling/transport/transport.js'
 import type { Direct } from '../direct.js'

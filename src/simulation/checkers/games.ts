@@ -4,7 +4,7 @@
  * applied, a deleted game never returns, and a merge repeats no `online` action.
  */
 import { ComityError } from '../../client/errors.js'
-import { isFault } from '../../reducer/errors.js'
+import { isFault } from '../../reducer/game/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import type { World } from '../doubles/world.js'
 import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'

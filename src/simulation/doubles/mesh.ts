@@ -2,7 +2,7 @@
  * Links between browsers as pages choose them: each page runs the product's `Topology`. Without
  * this, the simulator links all pairs.
  */
-import { type Surroundings, Topology } from '../../client/page/topology.js'
+import { type Surroundings, Topology } from '../../client/page/network/topology.js'
 import type { Ether } from './network.js'
 import type { Planned, World } from './world.js'
 

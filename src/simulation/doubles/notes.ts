@@ -1,4 +1,4 @@
-import type { NoteStore } from '../../client/page/goodbye-note.js'
+import type { NoteStore } from '../../client/page/life/goodbye-note.js'
 import type { Thread } from './thread.js'
 
 /** Stands for the `localStorage` in which pages note their orderly ends (S11). */

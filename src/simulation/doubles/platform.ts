@@ -1,4 +1,4 @@
-import type { NoteStore } from '../../client/page/goodbye-note.js'
+import type { NoteStore } from '../../client/page/life/goodbye-note.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import type { OpenLinks, PageLinks, PagePlatform, StartedWorker, TextStorage } from '../../client/page/platform.js'
 import type { Goodbye } from '../../contract/messages.js'

@@ -1,0 +1,79 @@
+import { afterEach, expect, it, vi } from 'vitest'
+import type { MemberRecord } from '../../../contract/messages.js'
+import type { RoomConnection } from '../connection/connection.js'
+import { WaitWatch } from './waiting.js'
+
+const clock = {
+  now: () => ({ monotonic: Date.now(), wall: Date.now() }),
+  after(ms: number, run: () => void) {
+    const timer = setTimeout(run, ms)
+    return { cancel: () => clearTimeout(timer) }
+  },
+}
+
+afterEach(() => vi.useRealTimers())
+
+it('a founder whose claim has just ended is loading, and misses members only two seconds later', () => {
+  vi.useFakeTimers({ now: 0 })
+  const watch = new WaitWatch({
+    connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
+    surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: Date.now() < 3_000 }),
+    leaseIfContinuing: () => null,
+    goOn: async () => {},
+    warn: () => {},
+    isLeft: () => false,
+  })
+  const reasons: string[] = []
+  watch.listen(({ reason }) => reasons.push(reason))
+  watch.start(false)
+  watch.workerStarted()
+  vi.advanceTimersByTime(4_500)
+  expect(reasons).toEqual(['loading'])
+  vi.advanceTimersByTime(1_000)
+  expect(reasons).toEqual(['loading', 'no-member'])
+})
+
+it.each([
+  ['has told nothing yet', null],
+  ['has not begun its look', { phase: 'joining' }],
+])('with continueAfter, a page is loading while its new worker %s', (_what, status) => {
+  vi.useFakeTimers({ now: 0 })
+  const watch = new WaitWatch({
+    connection: { clock, listen: () => {}, status } as unknown as RoomConnection,
+    surroundings: () => ({
+      hasIdentity: true,
+      others: status ? [{ peerId: 'laptop', role: 'voter', connected: false } as MemberRecord] : [],
+      shown: ['laptop'],
+      dialing: [],
+    }),
+    leaseIfContinuing: () => null,
+    continueAfter: 2_000,
+    goOn: async () => {},
+    warn: () => {},
+    isLeft: () => false,
+  })
+  const reasons: string[] = []
+  watch.listen(({ reason }) => reasons.push(reason))
+  watch.start(false)
+  vi.advanceTimersByTime(2_400)
+  watch.workerStarted()
+  vi.advanceTimersByTime(2_900)
+  expect(reasons).toEqual(['loading'])
+  vi.advanceTimersByTime(500)
+  expect(reasons).toEqual(['loading', 'no-quorum'])
+})
+
+it('with continueAfter, a page is loading while all voters are linked and elect their first leader', () => {
+  vi.useFakeTimers({ now: 10_000 })
+  const others = [{ peerId: 'laptop', role: 'voter', connected: true } as MemberRecord]
+  const watch = new WaitWatch({
+    connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
+    surroundings: () => ({ hasIdentity: true, others, shown: ['laptop'], dialing: [] }),
+    leaseIfContinuing: () => null,
+    continueAfter: 2_000,
+    goOn: async () => {},
+    warn: () => {},
+    isLeft: () => false,
+  })
+  expect(watch.reason).toBe('loading')
+})

@@ -1,0 +1,293 @@
+/**
+ * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
+ * the missing members (N6).
+ */
+import type { MemberRecord, Progress } from '../../../contract/messages.js'
+import type { ConnectionReason } from '../../../shared/failure.js'
+import type { Timer } from '../../../shared/instant.js'
+import type { RoomConnection } from '../connection/connection.js'
+import type { Obstacle } from '../network/unreached.js'
+
+/** Why the room is not ready. */
+export interface Waiting {
+  /**
+   * - `no-quorum`: too few of the room's voters are online.
+   * - `no-member`: this browser does not have the room, and has found no peer that has it.
+   * - `unreachable`: a peer is there, and the links to it fail.
+   * - `loading`: the worker is starting, connects to a member or receives the room from one, or the page's last peer
+   *   is leaving. With `continueAfter` also: the page has started or woken up, and looks for the others.
+   */
+  readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
+  /** With `loading`, during a long download: its bytes, about twice a second. */
+  readonly progress?: Progress
+  /** The ids of the absent voters, or of the unreachable peers. */
+  readonly missing: readonly string[]
+  /** With `unreachable`: why no link comes up, and a sentence with the remedy. */
+  readonly cause?: ConnectionReason
+  /**
+   * Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the
+   * page uses pairing.
+   * With `no-quorum` it names `continueAfter` if `partition: 'continue'` does not go on, since no call waits.
+   */
+  readonly message?: string
+}
+
+/** What the page knows of the others in its present life. */
+export interface Surroundings {
+  readonly hasIdentity: boolean
+  /** Without this page's own peer. */
+  readonly others: readonly MemberRecord[]
+  /** The peers that signaling shows, and those of them that are there, and to which links fail. */
+  readonly shown: readonly string[]
+  readonly dialing: readonly string[]
+  /** Those of `shown` that take part in an ordinary attempt to connect, and those that answer none. */
+  readonly connecting?: readonly string[]
+  readonly silent?: readonly string[]
+  readonly obstacle?: Obstacle | undefined
+  /** Those of `shown` that are keepers. */
+  readonly keepers?: readonly string[]
+  /** Why a signaling server does not let this page found the room. */
+  readonly objection?: string | undefined
+  /** True while the page founds the room over a transport. */
+  readonly isClaiming?: boolean | undefined
+  /** What helps against absent members, if the page uses pairing. */
+  readonly remedy?: string | undefined
+}
+
+export interface WaitWatchOptions {
+  readonly connection: RoomConnection
+  surroundings(): Surroundings
+  /** The room's lease, ms, if the page has chosen `'continue'`; else null. */
+  leaseIfContinuing(): number | null
+  /** The page's option, ms. */
+  readonly continueAfter?: number | undefined
+  /** Begins a new history with the peers in reach. */
+  goOn(): Promise<unknown>
+  warn(text: string): void
+  /** True if all handles have left, and the peer only lingers. */
+  isLeft(): boolean
+}
+
+/** A page hears why it waits this long after its start, ms. An ordinary join takes less. */
+const tellAfter = 2_500
+/** Signaling and other tabs get this long after the worker's start to show a member, ms. It fits into `tellAfter`. */
+const showWithin = 2_000
+/** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
+const lookEvery = 250
+/** A page that has seen no other peer goes on this long after its worker's start, ms. Signaling answers well before. */
+const aloneAfter = 3_000
+/** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
+const beyondLease = 5_000
+/** A majority has been silent for at least this long when the worker reports the loss of its quorum, ms. */
+const noticedAfter = 1_500
+/** With `continueAfter`, a refused attempt is repeated after this share of the wait so far: soon at first, then seldom. */
+const retryShare = 0.25
+/** A wait that usually ends by itself gets a warning after this long, ms: several times its usual length. */
+const slowAfter = 10_000
+
+const remedies: Readonly<Record<Waiting['reason'], string>> = {
+  'no-quorum': `too few of its members are online. until: 'local' reads the last known state, partition: 'continue' works on alone, and a keeper (comity signal --keep) is always online`,
+  'no-member': 'no member that has it is online, or no signaling server answers',
+  unreachable: 'no connection to a member comes up',
+  loading: 'the disk or the link to its leader is slow',
+}
+
+interface Wait {
+  /** Its beginning, and the earliest time for the next attempt to go on: ms of monotonic time. */
+  readonly since: number
+  retryAt: number
+  /** Since when the majority is silent, as far as this page knows, ms of monotonic time. */
+  readonly silentSince: number
+  isAlone: boolean
+  hasWarned: boolean
+  timer: Timer
+}
+
+export class WaitWatch {
+  readonly #options: WaitWatchOptions
+  /** Each listener, with what it has heard last. */
+  readonly #listeners = new Map<(why: Waiting) => void, string>()
+  #wait: Wait | null = null
+  #download: Pick<Waiting, 'progress'> = {}
+  /** When the present worker began to run, ms of monotonic time. */
+  #workerAt = 0
+  /** When the page was last seen to found the room over a transport. Its first election follows. */
+  #claimingAt = 0
+
+  constructor(options: WaitWatchOptions) {
+    this.#options = options
+    const { connection } = options
+    connection.listen({
+      status: ({ phase }) => {
+        if (phase === 'ready') {
+          connection.isWanted = false
+          this.stop()
+        } else if (!this.#wait) this.#begin(0, false)
+      },
+      progress: (progress) => {
+        this.#download = progress.loaded < progress.total ? { progress } : {}
+      },
+      ended: () => this.stop(),
+    })
+  }
+
+  /** Why the room is not ready now. */
+  get reason(): Waiting['reason'] {
+    return this.why.reason
+  }
+
+  /** The same with its details. Unlike `listen`, this leaves the console's warning on. */
+  get why(): Waiting {
+    return this.#why(this.#options.surroundings())
+  }
+
+  /** Calls the listener with each new reason. Returns a function that ends this. */
+  listen(listener: (why: Waiting) => void): () => void {
+    this.#listeners.set(listener, '')
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** A life of the peer begins. `expectsPeers`: it comes from a merge, so other peers are near. */
+  start(expectsPeers: boolean): void {
+    this.#download = {}
+    if (expectsPeers) this.stop()
+    if (!this.#wait) this.#begin(tellAfter, !expectsPeers)
+  }
+
+  /** The worker runs. Signaling can show peers only from now on, and the download may have taken seconds. */
+  workerStarted(): void {
+    this.#workerAt = this.#options.connection.clock.now().monotonic
+    if (this.#wait) this.#wait.retryAt = this.#workerAt + aloneAfter
+  }
+
+  stop(): void {
+    this.#wait?.timer.cancel()
+    this.#wait = null
+    for (const listener of this.#listeners.keys()) this.#listeners.set(listener, '')
+  }
+
+  #begin(tellIn: number, isAlone: boolean): void {
+    const { clock } = this.#options.connection
+    const since = clock.now().monotonic
+    const timer = clock.after(tellIn, () => this.#look())
+    this.#wait = {
+      since,
+      retryAt: since,
+      silentSince: tellIn ? since : since - noticedAfter,
+      isAlone,
+      hasWarned: false,
+      timer,
+    }
+  }
+
+  #look(): void {
+    const wait = this.#wait
+    if (!wait) return
+    const { connection } = this.#options
+    wait.timer = connection.clock.after(lookEvery, () => this.#look())
+    const surroundings = this.#options.surroundings()
+    const found = this.#why(surroundings)
+    const why = found.reason === 'loading' ? { ...found, ...this.#download } : found
+    // The log of a closed tab runs in this page's own worker, over a link in memory.
+    const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
+    wait.isAlone &&= !seesPeer
+    // Without a copy of the room, `loaded` and `synced` wait too.
+    const holdsUp = connection.isWaiting || surroundings.others.length === 0
+    if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why)
+    if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
+    const shown = this.#withHint(why)
+    const text = JSON.stringify(shown)
+    for (const [listener, told] of [...this.#listeners]) {
+      if (told === text || !this.#listeners.has(listener)) continue
+      this.#listeners.set(listener, text)
+      listener(shown)
+    }
+  }
+
+  /** Says why a page with `'continue'` does not go on, if `continueAfter` would change that. */
+  #withHint(why: Waiting): Waiting {
+    const { connection, leaseIfContinuing, continueAfter } = this.#options
+    if (why.reason !== 'no-quorum' || continueAfter || connection.isWaiting || leaseIfContinuing() === null) return why
+    const hint = "partition: 'continue' goes on only while a call waits, or with continueAfter"
+    return { ...why, message: why.message ? `${why.message}. ${hint}` : hint }
+  }
+
+  #why(surroundings: Surroundings): Waiting {
+    const why = this.#cause(surroundings)
+    const { remedy } = surroundings
+    if (!remedy || (why.reason !== 'no-member' && why.reason !== 'no-quorum')) return why
+    return { ...why, message: why.message ? `${why.message}. Or ${remedy}` : remedy }
+  }
+
+  #cause({
+    hasIdentity,
+    others,
+    shown,
+    dialing,
+    connecting = [],
+    silent = [],
+    obstacle,
+    keepers = [],
+    objection,
+    isClaiming,
+  }: Surroundings): Waiting {
+    if (objection) return { reason: 'no-member', missing: [], message: objection }
+    const { status, clock } = this.#options.connection
+    const { monotonic } = clock.now()
+    if (isClaiming) this.#claimingAt = monotonic
+    if (!hasIdentity || isClaiming || status?.isLooking || (status?.phase === 'joining' && status.raftLeader))
+      return { reason: 'loading', missing: [] }
+    const unlinked = dialing.filter((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
+    if (unlinked.length > 0) return { reason: 'unreachable', missing: unlinked, ...obstacle }
+    // Only a voter can bring the quorum back, and any member can bring the room.
+    const helps = (id: string): boolean => others.some(({ peerId, role }) => peerId === id && role === 'voter')
+    if (connecting.some((id) => others.length === 0 || helps(id))) return { reason: 'loading', missing: [] }
+    if (others.length === 0 && silent.length > 0) return { reason: 'no-quorum', missing: silent }
+    // A keeper is shown also for a room that it does not have, and so is a page that waits like this one.
+    const pagesShown = status?.isAmongNewcomers ? 0 : shown.length - keepers.length
+    const isAdmitting = status?.phase === 'joining' && others.length === 0 && pagesShown > 0
+    if (isAdmitting) return { reason: 'loading', missing: [] }
+    if (status?.phase === 'no-quorum' && others.length > 0) return { reason: 'no-quorum', missing: status.missing }
+    const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
+    // The worker's look begins only when its second script has loaded, and an election may follow it.
+    const isElecting = status?.phase === 'joining' && others.length > 0 && missing.length === 0
+    const isStarting = this.#options.continueAfter && (isElecting || monotonic < this.#workerAt + aloneAfter)
+    if (others.length + pagesShown > 0)
+      return isStarting ? { reason: 'loading', missing: [] } : { reason: 'no-quorum', missing }
+    return {
+      reason: monotonic < Math.max(this.#workerAt, this.#claimingAt) + showWithin ? 'loading' : 'no-member',
+      missing,
+    }
+  }
+
+  /** Goes on if the page has chosen that, needs the room, and has waited long enough. */
+  #goOnIfDue(wait: Wait, { reason }: Waiting): void {
+    const { connection, leaseIfContinuing, continueAfter, goOn } = this.#options
+    const lease = leaseIfContinuing()
+    if (lease === null || !(connection.isWaiting || (continueAfter && connection.isVisible))) return
+    const now = connection.clock.now().monotonic
+    // A page that has lost sight of all members would found an empty room, so it is in no hurry.
+    const hurries = continueAfter && reason !== 'no-member'
+    const dueAmongOthers = hurries ? wait.silentSince + continueAfter : wait.since + lease + beyondLease
+    if (now < Math.max(wait.retryAt, wait.isAlone ? wait.since + aloneAfter : dueAmongOthers)) return
+    wait.retryAt = now + lease
+    // The next attempt follows a refusal.
+    goOn().catch(() => {
+      if (continueAfter) wait.retryAt = now + Math.min(lease, (now - wait.since) * retryShare)
+    })
+  }
+
+  /** Warns a page that does not listen. */
+  #warnOnce(wait: Wait, { reason, message }: Waiting): void {
+    const { connection, leaseIfContinuing, continueAfter, warn } = this.#options
+    const { status } = connection
+    // A worker that looks for a leader is not slow. Its status soon tells what the room lacks.
+    if (reason === 'loading' && status?.phase === 'joining' && !status.raftLeader) return
+    const now = connection.clock.now().monotonic
+    const goesOnSoon = leaseIfContinuing() !== null && (wait.isAlone || continueAfter)
+    const endsByItself = reason === 'loading' || (reason === 'unreachable' && !message) || goesOnSoon
+    if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
+    wait.hasWarned = true
+    warn(`is not ready (${reason}): ${message ?? remedies[reason]}. Pass onWaiting to join() to tell the user.`)
+  }
+}

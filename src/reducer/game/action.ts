@@ -1,0 +1,96 @@
+/** An action as pages send, save and remember it. */
+import { LimitExceededError } from '../../client/errors.js'
+import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
+import { freeze, pack, unpack } from './data.js'
+
+/** `online` is the app's action for a change of the users that are online. `dismiss` never reaches `reduce`. */
+export const actionKinds = ['app', 'online', 'dismiss'] as const
+export type ActionKind = (typeof actionKinds)[number]
+
+/** `same`: accepted without a change of the state. `dropped`: refused after it was confirmed, and its author is told. */
+export const outcomes = ['refused', 'same', 'changed', 'dropped'] as const
+export type Outcome = (typeof outcomes)[number]
+
+export interface Action {
+  readonly author: string
+  /** How many actions its author had dispatched before. */
+  readonly count: number
+  readonly user: string
+  readonly time: number
+  /** The `version` of the rules that it was made for. */
+  readonly version: number
+  readonly kind: ActionKind
+  /** Its `Content`, encoded. */
+  readonly bytes: Uint8Array
+}
+
+/** An action in its place in a game. */
+export interface Played extends Action {
+  readonly outcome: Outcome
+  /** The seed of its `random()`, or null if it has drawn no number. */
+  readonly dice: number | string | null
+}
+
+export interface Content<A> {
+  /** What `reduce` gets. For `dismiss` it is the ids, or null to spend the dice of a refused action. */
+  readonly value: A
+  /** For `online`: the users, and how many such changes its page had seen. */
+  readonly online?: readonly [users: readonly string[], seen: number]
+}
+
+/** Largest action, bytes as encoded: it fits into a batch with its stamp. */
+const actionBytesMax = 56 * 1024
+/** The first character of an author of `online` actions. They do not count as play in a merge. */
+export const observerMark = '_'
+
+const contents = new WeakMap<Uint8Array, Content<unknown>>()
+
+export function idOf({ author, count }: Pick<Action, 'author' | 'count'>): string {
+  return `${author}/${count}`
+}
+
+export function isObserver(author: string): boolean {
+  return author.startsWith(observerMark)
+}
+
+export function isAccepted(outcome: Outcome): boolean {
+  return outcome === 'same' || outcome === 'changed'
+}
+
+/** Release 0.5.0 takes this for a dismissal of nothing, so it can share the game. */
+export function spendsDice(action: Action): boolean {
+  return action.kind === 'dismiss' && contentOf(action).value === null
+}
+
+/** The id that a page dismisses to say that it has told its app of no refusal of this action, but of an unknown outcome. */
+export function doubtOf(action: Action): string {
+  return `${idOf(action)}?`
+}
+
+/** The caller's object is neither kept nor frozen. Throws `TypeError` or `LimitExceededError`. */
+export function encodeContent(content: Content<unknown>): Uint8Array {
+  const { value, online = null } = content
+  const plain = encodeValue(value, 'action')
+  if (plain.length > actionBytesMax) {
+    const message = `action: expected at most ${actionBytesMax} bytes, got ${plain.length}`
+    throw new LimitExceededError(message, 'actionBytes', actionBytesMax)
+  }
+  freeze(decodeValue(plain), 'action', 3)
+  const packed = encodeValue([pack(value, 'action'), online])
+  // Packing adds a byte to each object. An action that it would take past a batch gets its keys sorted instead.
+  return packed.length <= actionBytesMax + 2_048 ? packed : encodeValue([plain, online])
+}
+
+/** Frozen. Throws if `encodeContent` has not written these bytes. */
+export function contentOf<A>({ bytes }: Pick<Action, 'bytes'>): Content<A> {
+  let content = contents.get(bytes)
+  if (!content) {
+    const [packed, online] = decodeValue(bytes) as [Value, Content<A>['online'] | null]
+    const value = ArrayBuffer.isView(packed) ? decodeValue(packed as Uint8Array) : unpack(packed)
+    freeze(value, 'action')
+    if (online && !online[0].every((user) => typeof user === 'string')) throw new TypeError('a user is no text')
+    content = online ? { value, online } : { value }
+    contents.set(bytes, content)
+  }
+  return content as Content<A>
+}

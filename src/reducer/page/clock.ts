@@ -1,0 +1,69 @@
+/** The time of a reducer: the room's clock (C1), which this page reads now and then and continues by its own. */
+import type { Room } from '../../client/room.js'
+import type { Clock, Instant } from '../../shared/instant.js'
+
+/** How old a reading may be before the next use asks for a new one, ms: a sleeping computer stops the page's clock. */
+const readEvery = 1_000
+/** How far the room's clock may lag behind the last action, ms: the way from the leader, with a reserve. */
+const lagMax = 2_000
+/** The least time between two writes that only store the room's clock, ms. A reload loses about that much. */
+const storeEvery = 2_000
+
+/** The time of the last action, and the most that an author has added to the room's clock, ms. */
+type Latest = { readonly time: number; readonly shift: number }
+
+export class GameClock {
+  readonly #clock: Clock
+  readonly #room: Pick<Room, 'metrics' | 'store'>
+  readonly #latest: () => Latest
+  #reading: { readonly time: number; readonly at: Instant }
+  #isReading = false
+  #shift = 0
+  /** The room's time at this page's last write for the clock. */
+  #storedAt = 0
+
+  constructor(clock: Clock, room: Pick<Room, 'metrics' | 'store'>, latest: () => Latest) {
+    this.#clock = clock
+    this.#room = room
+    this.#latest = latest
+    this.#reading = { time: 0, at: clock.now() }
+  }
+
+  /** What this page adds to the room's clock, ms. */
+  get shift(): number {
+    return Math.max(this.#shift, this.#latest().shift)
+  }
+
+  now(): number {
+    const { monotonic, wall } = this.#clock.now()
+    const { time, at } = this.#reading
+    if (Math.abs(wall - at.wall) > readEvery && !this.#isReading) void this.read(true)
+    return Math.max(this.#latest().time, Math.floor(time + monotonic - at.monotonic) + this.shift)
+  }
+
+  /**
+   * After an import or a merge the actions may be later than the room's clock. Time then goes on
+   * from the last action, and does not stand still until the room has caught up.
+   * `isInUse`: the app has asked for the time.
+   */
+  async read(isInUse = false): Promise<void> {
+    const latest = this.#latest().time
+    this.#isReading = true
+    // A room that has ended has no clock. Its calls report that.
+    const metrics = await this.#room.metrics().catch(() => null)
+    this.#isReading = false
+    if (!metrics) return
+    const { clusterTime: time, voters, raftLeader } = metrics
+    this.#reading = { time, at: this.#clock.now() }
+    if (time + this.shift < latest - lagMax) this.#shift = Math.ceil(latest - time)
+    if (isInUse && voters.length === 1 && raftLeader !== null) this.#store(time)
+  }
+
+  /** The clock of the only voter begins again at its last entry after a reload. An empty transaction is such an entry. */
+  #store(time: number): void {
+    if (Math.abs(time - this.#storedAt) < storeEvery || time + this.shift - this.#latest().time < storeEvery) return
+    this.#storedAt = time
+    // The next use of the clock tries again.
+    this.#room.store.transact({}, { whenNoQuorum: 'reject' }).catch(() => {})
+  }
+}

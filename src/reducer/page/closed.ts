@@ -1,0 +1,65 @@
+/** Merges the copies of a game that this page has closed, so that the actions which it has made apart reach the room. */
+import type { PagePeer } from '../../client/page/peer.js'
+import type { Unmerged } from '../../client/unmerged.js'
+import { nameOf } from '../game/hash.js'
+import type { Engine } from '../game/rules.js'
+import { isCopyFor } from '../merging/copies.js'
+import { prefixOf } from '../stored/format.js'
+import { Follower } from './follower.js'
+import type { ReducerRoom } from './replica.js'
+import { Writer } from './writer.js'
+
+/** Follows the game only while the browser has a new copy of it. Returns a function that ends this. */
+export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: PagePeer, engine: Engine<S, A>): () => void {
+  const seen = new Set<string>()
+  let stop: AbortController | null = null
+  const unfollow = peer.unmerged.follow((writes) => {
+    const isOwn = ({ id, key }: Unmerged): boolean => peer.unmerged.awaitsReducer(id) && isCopyFor(engine.name, key)
+    if (!writes.some((write) => isOwn(write) && !seen.has(write.id) && seen.add(write.id))) return
+    if (stop && !stop.signal.aborted) return
+    stop = new AbortController()
+    void merge(room, peer, engine, stop)
+  })
+  return () => {
+    unfollow()
+    stop?.abort()
+  }
+}
+
+async function merge<S, A>(
+  room: ReducerRoom,
+  peer: PagePeer,
+  engine: Engine<S, A>,
+  stop: AbortController,
+): Promise<void> {
+  const draw = (): string => nameOf(peer.platform.randomAuthor())
+  const name = draw()
+  const serve = (): void => writer.serve()
+  const follower: Follower<S, A> = new Follower({
+    ...{ room, peer, engine, writer: name },
+    // The next call of `replicate` finds the same faults, and reports them.
+    report: () => {},
+    loading: async () => {},
+    changed: ({ fault, hasSpentCopy }) => {
+      if (fault || follower.copies.isEmpty) stop.abort()
+      else if (hasSpentCopy) void follower.review()
+      serve()
+    },
+  })
+  const writer: Writer<S, A> = new Writer({
+    ...{ room, engine, draw, name, clock: peer.connection.clock, prefix: prefixOf(engine.name) },
+    mirror: follower.mirror,
+    mayWrite: () => follower.view.isPlan && !stop.signal.aborted,
+    view: () => follower.view,
+    hasPending: () => false,
+    seed: draw,
+    wrote: serve,
+    overtaken: () => follower.refresh(),
+  })
+  room.addEventListener('statuschange', serve)
+  // The copies stay in the browser if the page leaves the room first.
+  await follower.follow(stop.signal).catch(() => {})
+  stop.abort()
+  room.removeEventListener('statuschange', serve)
+  serve()
+}

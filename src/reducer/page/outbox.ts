@@ -1,0 +1,267 @@
+/**
+ * The actions of this page that the room has not confirmed, and their writes. Each write begins with
+ * the oldest of them. So a lost write neither loses an action nor lets a later one overtake it, and
+ * no action waits for the answer to an earlier one.
+ */
+import { OutcomeUnknownError } from '../../client/errors.js'
+import { type Action, idOf, isAccepted, type Played } from '../game/action.js'
+import type { Authors } from '../game/authors.js'
+import { ActionRefusedError, isOutcomeUnknown } from '../game/errors.js'
+import type { Game } from '../game/game.js'
+import { nameOf } from '../game/hash.js'
+import type { Result } from '../game/rules.js'
+import { stampBytes } from '../stored/mirror.js'
+
+/** Largest batch, bytes of its actions: with its patch it fits the 64 KiB of a value in the store. */
+const batchBytesMax = 60 * 1024
+/** Most bytes that a write repeats of those in flight. Larger actions wait for their answer, to spare the line. */
+const repeatedMax = 4 * 1024
+/** Most writes in flight: enough for 60 actions a second at a round trip of 250 ms. */
+const writesMax = 16
+
+export interface Pending<S> {
+  /** Its time is 0 until the reducer has loaded. */
+  action: Action
+  /** The id of the game in which it was dispatched. Null if that had not begun or loaded. */
+  readonly game: string | null
+  /** The position of the game before its first write, or null before that. */
+  sentAt: number | null
+  /** Null until the reducer has loaded. */
+  predicted: Result<S> | null
+  /** `written`: the store has it, and the watch will bring it. */
+  stage: 'unsent' | 'sent' | 'written'
+  /** True if an earlier write of it may have been applied. */
+  isInDoubt: boolean
+  /** The history in which it was first written while the room was ready. Any other write waits in the worker. */
+  history: string | undefined
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+export interface OutboxPort<S> {
+  /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
+  stored(): Game<S> | null
+  /** Names the room's history, if this page has one. */
+  history(): string | undefined
+  isReady(): boolean
+  /** Whether a batch may be written now. Begins the game if it has no head. */
+  open(): boolean
+  /** Resolves with false if the game's head has changed, so that nothing was written. */
+  write(actions: readonly Result<S>[]): Promise<boolean>
+  /** Reads the game from the majority, and calls `rejoin` with it. Never rejects. */
+  review(): Promise<void>
+  /** An action has got another author. */
+  renamed(before: Action, one: Pending<S>): void
+  /** This history has refused the action, and its dispatch ends with an unknown outcome. */
+  doubted(action: Action): void
+  /** Some actions were given up. */
+  dropped(): void
+}
+
+export class Outbox<S> {
+  pending: Pending<S>[] = []
+  /** How many of `pending` the app has dispatched. */
+  dispatched = 0
+  readonly #port: OutboxPort<S>
+  /** The author and the count of this page's next action. */
+  #next: Pick<Action, 'author' | 'count'>
+  #writes = 0
+  /** Counts the calls of `repeat`. A write from before the last one proves nothing. */
+  #round = 0
+  /** What has failed. No further write starts until all others have ended. Without an error, the head had changed. */
+  #failure: { readonly error?: unknown } | null = null
+
+  constructor(author: string, port: OutboxPort<S>) {
+    this.#next = { author, count: 0 }
+    this.#port = port
+  }
+
+  get next(): Pick<Action, 'author' | 'count'> {
+    return this.#next
+  }
+
+  add(one: Pending<S>): void {
+    const { author, count } = one.action
+    if (author === this.#next.author) this.#next = { author, count: count + 1 }
+    this.pending.push(one)
+    if (one.action.kind === 'app') this.dispatched += 1
+  }
+
+  send(): void {
+    if (this.pending.at(-1)?.stage !== 'unsent' || this.#failure || this.#writes >= writesMax) return
+    const game = this.#port.stored()
+    if (!game) return
+    const batch: Pending<S>[] = []
+    let bytes = 0
+    for (const one of fitting(this.pending, game)) {
+      bytes += one.action.bytes.length + stampBytes
+      if (one.stage !== 'unsent' && bytes > repeatedMax) return
+      if (bytes > batchBytesMax && batch.length > 0) break
+      batch.push(one)
+    }
+    if (batch.length === 0) void this.#port.review()
+    if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
+    for (const one of batch) {
+      if (this.#port.isReady()) one.history ??= this.#port.history()
+      one.sentAt ??= game.position
+      if (one.stage === 'unsent') one.stage = 'sent'
+    }
+    void this.#write(batch)
+  }
+
+  /** True if a write of the action may have reached another history than the present one. */
+  mayBeElsewhere({ history }: Pending<S>): boolean {
+    return history !== undefined && history !== this.#port.history()
+  }
+
+  /** The store may have lost writes, as in a merge. All pending actions are written again. */
+  repeat(): void {
+    for (const one of this.pending) {
+      one.isInDoubt ||= one.stage !== 'unsent'
+      one.stage = 'unsent'
+    }
+    this.#round += 1
+  }
+
+  /** Ends the dispatches whose actions the game has. Returns them. */
+  settle(game: Game<S>): Pending<S>[] {
+    const { authors, recent } = game
+    const settled = this.take(({ action }) => authors.has(action))
+    const wanted = new Map(settled.map(({ action }): [string, Played | null] => [idOf(action), null]))
+    for (let [i, left] = [recent.length - 1, wanted.size]; i >= 0 && left > 0; i--) {
+      const played = recent[i] as Played
+      if (wanted.get(idOf(played)) !== null) continue
+      wanted.set(idOf(played), played)
+      left -= 1
+    }
+    for (const one of settled) {
+      const refusal = refusalOf(one, wanted.get(idOf(one.action)), game)
+      if (!refusal) one.resolve()
+      else if (wanted.get(idOf(one.action))?.outcome === 'dropped' || !this.mayBeElsewhere(one)) one.reject(refusal)
+      else {
+        if (one.action.kind === 'app') this.#port.doubted(one.action)
+        one.reject(unknown(`it was on its way when the room split, and this group has refused it (${refusal.message})`))
+      }
+    }
+    return settled
+  }
+
+  /**
+   * Frees those of `asked` that can never follow in this game, which is the room's present one. An action
+   * whose author's earlier actions are missing for good gets a new author. Returns false if nothing changed.
+   */
+  rejoin(asked: readonly Pending<S>[], game: Game<S>): boolean {
+    const { authors, ids } = game
+    const before = this.pending
+    const chosen = new Set(asked.filter(({ action }) => !authors.has(action)))
+    const deleted = new ActionRefusedError('the game was deleted before the action arrived')
+    this.#reject((one) => chosen.has(one) && one.game !== null && !ids.includes(one.game), deleted)
+    for (const one of this.take((one) => chosen.has(one) && isForgotten(one, authors)))
+      one.reject(unknown('hundreds of other pages have acted since it was sent'))
+    const open = this.pending.filter(({ action }) => !authors.has(action))
+    const stuck = open[fitting(open, game).length]
+    if (stuck && chosen.has(stuck)) this.#rename(stuck)
+    else if (this.pending === before) return false
+    this.repeat()
+    return true
+  }
+
+  /** Removes the chosen actions, without ending their dispatches. */
+  take(isChosen: (one: Pending<S>) => boolean): Pending<S>[] {
+    const chosen = this.pending.filter(isChosen)
+    if (chosen.length > 0) this.pending = this.pending.filter((one) => !isChosen(one))
+    this.dispatched -= chosen.filter(({ action }) => action.kind === 'app').length
+    return chosen
+  }
+
+  /** The store has refused what the actions need. They are given up, except those that writes in flight deliver. */
+  fail(error: unknown): void {
+    this.#failure = { error }
+    if (this.#writes === 0) void this.#recover(error)
+  }
+
+  /** Rejects all dispatches. `isCertain`: no write of them has been applied in this history, or will be. */
+  end(error: unknown, isCertain = false): void {
+    this.repeat()
+    if (isCertain) for (const one of this.pending) one.isInDoubt &&= this.mayBeElsewhere(one)
+    this.#reject(() => true, error)
+  }
+
+  async #write(batch: readonly Pending<S>[]): Promise<void> {
+    const round = this.#round
+    this.#writes += 1
+    try {
+      const isWritten = await this.#port.write(batch.map(({ predicted }) => predicted as Result<S>))
+      if (!isWritten) this.#failure ??= {}
+      else if (round === this.#round) for (const one of batch) one.stage = 'written'
+    } catch (error) {
+      this.#failure = { error }
+      if (isOutcomeUnknown(error)) for (const one of batch) one.isInDoubt = true
+    }
+    this.#writes -= 1
+    if (this.#failure && this.#writes === 0) await this.#recover(this.#failure.error)
+    this.send()
+  }
+
+  /** After a refusal of the store the actions are given up. Otherwise they are written again. */
+  async #recover(error: unknown): Promise<void> {
+    if (isOutcomeUnknown(error)) await this.#port.review()
+    else if (error) this.#reject(({ stage }) => stage !== 'written', error)
+    for (const one of this.pending) if (one.stage === 'sent') one.stage = 'unsent'
+    this.#failure = null
+    if (error) this.#port.dropped()
+  }
+
+  /** The new author follows from the old one, so that two tabs with the same saved actions choose the same. */
+  #rename(first: Pending<S>): void {
+    const old = first.action.author
+    const author = old.charAt(0) + nameOf(idOf(first.action)).slice(1)
+    const renamed = this.pending.slice(this.pending.indexOf(first)).filter(({ action }) => action.author === old)
+    for (const [count, one] of renamed.entries()) {
+      const before = one.action
+      Object.assign(one, { action: { ...before, author, count }, sentAt: null })
+      this.#port.renamed(before, one)
+    }
+    if (this.#next.author === old) this.#next = { author, count: renamed.length }
+  }
+
+  #reject(isChosen: (one: Pending<S>) => boolean, error: unknown): void {
+    const why = error instanceof Error ? error.message : String(error)
+    for (const { isInDoubt, reject } of this.take(isChosen)) reject(isInDoubt ? unknown(why) : error)
+  }
+}
+
+/** The first actions that can follow in this game: each belongs to it, and is the next one of its author. */
+function fitting<S>(pending: readonly Pending<S>[], { authors, ids }: Game<S>): readonly Pending<S>[] {
+  const counts = new Map<string, number>()
+  const end = pending.findIndex((one) => {
+    const { author, count } = one.action
+    const next = counts.get(author) ?? authors.next(author)
+    counts.set(author, count + 1)
+    return count !== next || (one.game !== null && !ids.includes(one.game)) || isForgotten(one, authors)
+  })
+  return end < 0 ? pending : pending.slice(0, end)
+}
+
+/** A second write might apply such an action twice. */
+function isForgotten<S>({ action, sentAt, isInDoubt }: Pending<S>, authors: Authors): boolean {
+  return isInDoubt && sentAt !== null && authors.mayHaveDropped(action.author, sentAt)
+}
+
+/** `played` is absent if the game no longer has the action among its latest. */
+function refusalOf<S>(
+  { action, predicted }: Pending<S>,
+  played: Partial<Result<S>> | null | undefined,
+  { authors, notices }: Game<S>,
+): Error | null {
+  const wasRefused = played?.outcome ? !isAccepted(played.outcome) : authors.wasRefused(action.author, action.count)
+  if (wasRefused === null) return unknown('the room has judged it while this page was away')
+  if (!wasRefused) return null
+  const notice = notices.find((one) => idOf(one.action) === idOf(action))
+  if (notice) return new ActionRefusedError(notice.message)
+  return played?.refusal ?? predicted?.refusal ?? new ActionRefusedError('reduce has refused the action')
+}
+
+function unknown(why: string): OutcomeUnknownError {
+  return new OutcomeUnknownError(`the action may or may not have changed the state: ${why}`)
+}

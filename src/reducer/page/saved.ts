@@ -1,0 +1,147 @@
+/**
+ * What a browser saves of a game beside its room: the pending actions of its pages, and the seed of
+ * a game that has not begun. They are keys of `localStorage`, whose writes survive a reload at any moment.
+ */
+import * as v from 'valibot'
+import type { TextStorage } from '../../client/page/platform.js'
+import { type Action, actionKinds, contentOf, idOf } from '../game/action.js'
+import { GameError } from '../game/errors.js'
+import { authorSchema, natural, prefixOf } from '../stored/format.js'
+import type { Pending } from './outbox.js'
+
+const recordSchema = v.object({
+  author: authorSchema,
+  count: natural,
+  user: v.string(),
+  time: natural,
+  version: natural,
+  kind: v.picklist(actionKinds),
+  /** Base64. */
+  bytes: v.string(),
+  game: v.nullable(v.string()),
+  /** The position of the game at the dispatch. */
+  position: natural,
+  /** The wall time of the dispatch, ms. It orders the actions of different pages. */
+  savedAt: v.number(),
+  /** The history that the page was in, if the room was ready. Release 0.5.0 has not saved it. */
+  history: v.optional(v.string()),
+})
+
+export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history'> & { readonly savedAt: number }
+
+/** The beginning of the keys of all rooms and games. */
+const savedPrefix = 'comity:actions:'
+/** Most code units of all those keys and their values: a fifth of what Chromium and Firefox give a site. */
+const savedMax = 1024 * 1024
+/** The keys are measured again after so many code units, since other games and tabs save too: about 100 small actions. */
+const measureEvery = 32 * 1024
+
+export class Saved {
+  readonly #storage: () => TextStorage | null
+  readonly #prefix: string
+  readonly #report: (error: GameError) => void
+  #seed: string | null = null
+  #hasFailed = false
+  /** How many code units may be saved before the keys are measured again. Null if they are full, until one is removed. */
+  #allowance: number | null = 0
+
+  /** `storage` returns null if the page saves nothing, and may throw. `room` is the room's local name. */
+  constructor(storage: () => TextStorage | null, room: string, name: string, report: (error: GameError) => void) {
+    this.#storage = storage
+    // `forget` deletes the keys that begin like this, up to the reducer's prefix.
+    this.#prefix = `${savedPrefix}${room.length}:${room}:${prefixOf(name)}`
+    this.#report = report
+  }
+
+  /** The actions of this user that earlier pages have left, and those of other tabs, each page's in their order. */
+  actionsOf(user: string): SavedAction[] {
+    const keys = this.#attempt(keysOf)
+    const records = (keys ?? []).flatMap((key) => (key.startsWith(this.#prefix) && this.#read(key)) || [])
+    records.sort((a, b) => a.savedAt - b.savedAt)
+    const authors = [...new Set(records.map(({ action }) => action.author))]
+    records.sort(
+      ({ action: a }, { action: b }) => authors.indexOf(a.author) - authors.indexOf(b.author) || a.count - b.count,
+    )
+    return records.filter(({ action }) => action.user === user)
+  }
+
+  /** Reports the first failure after a success. */
+  put(
+    { action, game, history }: Pick<SavedAction, 'action' | 'game' | 'history'>,
+    position: number,
+    savedAt: number,
+  ): void {
+    const bytes = btoa(Array.from(action.bytes, (byte) => String.fromCharCode(byte)).join(''))
+    try {
+      const storage = this.#storage()
+      const key = this.#prefix + idOf(action)
+      const value = JSON.stringify({ ...action, bytes, game, position, savedAt, history })
+      if (storage) this.#reserve(storage, key.length + value.length)
+      storage?.setItem(key, value)
+      this.#hasFailed = false
+    } catch (cause) {
+      const remedy =
+        this.#allowance === null ? 'Wait for earlier actions' : 'Free some space, or allow this site to store data'
+      const message = `localStorage has not saved a pending action, so a reload before the room has confirmed it would drop it. ${remedy} (${cause})`
+      if (!this.#hasFailed) this.#report(new GameError('unsaved', message, { cause }))
+      this.#hasFailed = true
+    }
+  }
+
+  remove(action: Action): void {
+    this.#allowance ??= 0
+    this.#attempt((storage) => storage.removeItem(this.#prefix + idOf(action)))
+  }
+
+  /** The seed with which this browser would begin the game, so that a reload gives its first action no other dice. */
+  seed(draw: () => string): string {
+    if (this.#seed) return this.#seed
+    const seed = this.#attempt((storage) => storage.getItem(this.#prefix)) || draw()
+    this.#attempt((storage) => storage.setItem(this.#prefix, seed))
+    this.#seed = seed
+    return seed
+  }
+
+  /** The game has begun. The next one of this name gets another seed. */
+  forgetSeed(): void {
+    this.#seed = null
+    this.#attempt((storage) => storage.removeItem(this.#prefix))
+  }
+
+  /** Throws a `RangeError` if so many more code units would leave the app too little of the storage. */
+  #reserve(storage: TextStorage, size: number): void {
+    if (this.#allowance !== null && size > this.#allowance) {
+      const keys = keysOf(storage).filter((key) => key.startsWith(savedPrefix))
+      const free = keys.reduce((left, key) => left - key.length - (storage.getItem(key)?.length ?? 0), savedMax)
+      this.#allowance = size > free ? null : Math.min(free, size + measureEvery)
+    }
+    if (this.#allowance === null) throw new RangeError(`pending actions may take ${savedMax} characters in all`)
+    this.#allowance -= size
+  }
+
+  #read(key: string): SavedAction | undefined {
+    return this.#attempt((storage) => {
+      const { game, position, savedAt, history, ...stamp } = v.parse(
+        recordSchema,
+        JSON.parse(storage.getItem(key) ?? ''),
+      )
+      const action = { ...stamp, bytes: Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0)) }
+      contentOf(action)
+      return { action, game, sentAt: position, savedAt, history }
+    })
+  }
+
+  /** Undefined if the browser refuses, or another program has written the key. Only `put` has to tell the app. */
+  #attempt<T>(use: (storage: TextStorage) => T): T | undefined {
+    try {
+      const storage = this.#storage()
+      return storage ? use(storage) : undefined
+    } catch {
+      return undefined
+    }
+  }
+}
+
+function keysOf(storage: TextStorage): string[] {
+  return Array.from({ length: storage.length }, (_, i) => storage.key(i) ?? '')
+}

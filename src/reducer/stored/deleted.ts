@@ -1,0 +1,136 @@
+/**
+ * The room's list of deleted games, in one key for all reducers. It lets a merge tell a game that was deleted from
+ * one that the room never had.
+ *
+ * A deletion ends the room's game only at the moment at which it enters the list. So a game that the store has
+ * beside its entry was imported later, and lives.
+ */
+import * as v from 'valibot'
+import type { ReadOptions, Store } from '../../client/store/store.js'
+import type { Transaction } from '../../client/store/transaction.js'
+import { deletedPrefix } from '../../shared/reducer-copy.js'
+import { encodeValue, type Value } from '../../shared/value.js'
+import { idOf, isAccepted, isObserver } from '../game/action.js'
+import type { Game } from '../game/game.js'
+import { nameOf } from '../game/hash.js'
+import type { Engine } from '../game/rules.js'
+import { authorSchema, natural } from './format.js'
+
+/** It looks like a reducer's key, so a merge of histories lists a copy of it and does not carry it. */
+const deletedKey = `${deletedPrefix}state/0`
+/** Most bytes of the list: about 100 games of five pages, and it fits into a transaction beside a checkpoint. */
+const listBytesMax = 16 * 1024
+
+const listSchema = v.object({
+  /** The oldest comes first. */
+  deletions: v.array(
+    v.object({
+      /** Random, since a game that was imported can be deleted again. */
+      id: v.string(),
+      name: v.string(),
+      /** The ids of the game. */
+      games: v.array(v.string()),
+      /** How many actions of each author the game had. */
+      authors: v.array(v.tuple([authorSchema, natural])),
+      /** The last position at which an author acted that the game had forgotten. */
+      horizon: natural,
+    }),
+  ),
+  /** True once the list has lost a deletion. */
+  isCut: v.boolean(),
+})
+
+export type Deletion = v.InferOutput<typeof listSchema>['deletions'][number]
+
+export interface DeletedList extends v.InferOutput<typeof listSchema> {
+  /** That of its key, or 0. */
+  readonly revision: number
+}
+
+export const emptyList: DeletedList = { deletions: [], isCut: false, revision: 0 }
+
+/** A value that no reducer wrote counts as a list that has lost everything. */
+export function listOf(value: Value, revision = 0): DeletedList {
+  return v.is(listSchema, value) ? { ...value, revision } : { deletions: [], isCut: true, revision }
+}
+
+export async function readList(store: Store, options: ReadOptions = {}): Promise<DeletedList> {
+  const found = await store.get(deletedKey, { whenNoQuorum: 'wait', ...options })
+  return found ? listOf(found.value, found.revision) : emptyList
+}
+
+/** Those of the deletions that the list lacks, each once. */
+export function newTo(list: DeletedList, deletions: readonly Deletion[]): Deletion[] {
+  const known = new Set(list.deletions.map(({ id }) => id))
+  return deletions.filter(({ id }) => !known.has(id) && known.add(id))
+}
+
+/** The transaction, on the condition that the list is unchanged. With `added` it also writes the list. */
+export function withList(
+  { compare = [], then = [] }: Transaction,
+  list: DeletedList,
+  added: readonly Deletion[] | null,
+): Transaction {
+  const unchanged = [...compare, { key: deletedKey, revision: list.revision }]
+  if (!added) return { compare: unchanged, then }
+  const all = [...list.deletions, ...added]
+  let bytes = 0
+  const kept = [...all].reverse().filter((deletion) => {
+    bytes += encodeValue(deletion).length
+    return bytes <= listBytesMax
+  })
+  const value = { deletions: kept.reverse(), isCut: list.isCut || kept.length < all.length }
+  return { compare: unchanged, then: [...then, { set: deletedKey, value }] }
+}
+
+export function deletionOf<S>(id: string, name: string, game: Pick<Game<S>, 'ids' | 'authors'>): Deletion {
+  const { authors, horizon } = game.authors.save()
+  const counts = authors.flatMap(([author, next]): Deletion['authors'] => (isObserver(author) ? [] : [[author, next]]))
+  return { id, name, games: [...game.ids], authors: counts, horizon }
+}
+
+export function deletionsOf<S>({ ids }: Game<S>, deletions: readonly Deletion[]): Deletion[] {
+  return deletions.filter(({ games }) => games.some((id) => ids.includes(id)))
+}
+
+/**
+ * Gives `game` a notice for each action of `dead` that its `deletions` did not have. Returns `game` itself if it has
+ * them all. `isWhole` is false if `dead` no longer remembers each of those actions.
+ */
+export function tellOfDeleted<S, A>(
+  engine: Engine<S, A>,
+  game: Game<S>,
+  dead: Game<S>,
+  deletions: readonly Deletion[],
+): { readonly game: Game<S>; readonly isWhole: boolean } {
+  const had = new Map<string, number>()
+  for (const [author, next] of deletions.flatMap(({ authors }) => authors))
+    had.set(author, Math.max(next, had.get(author) ?? 0))
+  const horizon = Math.max(...deletions.map(({ horizon }) => horizon))
+  const hadOf = (author: string, position: number): number =>
+    isObserver(author) ? Infinity : (had.get(author) ?? (position <= horizon ? Infinity : 0))
+  const start = dead.position - dead.recent.length + 1
+  const lacking = dead.recent.filter(({ author, count }, i) => count >= hadOf(author, start + i))
+  const expected = dead.authors.records.map(([author, next, position]) => Math.max(0, next - hadOf(author, position)))
+  const notices = new Map(dead.notices.map((notice) => [idOf(notice.action), notice]))
+  const firstCounts = new Map([...lacking].reverse().map(({ author, count }) => [author, count]))
+  const told = game.clone()
+  for (const played of lacking) {
+    // Each browser of that group gives the action the same id in the new game, so it is listed once.
+    const first = firstCounts.get(played.author) ?? 0
+    const id = { author: nameOf(`deleted ${played.author}/${first}`), count: played.count - first }
+    if (told.authors.has(id)) continue
+    const isNew = !game.authors.has(played)
+    const earlier = isNew && notices.get(idOf(played))
+    const isLost = isNew && isAccepted(played.outcome)
+    const converted = isLost && engine.convert(played)
+    const message = 'the game was deleted before the action arrived'
+    if (earlier) told.drop({ ...earlier.action, ...id }, earlier.reason, earlier.message)
+    else if (isLost) told.drop({ ...(converted || played), ...id }, converted ? 'refused' : 'outdated', message)
+    else told.skip({ ...played, ...id }, 'dropped')
+  }
+  return {
+    game: told.notices === game.notices ? game : told,
+    isWhole: expected.reduce((sum, count) => sum + count, 0) <= lacking.length,
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * A reducer's keys in the store, format 2. Under its prefix:
+ *
+ * - `state/head` has the game's id, version and gate. Each batch is written on the condition that it is unchanged.
+ * - `log/POSITION-WRITER-NUMBER` is a batch of actions. Batches count in the order of their revisions,
+ *   then of their keys. `POSITION` is the number of actions that the writer had seen.
+ * - `state/0` to `state/3` and `past/0` to `past/2` are a checkpoint (`checkpoint.ts`).
+ */
+import * as v from 'valibot'
+import type { Value } from '../../shared/value.js'
+import { actionKinds, contentOf, outcomes, type Played } from '../game/action.js'
+
+export const headKey = 'state/head'
+export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
+export const pastKeys: readonly string[] = ['past/0', 'past/1', 'past/2']
+/** Largest part of a checkpoint, bytes: a value of the store has at most 64 KiB. */
+export const partBytes = 60 * 1024
+/** The time in which an import writes a game's keys, or an app deletes them one by one, ms: several round trips. */
+export const partsWithin = 3_000
+/** The gate while batches may be written. It is as long as a closed one, so that a full store takes either. */
+export const openGate = '-'.repeat(13)
+
+export const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+export const authorSchema = v.pipe(v.string(), v.maxLength(12))
+export const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
+
+const headSchema = v.object({
+  format: v.literal(2),
+  id: v.string(),
+  version: natural,
+  /** A closed gate is 12 random characters, and a digit for the number of earlier tries. */
+  gate: v.string(),
+})
+export type Head = v.InferOutput<typeof headSchema>
+
+export interface Batch {
+  /** The id of the game. */
+  readonly game: string
+  readonly version: number
+  /** The result of `replicate` that has written it. Its actions may be of an earlier page. */
+  readonly writer: string
+  /** What the writer adds to the room's clock, ms. */
+  readonly shift: number
+  /** The chain of the actions that the writer had applied, and the hash of its state after them. */
+  readonly saw: readonly [chain: number, hash: number]
+  /** The last of those actions. The batch has no effect in a game that lacks it. */
+  readonly after: readonly [author: string, count: number] | null
+  /** Each with the outcome that the writer has predicted from there. All have one user. */
+  readonly actions: readonly Played[]
+  /** The hash of the predicted state, and the patch that leads to it. Null in format 1. */
+  readonly result: readonly [hash: number, patch: Uint8Array | null] | null
+}
+
+export interface StoredBatch extends Batch {
+  readonly key: string
+  readonly revision: number
+  readonly bytes: number
+}
+
+const batchSchema = v.object({
+  game: v.string(),
+  version: natural,
+  writer: authorSchema,
+  user: v.string(),
+  shift: natural,
+  saw: v.tuple([natural, natural]),
+  after: v.nullable(v.tuple([authorSchema, natural])),
+  /** Author, count, time, kind, outcome, dice and content. */
+  played: v.array(v.tuple([authorSchema, natural, natural, natural, natural, v.nullable(natural), bytesSchema])),
+  result: v.tuple([natural, v.nullable(bytesSchema)]),
+})
+
+export function prefixOf(name: string): string {
+  return `reducer/${name.replaceAll('%', '%25').replaceAll('/', '%2F')}/`
+}
+
+export function batchKey(position: number, writer: string, number: number): string {
+  return `log/${position.toString(36).padStart(8, '0')}-${writer}-${number.toString(36).padStart(7, '0')}`
+}
+
+export function isBatchKey(key: string): boolean {
+  return /^log\/\w{8}-\w{12}-\w{7}$/.test(key)
+}
+
+export function isCheckpointKey(key: string): boolean {
+  return key === headKey || stateKeys.includes(key) || pastKeys.includes(key)
+}
+
+export function readHead(value: Value): Head | null {
+  return v.is(headSchema, value) ? value : null
+}
+
+export function encodeBatch({ actions, ...rest }: Batch): Value {
+  const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
+    return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
+  })
+  return { ...rest, user: actions[0]?.user ?? '', played }
+}
+
+/** Null unless `encodeBatch` has written this value. */
+export function readBatch(value: Value): Batch | null {
+  if (!v.is(batchSchema, value)) return null
+  const { game, version, writer, user, shift, saw, after, result } = value
+  const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
+    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
+    return { author, count, user, time, version, dice, bytes, ...judged }
+  })
+  try {
+    actions.forEach(contentOf)
+    return { game, version, writer, shift, saw, after, actions, result }
+  } catch {
+    return null
+  }
+}
