@@ -8,7 +8,7 @@ const check = (source: string, file = 'demo/page.ts') => checkSinks(new Map([[fi
 describe('text stays text', () => {
   it('in the demo, the examples and the docs', () => {
     const pages = readPages()
-    const some = ['README.md', 'demo/index.html', 'docs/store.md', 'examples/frame/dom.ts']
+    const some = ['README.md', 'demo/index.html', 'docs/reference/store.md', 'examples/frame/dom.ts']
     expect([...pages.keys()]).toEqual(expect.arrayContaining(some))
     expect(checkSinks(pages)).toEqual([])
   })
@@ -90,8 +90,8 @@ describe('text stays text', () => {
 
   it.each([
     ['demo/index.html', '<p>\n<script>\nbox.innerHTML = value\n</script>'],
-    ['docs/store.md', '# Store\n```ts\nbox.innerHTML = value\nreturn\n```'],
-    ['docs/store.md', '# Store\r\n```js\r\nbox.innerHTML = value\r\n```'],
+    ['docs/reference/store.md', '# Store\n```ts\nbox.innerHTML = value\nreturn\n```'],
+    ['docs/reference/store.md', '# Store\r\n```js\r\nbox.innerHTML = value\r\n```'],
     ['README.md', '```html\n<script type="module">\nbox.innerHTML = value\n</script>\n```'],
   ])('the lint finds the line in %s', (file, text) => {
     expect(check(text, file)).toMatchObject([{ file, line: 3 }])

@@ -49,7 +49,7 @@ it('the unit listens on loopback and keeps its state, unless /etc/default says o
 })
 
 it('each recipe for a proxy passes on /signal alone, and so not /metrics', () => {
-  const page = readFileSync(join(root, 'docs/signaling-server.md'), 'utf8')
+  const page = readFileSync(join(root, 'docs/servers/signaling-server.md'), 'utf8')
   const paths = [...page.matchAll(/(?:reverse_proxy|^location) (\S+)/gm)].map(([, path]) => path)
   expect(new Set(paths)).toEqual(new Set(['/signal']))
 })

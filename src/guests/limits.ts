@@ -1,4 +1,4 @@
-/** The limits of guests. docs/guests.md lists them. */
+/** The limits of guests. docs/reference/guests.md lists them. */
 
 /** The most guests of one member. Chromium allows a page 500 connections, and the room needs some of them. */
 export const guestsMax = 250

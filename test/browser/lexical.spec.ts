@@ -8,7 +8,7 @@ import { blockOf } from '../recipes/blocks.js'
 import { expect, test } from './kit.js'
 import type { First } from './pages/lexical.js'
 
-const recipe = blockOf('docs/yjs.md', 'CollaborationPlugin').text
+const recipe = blockOf('docs/reference/yjs.md', 'CollaborationPlugin').text
 
 /** The recipe with React's development build, in which StrictMode runs each effect twice. */
 async function bundle(text: string): Promise<string> {

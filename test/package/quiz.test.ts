@@ -1,6 +1,6 @@
 /**
  * examples/quiz as its README says: copied, installed with the tarball, and served by `comity serve`. A laptop and
- * phones play it while phones are locked or killed, and through deploys. The tests print the waits that docs/games.md
+ * phones play it while phones are locked or killed, and through deploys. The tests print the waits that docs/reference/games.md
  * has. test/scenario/phones.test.ts and src/reducer/page/online.test.ts bound them in virtual time.
  */
 import { type ChildProcess, spawn } from 'node:child_process'

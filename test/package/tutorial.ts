@@ -1,4 +1,4 @@
-/** Follows docs/tutorial.md with its own files and commands. Servers listen on free ports of loopback, and Vite is this repository's. */
+/** Follows docs/guide/tutorial.md with its own files and commands. Servers listen on free ports of loopback, and Vite is this repository's. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -19,7 +19,7 @@ const expect = eager.configure({ timeout: 60_000 })
 const roomIdleMs = 3_600_000
 
 export async function followTutorial(tarball: string, browser: Browser): Promise<void> {
-  const text = readFileSync(join(root, 'docs/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
+  const text = readFileSync(join(root, 'docs/guide/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
   const blocks = [...text.matchAll(/^```\w+\n(.*?)\n```/gms)].map(([, block]) => block ?? '')
   const [
     install,

@@ -3,7 +3,7 @@ import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, uncaughtErrors } from './harness.js'
 
-const page = 'docs/alone.md'
+const page = 'docs/reference/alone.md'
 
 /** Two browsers have worked together, and `b` has left first. */
 async function yesterday(seed: string) {

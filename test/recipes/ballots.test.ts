@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const page = 'docs/ballots.md'
+const page = 'docs/reference/ballots.md'
 const twoPhases = blockOf(page, "'schema'")
 const voter = () => ({ prepare: vi.fn((value: number): unknown => value), commit: vi.fn(), discard: vi.fn() })
 

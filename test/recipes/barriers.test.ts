@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { withLease } from '../scenario/story.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/barriers.md'
+const page = 'docs/reference/barriers.md'
 
 /** Tabs of these users, each in a browser of its own. */
 async function people<const T extends readonly string[]>(seed: string, ...users: T) {

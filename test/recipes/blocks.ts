@@ -4,16 +4,19 @@ import { join } from 'node:path'
 import { root } from '../../scripts/tree.js'
 
 export interface Block {
-  /** File and line, such as `docs/locks.md:14`. */
+  /** File and line, such as `docs/reference/locks.md:14`. */
   readonly at: string
   readonly text: string
   readonly extension: 'ts' | 'tsx'
 }
 
-/** The README and the pages of `docs/`, as paths from the root. */
+/** The folders of `docs/`, one for each kind of reader. */
+const parts = ['guide', 'reference', 'servers', 'internals']
+
+/** The README and the written pages of the manual, as paths from the root. The API index is generated, and is left out. */
 export function docPages(): string[] {
-  const docs = readdirSync(join(root, 'docs')).filter((file) => file.endsWith('.md'))
-  return ['README.md', ...docs.map((file) => `docs/${file}`)]
+  const files = parts.flatMap((part) => readdirSync(join(root, 'docs', part)).map((file) => `docs/${part}/${file}`))
+  return ['README.md', ...files.filter((file) => file.endsWith('.md') && !file.startsWith('docs/reference/api'))]
 }
 
 export function blocksOf(page: string): Block[] {

@@ -3,7 +3,7 @@ import type { Booking } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/calendars.md'
+const page = 'docs/reference/calendars.md'
 const atZero = { Date: { now: () => 0 } }
 
 afterEach(() => void vi.unstubAllGlobals())

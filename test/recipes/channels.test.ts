@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/channels.md', quote)
+const block = (quote: string) => blockOf('docs/reference/channels.md', quote)
 
 it('each reaction is shown by the other page, until that one leaves', async () => {
   const { story, a, b } = await threeTabs('reactions')
@@ -51,4 +51,4 @@ it('a page gets all moves again after its reload', async () => {
   expect(story.logged).toEqual([['stopped'], ['stopped']])
 })
 
-itRunsEveryBlock('docs/channels.md')
+itRunsEveryBlock('docs/reference/channels.md')

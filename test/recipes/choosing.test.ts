@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { codeIn, tableOf } from './blocks.js'
 import { RecipeStory } from './harness.js'
 
-const page = 'docs/choosing.md'
+const page = 'docs/guide/choosing.md'
 
 it('each call works or waits without a majority as its row says, and succeeds when the majority is back', async () => {
   const story = new RecipeStory('choosing', { registrar: true })

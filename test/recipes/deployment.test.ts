@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { Room } from '../../src/index.js'
 import { blockOf, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/deployment.md', quote)
+const block = (quote: string) => blockOf('docs/reference/deployment.md', quote)
 
 it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
   const { story, a } = await threeTabs('offline start')
@@ -13,4 +13,4 @@ it('joins after a reload without waiting for the room, also if the service worke
   await story.settle(room.ready)
 })
 
-itRunsEveryBlock('docs/deployment.md')
+itRunsEveryBlock('docs/reference/deployment.md')

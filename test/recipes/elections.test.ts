@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/elections.md'
+const page = 'docs/reference/elections.md'
 const leading = blockOf(page, 'hardwareConcurrency')
 
 it('the first page hosts until it reloads, and the next one shows each host', async () => {

@@ -1,4 +1,4 @@
-/** Keeps the tables of errors in docs/reference.md complete for every entry of the package. */
+/** Keeps the tables of errors in docs/reference/errors-and-limits.md complete for every entry of the package. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { codeIn, docPages, tableOf } from './blocks.js'
 
 type ErrorClass = new (...parts: unknown[]) => Error
 
-const page = 'docs/reference.md'
+const page = 'docs/reference/errors-and-limits.md'
 const heading = 'Errors of other entries'
 /** The errors of JavaScript and of browsers that the manual names. */
 const platformErrors = ['AbortError', 'RangeError', 'TimeoutError', 'TypeError']

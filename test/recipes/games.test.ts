@@ -4,7 +4,7 @@ import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/games.md'
+const page = 'docs/reference/games.md'
 
 it('seats follow their users, a third person watches, and the game outlives its founder', async () => {
   await using network = createNetwork()

@@ -7,7 +7,7 @@ import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { tableOf } from './blocks.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/guests.md'
+const page = 'docs/reference/guests.md'
 
 /** A member that has run the first block, and a function that opens a link as the second one does. */
 async function share() {

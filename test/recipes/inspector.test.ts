@@ -6,7 +6,7 @@ import { shown } from '../../src/inspector/text.js'
 import { abroad, visit } from '../scenario/apart.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const page = 'docs/inspector.md'
+const page = 'docs/reference/inspector.md'
 
 it('explains a join that does not finish', async () => {
   const story = new RecipeStory('inspect', abroad)

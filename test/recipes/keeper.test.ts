@@ -12,7 +12,7 @@ import {
 } from '../../src/signaling/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/keeper.md', quote)
+const block = (quote: string) => blockOf('docs/servers/keeper.md', quote)
 const patiently = { timeout: 60_000 }
 
 function makeFolder(): string {
@@ -43,4 +43,4 @@ it('the server keeps a private room, and its page sees that', async () => {
   await vi.waitFor(async () => expect(await evaluate(block('isKept'), { room }, 'isKept')).toBe(true), patiently)
 })
 
-itRunsEveryBlock('docs/keeper.md')
+itRunsEveryBlock('docs/servers/keeper.md')

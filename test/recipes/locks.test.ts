@@ -4,7 +4,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
 import { blockOf, failing, failure, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/locks.md', quote)
+const block = (quote: string) => blockOf('docs/reference/locks.md', quote)
 const nothing = () => {}
 
 async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
@@ -186,4 +186,4 @@ it('measures the locks of this page load', async () => {
   expect(await waits()).toBeUndefined()
 })
 
-itRunsEveryBlock('docs/locks.md')
+itRunsEveryBlock('docs/reference/locks.md')

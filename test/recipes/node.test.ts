@@ -18,7 +18,7 @@ import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/node.md'
+const page = 'docs/servers/node.md'
 
 /** The real functions, with a server on loopback and a directory of this test. */
 async function surroundings() {

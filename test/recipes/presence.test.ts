@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/presence.md', quote)
+const block = (quote: string) => blockOf('docs/reference/presence.md', quote)
 
 it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, and goes with a %s', async (ending) => {
   const { story, a, b } = await threeTabs('cursors')
@@ -37,4 +37,4 @@ it.each(endings)('the other page is warned of an intent until %s', async (ending
   expect(warn).toHaveBeenLastCalledWith([])
 })
 
-itRunsEveryBlock('docs/presence.md')
+itRunsEveryBlock('docs/reference/presence.md')

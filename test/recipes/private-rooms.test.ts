@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const page = 'docs/private-rooms.md'
+const page = 'docs/reference/private-rooms.md'
 const signaling = 'wss://signal.example.org'
 /** Checks name and secret as `join` does, and gives the address of the room. */
 const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)

@@ -4,7 +4,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { scopeOf } from '../../src/simulation/users/user-tools.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/queues.md'
+const page = 'docs/reference/queues.md'
 const batch = blockOf(page, 'drained()')
 const ownLoop = blockOf(page, 'for (;;)')
 const urls = Array.from({ length: 20 }, (_, i) => `/${i}`)

@@ -23,7 +23,7 @@ await vi.hoisted(async () => {
   for (const name of [...names, 'HTMLMediaElement']) vi.stubGlobal(name, window[name])
 })
 
-const page = 'docs/react.md'
+const page = 'docs/reference/react.md'
 let network: TestNetwork
 let own: comity.Room
 let other: comity.Room

@@ -5,7 +5,7 @@ import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reducer.md'
+const page = 'docs/reference/reducer.md'
 const block = (quote: string) => blockOf(page, quote)
 
 type Race = Replicated<{ fields: Record<string, number> }, unknown>

@@ -6,7 +6,7 @@ import { withLease } from '../scenario/story.js'
 import { isThorough } from '../thorough.js'
 import { blockOf, RecipeStory } from './harness.js'
 
-const sample = blockOf('docs/barriers.md', "'estimate'")
+const sample = blockOf('docs/reference/barriers.md', "'estimate'")
 /** How long the docs say that a place is kept, ms. */
 const keptFor = 10_000
 

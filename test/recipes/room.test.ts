@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/room.md', quote)
+const block = (quote: string) => blockOf('docs/reference/room.md', quote)
 
 it('joins with valid options, as the same peer after a reload', async () => {
   const { story, a } = await threeTabs('joining')
@@ -71,4 +71,4 @@ it('a spectator gives up its vote, and takes it again', async () => {
   expect(showVote.mock.calls).toEqual([[false], [true]])
 })
 
-itRunsEveryBlock('docs/room.md')
+itRunsEveryBlock('docs/reference/room.md')

@@ -9,7 +9,7 @@ import type { SignalingServer, SignalingServerOptions } from '../../src/signalin
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
 import { blockOf, evaluate, failing, itRunsEveryBlock } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/signaling-server.md', quote)
+const block = (quote: string) => blockOf('docs/servers/signaling-server.md', quote)
 
 it('the server admits by token, also after `mayEnter` has failed', async () => {
   const [bench, folder] = [new Bench(), mkdtempSync(join(tmpdir(), 'comity-'))]
@@ -63,4 +63,4 @@ it('reports a failed request for credentials, and asks again', async () => {
   expect(failed.mock.calls).toMatchObject([[{ message: expect.stringContaining('no TURN credentials: 503') }]])
 })
 
-itRunsEveryBlock('docs/signaling-server.md')
+itRunsEveryBlock('docs/servers/signaling-server.md')

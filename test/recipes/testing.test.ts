@@ -4,7 +4,7 @@ import { createNetwork } from '../../src/testing/index.js'
 import { blocksOf } from './blocks.js'
 import { evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/testing.md'
+const page = 'docs/reference/testing.md'
 
 it.each(blocksOf(page))('the test at $at passes', async (block) => {
   const tests: (() => Promise<void>)[] = []

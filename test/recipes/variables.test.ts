@@ -3,7 +3,7 @@ import { RoomLeftError, type Variable } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/variables.md'
+const page = 'docs/reference/variables.md'
 let reported: unknown[]
 
 beforeEach(() => {

@@ -1,4 +1,4 @@
-/** What a merge does with the state of each primitive that is no key of the store (`docs/alone.md`, "Merges"). */
+/** What a merge does with the state of each primitive that is no key of the store (`docs/reference/alone.md`, "Merges"). */
 import { describe, expect, it } from 'vitest'
 import { defaultSnapshotSizes } from '../../src/host/log/state-machine.js'
 import type { SimTab } from '../../src/simulation/tab.js'

@@ -4,7 +4,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, withLease } from './story.js'
 
 const lease = 30_000
-/** The longest takeover, ms. docs/failures.md promises about 8 s. */
+/** The longest takeover, ms. docs/reference/failures.md promises about 8 s. */
 const takeoverWithin = 10_000
 
 /** The only voter of two tabs holds a lock and stops. */

@@ -207,7 +207,7 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
 /** How long after an election or another goodbye a page that closes may still take the quorum along, ms: ten round trips. */
 const unsafeFor = 20 * latency
 
-/** True for what `docs/failures.md` admits: a close before the room has a promised vote or a third voter. */
+/** True for what `docs/reference/failures.md` admits: a close before the room has a promised vote or a third voter. */
 export function mayStop({ browsers, how, during }: Goodbye, at: number): boolean {
   if (how !== 'close') return false
   if (browsers === 1) return true

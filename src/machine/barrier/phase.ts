@@ -1,5 +1,5 @@
 /**
- * When a phase passes, and which parties belong to it. `docs/barriers.md` has the rules and the
+ * When a phase passes, and which parties belong to it. `docs/reference/barriers.md` has the rules and the
  * reason for each.
  */
 import type { CommandTarget, Turn } from '../define.js'

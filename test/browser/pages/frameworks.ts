@@ -1,4 +1,4 @@
-/** Components of React and Vue as docs/room.md advises them. Each shows a source in `target`. */
+/** Components of React and Vue as docs/reference/room.md advises them. Each shows a source in `target`. */
 import { createElement, StrictMode, useEffect, useState, useSyncExternalStore } from 'react'
 import { createRoot } from 'react-dom/client'
 import { createApp, onUnmounted, ref } from 'vue'

@@ -1,4 +1,4 @@
-/** Prints the tables of docs/performance.md: what a follower's calls take between homes, in round trips. */
+/** Prints the tables of docs/reference/performance.md: what a follower's calls take between homes, in round trips. */
 import { availableParallelism, loadavg } from 'node:os'
 import type { JSHandle } from '@playwright/test'
 import { distance, type Home, type HomePage, type Lab, situation, stun, until } from '../lab/index.js'
