@@ -24,7 +24,7 @@ async function enter(ticket: string, signaling: string): Promise<void> {
   const platform = {
     ...guestPlatformWith(rtc),
     ...createPlatform({ createSocket: (url) => new WebSocket(url) as never }),
-    storage: () => ({ getItem: () => null, setItem: () => {} }),
+    storage: () => ({ length: 0, key: () => null, removeItem: () => {}, getItem: () => null, setItem: () => {} }),
   }
   const table = await visitOn(platform, ticket, { signaling, iceServers: [], onWaiting: () => {} })
   table.observeStatus().subscribe(({ status }) => status !== 'ready' && troubles.push(`a guest was ${status}`))

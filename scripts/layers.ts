@@ -169,7 +169,7 @@ export const layers: readonly Layer[] = [
     name: 'react',
     files: ['react/**'],
     may: ['client/**', 'shared/**', 'bridge/chunk.ts', 'reducer/index.ts'],
-    mayTypes: [],
+    mayTypes: ['guests/guest/types.ts'],
     packages: ['react'],
   },
   {
@@ -180,7 +180,7 @@ export const layers: readonly Layer[] = [
       'shared/**',
     ],
     mayTypes: ['client/**'],
-    packages: ['valibot'],
+    packages: ['valibot', '@noble/hashes'],
   },
   {
     name: 'pairing',
@@ -197,8 +197,9 @@ export const layers: readonly Layer[] = [
         (name) => `client/${name}.ts`,
       ),
       ...['client/page/network/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
+      ...['reducer/game/action.ts', 'reducer/game/errors.ts', 'reducer/page/guest-port.ts'],
     ],
-    mayTypes: ['client/**'],
+    mayTypes: ['client/**', 'reducer/**'],
     packages: ['@noble/ciphers', '@noble/hashes', 'yjs', 'y-protocols'],
   },
   {

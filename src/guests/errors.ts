@@ -43,24 +43,42 @@ export class TicketError extends ComityError {
 
 /**
  * - `not-shared`: the guest's member shares nothing of that kind under the name.
- * - `view`: the member's `view` or `mayEdit` has thrown, or a view cannot be sent. The member's error has the `cause`.
+ * - `view`: the member's `view`, `mayEdit` or `mayAct` has thrown, or a view cannot be sent. The member's error has the `cause`.
  * - `too-large`: the view or the document is above its limit.
  * - `read-only`: this guest may not edit the document.
+ * - `not-allowed`: `mayAct` does not allow the action, or it looks like that of the option `online`.
+ * - `rules`: `reduce` has failed on the action, or the room could not store it. The member's error has the `cause`.
+ * - `dice`: the game has called `random()` without `dice: 'secret'`.
+ * - `old-member`: the guest's member runs older rules than the game or this guest, or cannot read the game.
  */
-export type ShareReason = 'not-shared' | 'view' | 'too-large' | 'read-only'
+export type ShareReason =
+  | 'not-shared'
+  | 'view'
+  | 'too-large'
+  | 'read-only'
+  | 'not-allowed'
+  | 'rules'
+  | 'dice'
+  | 'old-member'
 
 const shareRemedies: Readonly<Record<ShareReason, string>> = {
   'not-shared': 'is not shared: check the name, and that each member which serves guests shares it',
-  view: "has a view or a mayEdit that failed: mend that function, whose error the member's onError gets",
+  view: "has a view, a mayEdit or a mayAct that failed: mend that function, whose error the member's onError gets",
   'too-large': 'is too large for a guest: a view has at most 1 MiB and a document 32 MiB, so share it in parts',
   'read-only': 'is read-only for this guest, so its edit stays in this page: make the editor read-only',
+  'not-allowed':
+    'does not take this action from this guest: mayAct has to return true for it, and it must not look like the action of online',
+  rules:
+    "has failed on a guest's action, which changed nothing: the member's onError gets the cause. To refuse an action, throw a plain Error",
+  dice: "calls random(), whose numbers a guest could work out: give replicate() the option dice: 'secret'",
+  'old-member': "waits for a member with the present rules: reload the members' pages",
 }
 
-/** A guest does not get a shared value or document, or may not change it. The visit goes on. Its `code` is `conflict`. */
+/** A guest does not get a shared value, document or game, or may not change it. The visit goes on. Its `code` is `conflict`. */
 export class ShareError extends ComityError {
   override readonly name = 'ShareError'
   readonly reason: ShareReason
-  /** The name under which the value or the document is shared. */
+  /** The name under which the value, the document or the game is shared. */
   readonly share: string
 
   constructor(reason: ShareReason, share: string, options: { cause?: unknown } = {}) {

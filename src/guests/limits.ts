@@ -34,3 +34,14 @@ export const guestRate: Rate = { perSecond: 100, burst: 1_000 }
 export const handshakeRate: Rate = { perSecond: 25, burst: 25 }
 /** The most handshakes that wait for their turn: more than all guests of a member that has just closed. */
 export const handshakesMax = 300
+
+/** The largest encoded action of a guest, bytes. Each one goes through the room's log, ahead of other players' actions. */
+export const actionBytesMax: number = 8 * 1024
+/** The most pending actions of a guest's page in one game: five seconds' worth at the rate below. */
+export const pendingMax = 100
+/** The actions of one user that a member takes. One page is never faster, since each verdict comes with a view. */
+export const actionRate: Rate = { perSecond: 20, burst: 40 }
+/** The new authors of one user, of which each page load is one. A game remembers 400, and a guest must not push them out. */
+export const authorRate: Rate = { perSecond: 0.2, burst: 20 }
+/** The most dropped actions that a guest is shown, or dismisses, at once. Their ids fit into one flat message. */
+export const droppedMax = 50

@@ -7,7 +7,8 @@ import { base64Url } from '../shared/random-text.js'
 import * as s from '../shared/shape.js'
 import { userMax } from '../shared/user.js'
 import { encodeValue } from '../shared/value.js'
-import { cursorMax, documentBytesMax, editBytesMax, nameMax, roleMax } from './limits.js'
+import type { ShareReason } from './errors.js'
+import { actionBytesMax, cursorMax, documentBytesMax, droppedMax, editBytesMax, nameMax, roleMax } from './limits.js'
 import { secretBytes } from './ticket.js'
 
 /** Rises when a message changes its meaning. */
@@ -85,6 +86,11 @@ const answer = s.variant('type', {
 })
 export type Answer = s.Of<typeof answer>
 
+/** A member's sealed note of where its game stood. The guest only hands it back (`member/games/mark.ts`). */
+export const mark = s.text(256)
+/** Names an action among those of its user: a random text of the guest's page, and how many actions had that text before. */
+export const actionId = { author: s.text(32), count: s.integer() }
+
 const guestMessage = s.variant('type', {
   /** A candidate that was found after the handshake. */
   candidate: { candidate },
@@ -96,10 +102,27 @@ const guestMessage = s.variant('type', {
   edit: { name, update: bytes(1, editBytesMax) },
   /** An author's awareness state as JSON. The member chooses the id under which others see it. */
   cursor: { name, state: s.text(cursorMax) },
+  /** Asks for the views of a shared game, none of them older than `mark`. */
+  play: { name, mark: s.nullable(mark) },
+  /** `mark` is that of the view in which the action was made. `isRepeat`: a member may have got it before. */
+  act: { name, ...actionId, action: bytes(1, actionBytesMax), version: s.integer(), mark, isRepeat: s.boolean },
+  dismiss: { name, ids: s.list(s.text(32), droppedMax) },
 })
 export type GuestMessage = s.Of<typeof guestMessage>
 
 const anyBytes = bytes(0, memberMessageMax)
+/**
+ * What has become of an action. Only after `applied` and `unknown` may it have changed the state.
+ *
+ * - `refused`: `reduce` has thrown `message`, or the game was deleted.
+ * - `gap`: the game lacks earlier actions of its author. The guest sends it again under a new one.
+ * - `malformed`, `outdated`: it is no data that a game takes, or is for older rules.
+ */
+const outcome = oneOf('applied', 'refused', 'unknown', 'gap', 'malformed', 'outdated', 'not-allowed', 'rules', 'dice')
+const verdict = s.object({ ...actionId, outcome, message: s.text() })
+export type Verdict = s.Of<typeof verdict>
+export const dropReason = oneOf('refused', 'outdated', 'diverged', 'unknown')
+
 const memberMessage = s.variant('type', {
   candidate: { candidate },
   /** The first message once the guest is admitted. */
@@ -113,7 +136,22 @@ const memberMessage = s.variant('type', {
   update: { name, update: anyBytes },
   /** Awareness states as JSON. `null` removes one. */
   cursors: { name, states: s.list(s.object({ client: s.integer(), state: s.text() })) },
-  fault: { name, reason: oneOf('not-shared', 'view', 'too-large', 'read-only') },
+  /** The news of a game, which the guest takes in one step. What has not changed is null. */
+  game: {
+    name,
+    /** True in the answer to `play`. The guest then sends its oldest pending action. */
+    isFirst: s.boolean,
+    version: s.integer(),
+    now: s.number(),
+    mark,
+    /** Changes with a new game, and with the room's history. The guest then takes a new author. */
+    epoch: s.text(),
+    /** A whole message: `view`, `patch` or `fault`. */
+    view: s.nullable(anyBytes),
+    verdict: s.nullable(verdict),
+    dropped: s.nullable(s.list(s.object({ id: s.text(), action: anyBytes, reason: dropReason, message: s.text() }))),
+  },
+  fault: { name, reason: oneOf<ShareReason>('not-shared', 'view', 'too-large', 'read-only', 'dice', 'old-member') },
 })
 export type MemberMessage = s.Of<typeof memberMessage>
 

@@ -1,4 +1,5 @@
 /** What guests and their members are given: by the browser, by `comity/node`, or by `comity/testing`. */
+import type { TextStorage } from '../client/page/platform.js'
 import { type ChannelPlatform, createPlatform } from '../signaling/client/platform.js'
 import { type Direct, RtcDirect } from './direct.js'
 
@@ -16,8 +17,8 @@ export interface GuestPlatform extends ChannelPlatform {
   readonly signaling?: string
   /** True for a page that its user does not see, which the browser may soon slow down or freeze. */
   isHidden(): boolean
-  /** Where a guest keeps the secret of its `user`. May throw. */
-  storage(): Pick<Storage, 'getItem' | 'setItem'> | null
+  /** Where a guest keeps the secret of its `user`, and its pending actions. May throw. */
+  storage(): TextStorage | null
   /** Returns a function that ends the events. */
   listen(events: PageEvents): () => void
 }

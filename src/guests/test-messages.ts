@@ -15,6 +15,8 @@ const name = text(nameMax)
 const data = fc.uint8Array({ minLength: 1, maxLength: 40 })
 const secret = fc.uint8Array({ minLength: secretBytes, maxLength: secretBytes })
 const candidate = fc.string()
+const mark = fc.string()
+const actionId = { author: text(32), count: fc.nat() }
 const sdp = fc.constant('v=0\r\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:0\r\n')
 const description = fc.option(fc.record({ sdp, candidates: fc.array(candidate) }, plain))
 
@@ -39,6 +41,9 @@ export const guestMessages: Cases<GuestMessage> = {
   close: message('close', { name }),
   edit: message('edit', { name, update: data }),
   cursor: message('cursor', { name, state: text(cursorMax) }),
+  play: message('play', { name, mark: fc.option(mark) }),
+  act: message('act', { name, ...actionId, action: data, version: fc.nat(), mark, isRepeat: fc.boolean() }),
+  dismiss: message('dismiss', { name, ids: fc.array(text(32)) }),
 }
 
 export const memberMessages: Cases<MemberMessage> = {
@@ -50,5 +55,24 @@ export const memberMessages: Cases<MemberMessage> = {
   document: message('document', { name, update: data, vector: data, mayEdit: fc.boolean() }),
   update: message('update', { name, update: data }),
   cursors: message('cursors', { name, states: fc.array(fc.record({ client: fc.nat(), state: fc.json() }, plain)) }),
+  game: message('game', {
+    ...{
+      name,
+      isFirst: fc.boolean(),
+      version: fc.nat(),
+      now: fc.nat(),
+      mark,
+      epoch: fc.string(),
+      view: fc.option(data),
+    },
+    verdict: fc.option(
+      fc.record({ ...actionId, outcome: fc.constantFrom('applied', 'gap'), message: fc.string() }, plain),
+    ),
+    dropped: fc.option(
+      fc.array(
+        fc.record({ id: fc.string(), action: data, reason: fc.constant('refused'), message: fc.string() }, plain),
+      ),
+    ),
+  }),
   fault: message('fault', { name, reason: fc.constantFrom('not-shared', 'view', 'too-large', 'read-only') }),
 }

@@ -3,6 +3,7 @@
 /** A provider and hooks for React 18 and 19. See docs/reference/react.md. */
 export { useChannel } from './channel.js'
 export { MissingProviderError, type Register, useRoom } from './context.js'
+export { type GuestGameView, useGuestGame } from './guest-game.js'
 export { type Held, useHold, useLock } from './hold.js'
 export { useObservable, useStatus } from './observable.js'
 export { RoomProvider, type RoomProviderProps } from './provider.js'

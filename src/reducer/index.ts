@@ -21,6 +21,7 @@ export interface ReplicateOptions<S, A> extends Rules<S, A> {
   readonly migrateAction?: (action: any, from: number) => A
   /**
    * Returns the action for a change of the users that are online, which it gets in the order of their arrival.
+   * Guests count while they have the game open.
    * The room applies one such action for each change. A user counts as gone 5 s after its last page has left
    * the room, so a reload is no change. An action that `reduce` refuses is offered again after the next accepted one.
    */
@@ -91,6 +92,8 @@ export function replicate<S, A>(
     const got = typeof version === 'number' ? version : typeOf(version)
     throw new TypeError(`options.version: expected a whole number from 0, such as 1 or 2, got ${got}`)
   }
+  if (options.dice !== undefined && options.dice !== 'secret')
+    throw new TypeError("options.dice: expected 'secret' or undefined")
 
   const all = open.get(room) ?? new Set()
   open.set(room, all)

@@ -42,7 +42,15 @@ export class TestGuests {
       now: () => thread.now.monotonic,
       setTimer: (run, ms) => thread.clock.after(ms, run).cancel,
       isHidden: () => false,
-      storage: () => ({ getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value) }),
+      storage: () => ({
+        get length() {
+          return stored.size
+        },
+        key: (index) => [...stored.keys()][index] ?? null,
+        removeItem: (key) => stored.delete(key),
+        getItem: (key) => stored.get(key) ?? null,
+        setItem: (key, value) => stored.set(key, value),
+      }),
       listen: (events) => {
         this.#listeners.set(events, thread)
         return () => this.#listeners.delete(events)

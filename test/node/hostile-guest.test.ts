@@ -129,7 +129,13 @@ async function openHall() {
       ...guestPlatformWith(path === 'direct' ? rtc : null),
       createSocket: recording,
       random,
-      storage: () => ({ getItem: (key: string) => stored.get(key) ?? null, setItem: stored.set.bind(stored) }),
+      storage: () => ({
+        length: 0,
+        key: () => null,
+        removeItem: () => {},
+        getItem: (key: string) => stored.get(key) ?? null,
+        setItem: stored.set.bind(stored),
+      }),
     }
     const table = await visitOn(platform, tickets.staff, { signaling: server.url, onWaiting: () => {} })
     const statuses: string[] = []

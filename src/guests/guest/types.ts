@@ -2,6 +2,7 @@
 /** The public types of `visit`. */
 import type { ComityError } from '../../client/errors.js'
 import type { Loadable, Observable } from '../../client/observable.js'
+import type { DroppedAction } from '../../reducer/replicated.js'
 import type { Value } from '../../shared/value.js'
 import type { MeetingOptions } from '../places/ways.js'
 
@@ -52,6 +53,43 @@ export interface VisitState {
   readonly error: ComityError | null
 }
 
+export interface GuestGameOptions {
+  /** The `version` of the rules that this page was built for. Default: that of the first view. */
+  readonly version?: number | undefined
+}
+
+/**
+ * A guest's side of a shared game. As an observable it gives this guest's view of the confirmed state, and
+ * `undefined` until that has loaded. Subscribers are also called when only `pending`, `outdated` or `dropped` has
+ * changed. Its functions are bound to it, so they can be passed on.
+ */
+export interface GuestGame<V, A> extends Loadable<V | undefined> {
+  /** How many actions of this page have no verdict yet. The browser saves them, so they survive a reload. */
+  readonly pending: number
+  /** True if the game has a higher `version` than this page. The page keeps its last view and needs a reload. */
+  readonly outdated: boolean
+  /** This user's actions that a merge has refused, or that have failed after a reload. Each stays until `dismiss`. */
+  readonly dropped: readonly DroppedAction<A>[]
+  /**
+   * Sends an action, and resolves when the room has agreed on it and the view has its result. It counts once, also
+   * through a reload or a change of member. Actions travel one at a time, in the order of the calls. They wait
+   * without a member or a majority, and the visit's `onWaiting` says so.
+   *
+   * Rejects with `ActionRefusedError` and the message that `reduce` has thrown, with `ShareError` if the action is
+   * not allowed or `reduce` fails on it, with `GameError` on an `outdated` page, with `TypeError` for an action that
+   * cannot be stored, with `LimitExceededError` for more than 8 KiB or 100 pending actions, and with the error that
+   * ends the visit. None of these changes the state. Only after `OutcomeUnknownError` may the action have counted.
+   */
+  dispatch(action: A): Promise<void>
+  /**
+   * Removes these entries from `dropped` at once, and resolves when the room has lost them too. Unknown ids are
+   * ignored. Rejects with `TypeError` unless `ids` is an array of strings, and with the error that ends the visit.
+   */
+  dismiss(ids: readonly string[]): Promise<void>
+  /** The game's clock, ms. It is behind the member's by the delay between them, and 0 until the game has loaded. */
+  now(): number
+}
+
 /** A guest's stay in a room. It lasts through changes of its member. */
 export interface Visit extends VisitState, Disposable {
   /** The name by which members know this guest. It lasts through reloads, and is the same in all tabs of this browser. */
@@ -69,6 +107,11 @@ export interface Visit extends VisitState, Disposable {
    * than 200 code units or for the 257th name.
    */
   observe<T = Value>(name: string): Loadable<T | undefined>
+  /**
+   * The game that members share under the name. Each call returns the same object, and the first call's options
+   * count. It loads and throws as `observe` does, and `loaded` also rejects with `GameError` on an `outdated` page.
+   */
+  game<V = Value, A = Value>(name: string, options?: GuestGameOptions): GuestGame<V, A>
   /** Ends the visit and its observables. Later calls do nothing. */
   leave(): void
 }

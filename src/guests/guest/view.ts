@@ -33,9 +33,7 @@ export class GuestView extends ObservableValue<Value> implements Loadable<Value>
 
   receive(message: PartMessage): boolean {
     if (message.type === 'fault') {
-      const error = new ShareError(message.reason, this.#name)
-      this.#settle.reject(error)
-      this.#port.report(error)
+      this.fail(new ShareError(message.reason, this.#name))
       return true
     }
     let value: Value
@@ -54,5 +52,10 @@ export class GuestView extends ObservableValue<Value> implements Loadable<Value>
   override end(error?: ComityError): void {
     if (error) this.#settle.reject(error)
     super.end()
+  }
+
+  protected fail(error: ComityError): void {
+    this.#settle.reject(error)
+    this.#port.report(error)
   }
 }

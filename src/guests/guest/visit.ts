@@ -1,6 +1,6 @@
 /** `visit`: a guest's stay in a room, over one line after another. */
 import { whenAborted } from '../../client/aborted.js'
-import { checkObject, checkSignal, checkText } from '../../client/arguments.js'
+import { checkInteger, checkMembers, checkObject, checkSignal, checkText } from '../../client/arguments.js'
 import { endWithBlock } from '../../client/disposal.js'
 import {
   ComityError,
@@ -18,9 +18,18 @@ import { type GuestMessage, isTicketRefusal, readMemberMessage, writeMessage } f
 import { Ways } from '../places/ways.js'
 import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
 import { addressOf, readTicket } from '../ticket.js'
+import { PlayedGame } from './game.js'
 import { Line, type LineEvents, type LineOptions } from './line.js'
 import { attachKey, type Part, type PartPort } from './part.js'
-import type { GuestWaiting, Visit, VisitOptions, VisitState, VisitStatus } from './types.js'
+import type {
+  GuestGame,
+  GuestGameOptions,
+  GuestWaiting,
+  Visit,
+  VisitOptions,
+  VisitState,
+  VisitStatus,
+} from './types.js'
 import { browserSecretOf } from './user.js'
 import { GuestView } from './view.js'
 import { waits } from './waits.js'
@@ -34,7 +43,8 @@ const stableAfter = 1_000
 
 /**
  * Enters a room as a guest, with a ticket of `guests.invite()`. Resolves when a member has admitted this page.
- * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`.
+ * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`
+ * and its pending actions.
  *
  * Rejects with `TypeError` for wrong arguments, with `signal.reason`, `TicketError` and `IncompatiblePeerError`. It
  * waits for a server that is down, and rejects with `RoomAuthError` or `SignalingError` if each refuses this page's
@@ -139,11 +149,27 @@ class Stay implements Visit {
 
   observe<T = Value>(name: string): Loadable<T | undefined> {
     const known = this.#parts.get(name)
-    const view = known instanceof GuestView ? known : this[attachKey](name, (port) => new GuestView(name, port))
+    const view =
+      known?.constructor === GuestView
+        ? (known as GuestView)
+        : this[attachKey](name, (port) => new GuestView(name, port))
     return view as Loadable<T | undefined>
   }
 
-  /** Adds a view or a document. `comity/yjs` finds this method by its symbol. */
+  game<V = Value, A = Value>(name: string, options?: GuestGameOptions): GuestGame<V, A> {
+    const given = checkMembers(options, 'options')['version']
+    const version = given === undefined ? null : checkInteger(given, 'options.version', 0, Number.MAX_SAFE_INTEGER)
+    const { platform, ticket } = this.#lineOptions
+    const create = (port: PartPort): PlayedGame => {
+      const prefix = `comity-guest/${addressOf(ticket.publicKey)}/${JSON.stringify([this.user, name])}/`
+      return new PlayedGame({ name, version, port, platform, prefix })
+    }
+    const known = this.#parts.get(name)
+    const game: GuestGame<unknown, unknown> = known instanceof PlayedGame ? known : this[attachKey](name, create)
+    return game as GuestGame<V, A>
+  }
+
+  /** Adds a view, a game or a document. `comity/yjs` finds this method by its symbol. */
   [attachKey]<P extends Part>(name: string, create: (port: PartPort) => P): P {
     checkText(name, 'name', 'shareName', nameMax)
     if (this.#parts.has(name))

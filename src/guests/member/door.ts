@@ -89,6 +89,11 @@ export class Door {
     })
   }
 
+  /** True if a guest could now find another member. */
+  get seesMembers(): boolean {
+    return this.#places.some(({ trouble, members }) => !trouble && members.length > 0)
+  }
+
   /** The page has its network back. */
   kick(): void {
     for (const place of this.#places) place.kick()

@@ -5,7 +5,7 @@ import { isTicketRefusal, type Refusal, readGuestMessage, writeMessage } from '.
 import type { Access } from './access.js'
 import type { MemberContext } from './context.js'
 import type { Applicant, DoorEvents } from './door.js'
-import type { Seat, Shares } from './shares.js'
+import type { Seat, Shares } from './shares/shares.js'
 import type { OnlineGuest } from './types.js'
 
 interface Entry {
@@ -44,6 +44,11 @@ export class Seats implements DoorEvents {
     )
   }
 
+  /** True while no game goes on at this member. */
+  get isStuck(): boolean {
+    return !this.#hasQuorum || this.#shares.hasStale
+  }
+
   refusalOf({ ticket, browser }: Applicant, hasChoice: boolean): Refusal | null {
     const verdict = this.#access.judge(ticket, browser)
     if (typeof verdict === 'string' && verdict !== 'unknown') return verdict
@@ -52,7 +57,7 @@ export class Seats implements DoorEvents {
     if (!this.#access.isCurrent || (needsQuorum && !this.#hasQuorum)) return 'no-quorum'
     if (verdict === 'unknown') return verdict
     if (this.#entries.size >= guestsMax) return 'full'
-    return hasChoice && (!this.#hasQuorum || this.#context.platform.isHidden()) ? 'hidden' : null
+    return hasChoice && (this.isStuck || this.#context.platform.isHidden()) ? 'hidden' : null
   }
 
   entered(applicant: Applicant, link: Link): ReturnType<DoorEvents['entered']> {
@@ -83,6 +88,12 @@ export class Seats implements DoorEvents {
     if (hasQuorum === this.#hasQuorum) return
     this.#hasQuorum = hasQuorum
     for (const { seat } of this.#entries.values()) seat?.link.send(writeMessage({ type: 'status', hasQuorum }))
+  }
+
+  /** The guests of games look for another member. They come back if none takes them. */
+  sendPlayersAway(): void {
+    for (const [link, { seat }] of this.#entries)
+      if (seat && this.#shares.isPlaying(seat)) this.#cut(link, this.#hasQuorum ? 'closed' : 'no-quorum')
   }
 
   closeAll(): void {

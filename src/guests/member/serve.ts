@@ -4,23 +4,30 @@ import { endWithBlock } from '../../client/disposal.js'
 import { ComityError, RoomLeftError } from '../../client/errors.js'
 import { type Loadable, type Observable, report, type Subscription } from '../../client/observable.js'
 import type { PagePeer } from '../../client/page/peer.js'
+import { type GuestPort, guestPortKey } from '../../reducer/page/guest-port.js'
+import type { Replicated } from '../../reducer/replicated.js'
 import { yjsKey } from '../../shared/guest-documents.js'
+import type { Timer } from '../../shared/instant.js'
 import { userMax } from '../../shared/user.js'
-import { TicketError } from '../errors.js'
+import { ShareError, TicketError } from '../errors.js'
 import { nameMax, roleMax, usesMax } from '../limits.js'
 import { Ways } from '../places/ways.js'
 import { browserPlatform, type ServingPlatform } from '../platform.js'
 import { addressOf, membersKeyOf, newSecret, readTicket, ticketIdOf, writeTicket } from '../ticket.js'
 import { Access } from './access.js'
 import type { MemberContext, ServingRoom } from './context.js'
-import { DocumentShare, type Provider, type YjsForGuests } from './document-share.js'
 import { Door } from './door.js'
 import type { TicketRecord } from './ends.js'
+import { GameShare } from './games/game-share.js'
+import { hasOpenDice } from './games/referee.js'
 import { Roster } from './roster.js'
 import { Seats } from './seats.js'
-import { Shares } from './shares.js'
+import { DocumentShare, type Provider, type YjsForGuests } from './shares/document-share.js'
+import { Shares } from './shares/shares.js'
+import { ViewShare } from './shares/view-share.js'
 import type {
   DocumentOptions,
+  GameOptions,
   Guests,
   InviteOptions,
   OnlineGuest,
@@ -30,10 +37,12 @@ import type {
   Source,
   Ticket,
 } from './types.js'
-import { ViewShare } from './view-share.js'
 
 /** The key under which a peer has its `Guests`, also for `comity/inspector` in a bundle of its own. */
 const guestsKey: unique symbol = Symbol.for('comity.guests')
+
+/** A member that is stuck sends its players away after the first time, ms: longer than an election. It doubles up to the second. */
+const sendAwayAfter = { first: 5_000, most: 60_000 } as const
 
 type ServingPeer = PagePeer & { [guestsKey]?: RoomGuests | undefined }
 
@@ -70,6 +79,7 @@ class RoomGuests implements Guests {
   readonly #seats: Seats
   /** Null while the page is suspended, and after the end. */
   #door: Door | null = null
+  #stuckTimer: Timer | null = null
 
   constructor(room: ServingRoom, peer: PagePeer, options: ServeOptions) {
     const { joining } = peer
@@ -153,7 +163,9 @@ class RoomGuests implements Guests {
     if (typeof source?.subscribe !== 'function' || !('current' in source))
       throw new TypeError('source: expected an observable, such as room.store.observe(key) or room.variable(name)')
     if ('dispatch' in source)
-      throw new TypeError("source: expected no game, since a game's current value is a prediction of its whole state")
+      throw new TypeError(
+        "source: expected no game, since a game's current value is a prediction of its whole state: use shareGame()",
+      )
     const view = onlyFunction(options, 'view')
     this.#check()
     return this.#shares.add(name, (context) => new ViewShare(context, source, view as ShareOptions<T>['view']))
@@ -166,6 +178,23 @@ class RoomGuests implements Guests {
     const mayEdit = onlyFunction(options, 'mayEdit') as DocumentOptions['mayEdit']
     this.#check()
     return this.#shares.add(name, (context) => new DocumentShare(context, provider as Provider, yjs, mayEdit))
+  }
+
+  shareGame<S, A>(name: string, game: Replicated<S, A>, options: GameOptions<S, A>): Subscription {
+    checkText(name, 'name', 'shareName', nameMax)
+    const port = (game as { [guestPortKey]?: GuestPort<S, A> } | null)?.[guestPortKey]
+    if (port?.peer !== this.#context.peer)
+      throw new TypeError('game: expected what replicate() of comity/reducer has returned for this room')
+    const { view, mayAct } = only(options, ['view', 'mayAct'])
+    if (typeof view !== 'function')
+      throw new TypeError('options.view: expected a function that returns what a guest may see of the state')
+    if (mayAct !== undefined && typeof mayAct !== 'function')
+      throw new TypeError(`options.mayAct: expected a function, got ${typeOf(mayAct)}`)
+    this.#check()
+    port.signal.throwIfAborted()
+    if (hasOpenDice(port)) throw new ShareError('dice', name)
+    const setup = { member: this.#context, port, options: { ...options }, staleChanged: () => this.#watchStuck() }
+    return this.#shares.add(name, (share) => new GameShare({ ...setup, share }))
   }
 
   async invite(options?: InviteOptions): Promise<string> {
@@ -200,6 +229,7 @@ class RoomGuests implements Guests {
 
   close(): void {
     this.#closeDoor()
+    this.#stuckTimer?.cancel()
     this.#closing.abort()
   }
 
@@ -214,6 +244,22 @@ class RoomGuests implements Guests {
     else this.#door ??= new Door(this.#context, this.#ways, this.#seats)
     this.#seats.setQuorum(status === 'ready')
     if (status === 'ready') this.#access.catchUp()
+    this.#watchStuck()
+  }
+
+  /** A member that is cut off from the others, or outdated, would keep its guests out of a game that goes on. */
+  #watchStuck(after: number = sendAwayAfter.first): void {
+    if (!this.#seats.isStuck) {
+      this.#stuckTimer?.cancel()
+      this.#stuckTimer = null
+      return
+    }
+    this.#stuckTimer ??= this.#context.clock.after(after, () => {
+      const mayMove = this.#seats.isStuck && this.#door?.seesMembers
+      this.#stuckTimer = null
+      if (mayMove) this.#seats.sendPlayersAway()
+      this.#watchStuck(mayMove ? Math.min(2 * after, sendAwayAfter.most) : after)
+    })
   }
 
   #closeDoor(): void {

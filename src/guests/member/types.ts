@@ -2,9 +2,10 @@
 /** The public types of `serveGuests`. */
 import type { ComityError } from '../../client/errors.js'
 import type { Loadable, Observable, Subscription } from '../../client/observable.js'
+import type { Replicated } from '../../reducer/replicated.js'
 import type { MeetingOptions } from '../places/ways.js'
 
-/** A guest, as `view` and `mayEdit` get it. The guest cannot choose either field. */
+/** A guest, as `view`, `mayEdit` and `mayAct` get it. The guest cannot choose either field. */
 export interface Guest {
   /** The ticket's `user`, or else `guest:` and 32 hex digits, which are the same for all tabs of the guest's browser. */
   readonly user: string
@@ -69,6 +70,16 @@ export interface DocumentOptions {
   readonly mayEdit?: ((guest: Guest) => boolean) | undefined
 }
 
+export interface GameOptions<S, A> {
+  /** Returns what this guest sees of a confirmed state: anything that the store takes, up to 1 MiB. */
+  readonly view: (state: S, guest: Guest) => unknown
+  /**
+   * Only `true` lets the action reach `reduce`. The action may be any data, whatever its type says. Judge by these
+   * two arguments alone, and leave rules about the state to `reduce`. Default: guests only watch.
+   */
+  readonly mayAct?: ((guest: Guest, action: A) => boolean) | undefined
+}
+
 /** A `ComityProvider` of `comity/yjs`. It is not named here, so that an app without Yjs needs none of its types. */
 export interface SharedProvider {
   readonly doc: object
@@ -95,6 +106,15 @@ export interface Guests extends Disposable {
    * result is disposed or the provider is destroyed. Throws as `share` does.
    */
   shareDocument(name: string, provider: SharedProvider, options?: DocumentOptions): Subscription
+  /**
+   * Lets guests watch and play a game of `comity/reducer`, until the result is disposed or the game is closed.
+   * `reduce` judges a guest's action under that guest's `user`, with the field `guest` in its context. The message
+   * of a plain `Error` that it throws reaches that guest.
+   *
+   * Throws as `share` does, and `RoomLeftError` for a closed game. A game that has called `random()` without
+   * `dice: 'secret'` is not shown: that `ShareError` is thrown, or goes to `onError` if it is found later.
+   */
+  shareGame<S, A>(name: string, game: Replicated<S, A>, options: GameOptions<S, A>): Subscription
   /**
    * Makes a ticket: 90 letters and digits, for the fragment of a link. Resolves when a majority has it.
    *

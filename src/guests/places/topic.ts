@@ -98,7 +98,7 @@ export class TopicPlace implements Place {
     if (this.#members.has(from)) this.#members.set(from, 0)
     if (to === id) events.signal(this, from, text)
     else if (side === 'member' && text === 'who') this.#sayHere()
-    else if (side === 'guest' && text === 'here' && !this.#members.has(from) && this.#members.size < membersMax) {
+    else if (text === 'here' && !this.#members.has(from) && this.#members.size < membersMax) {
       this.#members.set(from, 0)
       this.#subscription.confirm()
       events.changed()

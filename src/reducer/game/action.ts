@@ -36,10 +36,16 @@ export interface Content<A> {
   readonly value: A
   /** For `online`: the users, and how many such changes its page had seen. */
   readonly online?: readonly [users: readonly string[], seen: number]
+  /** For an action of a guest. `salt` is random, and tells apart what two members have written for one action. */
+  readonly guest?: readonly [user: string, role: string, salt: string]
 }
 
 /** Largest action, bytes as encoded: it fits into a batch with its stamp. */
 const actionBytesMax = 56 * 1024
+/** The same for an `online` action together with its users, of which guests can make hundreds. */
+const contentBytesMax = 60 * 1024
+/** The first character of an author that is a guest. */
+export const guestMark = '+'
 /** The first character of an author of `online` actions. They do not count as play in a merge. */
 export const observerMark = '_'
 
@@ -51,6 +57,15 @@ export function idOf({ author, count }: Pick<Action, 'author' | 'count'>): strin
 
 export function isObserver(author: string): boolean {
   return author.startsWith(observerMark)
+}
+
+export function isOfGuest({ author }: Pick<Action, 'author'>): boolean {
+  return author.startsWith(guestMark)
+}
+
+/** Undefined for the action of a member, and for a refused one from a checkpoint, which has no content. */
+export function guestOf(action: Action): Content<unknown>['guest'] {
+  return isOfGuest(action) && action.bytes.length > 0 ? contentOf(action).guest : undefined
 }
 
 export function isAccepted(outcome: Outcome): boolean {
@@ -69,27 +84,31 @@ export function doubtOf(action: Action): string {
 
 /** The caller's object is neither kept nor frozen. Throws `TypeError` or `LimitExceededError`. */
 export function encodeContent(content: Content<unknown>): Uint8Array {
-  const { value, online = null } = content
+  const { value, online = null, guest } = content
+  const rest = guest ? [online, guest] : [online]
   const plain = encodeValue(value, 'action')
   if (plain.length > actionBytesMax) {
     const message = `action: expected at most ${actionBytesMax} bytes, got ${plain.length}`
     throw new LimitExceededError(message, 'actionBytes', actionBytesMax)
   }
   freeze(decodeValue(plain), 'action', 3)
-  const packed = encodeValue([pack(value, 'action'), online])
+  const packed = encodeValue([pack(value, 'action'), ...rest])
   // Packing adds a byte to each object. An action that it would take past a batch gets its keys sorted instead.
-  return packed.length <= actionBytesMax + 2_048 ? packed : encodeValue([plain, online])
+  const bytes = packed.length <= actionBytesMax + 2_048 ? packed : encodeValue([plain, ...rest])
+  if (bytes.length <= contentBytesMax) return bytes
+  const message = `the action of online and its users: expected at most ${contentBytesMax} bytes, got ${bytes.length}`
+  throw new LimitExceededError(message, 'actionBytes', contentBytesMax)
 }
 
 /** Frozen. Throws if `encodeContent` has not written these bytes. */
 export function contentOf<A>({ bytes }: Pick<Action, 'bytes'>): Content<A> {
   let content = contents.get(bytes)
   if (!content) {
-    const [packed, online] = decodeValue(bytes) as [Value, Content<A>['online'] | null]
+    const [packed, online, guest] = decodeValue(bytes) as [Value, Content<A>['online'] | null, Content<A>['guest']]
     const value = ArrayBuffer.isView(packed) ? decodeValue(packed as Uint8Array) : unpack(packed)
     freeze(value, 'action')
     if (online && !online[0].every((user) => typeof user === 'string')) throw new TypeError('a user is no text')
-    content = online ? { value, online } : { value }
+    content = { value, ...(online && { online }), ...(guest && { guest }) }
     contents.set(bytes, content)
   }
   return content as Content<A>

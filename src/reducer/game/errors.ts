@@ -82,3 +82,14 @@ export function isStoreFull(error: unknown): error is LimitExceededError {
   const { code, limit } = (error ?? {}) as Partial<LimitExceededError>
   return code === 'limit-exceeded' && (limit === 'storeKeys' || limit === 'storeBytes')
 }
+
+/**
+ * True if a guest may read the message of this refusal (U11). An error that JavaScript itself throws, and a fault
+ * that Comity finds, can quote a part of the state.
+ */
+export function isMeantForGuest({ code, cause }: ComityError): boolean {
+  return (
+    code === 'action-refused' &&
+    !/^(Type|Range|Reference|Syntax|URI|Internal)Error$/.test((cause as Error | null)?.name ?? '')
+  )
+}

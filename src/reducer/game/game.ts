@@ -1,8 +1,9 @@
 /** A game after some actions: all that a checkpoint stores. */
 
 import type { DropReason } from '../replicated.js'
-import { type Action, contentOf, idOf, isAccepted, type Outcome, type Played } from './action.js'
+import { type Action, contentOf, guestOf, idOf, isAccepted, isOfGuest, type Outcome, type Played } from './action.js'
 import { Authors } from './authors.js'
+import { isMeantForGuest } from './errors.js'
 import { mix, mixText } from './hash.js'
 import type { Point } from './point.js'
 import type { Engine, Result } from './rules.js'
@@ -108,15 +109,17 @@ export class Game<S> {
       return
     }
     const result = engine.run(this.point, action, played.dice)
-    if (result.refusal) this.drop(action, reason, result.refusal.message)
+    if (result.refusal && isOfGuest(action) && !isMeantForGuest(result.refusal))
+      this.drop(action, reason, 'the rules have failed on the action')
+    else if (result.refusal) this.drop(action, reason, result.refusal.message)
     else if (result.outcome === 'same' && played.outcome === 'changed')
       this.drop(action, reason, 'the action no longer changes the state')
     else this.add(result)
   }
 }
 
-export function chainAfter(chain: number, { author, count }: Action): number {
-  return mix(mixText(chain, author), count)
+export function chainAfter(chain: number, action: Action): number {
+  return mix(mixText(chain, action.author + (guestOf(action)?.[2] ?? '')), action.count)
 }
 
 export function outdatedMessage(from: number, to: number): string {

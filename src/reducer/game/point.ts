@@ -1,5 +1,6 @@
 /** A state with all that the result of the next action depends on. */
 import { type Action, contentOf, isAccepted, type Outcome, spendsDice } from './action.js'
+import { diceFrom } from './dice.js'
 import { mixText } from './hash.js'
 
 export interface Point<S> {
@@ -7,7 +8,7 @@ export interface Point<S> {
   readonly hash: number
   /** The time of the last accepted action, ms. */
   readonly time: number
-  /** Gives each game its own dice. Empty until a page has written the game in format 2. */
+  /** Gives each game its own dice. Empty until a page has written the game in format 2, and secret in format 3. */
   readonly seed: string
   /** By the hash of a user: how many of its actions have drawn. The user that drew last comes last. */
   readonly draws: ReadonlyMap<number, number>
@@ -25,9 +26,8 @@ export function firstPoint<S>(state: S, hash: number, time = 0): Point<S> {
 }
 
 /** The seed of the next `random()` of this user. It is the same in each of the user's pages. */
-export function diceOf({ seed, draws }: Point<unknown>, user: string): number {
-  const text = `${seed}/${user}/${drawsOf(draws, mixText(0, user))}`
-  return mixText(1, text) * 2 ** 20 + (mixText(2, text) >>> 12)
+export function diceOf({ seed, draws }: Point<unknown>, user: string): number | string {
+  return diceFrom(seed, user, drawsOf(draws, mixText(0, user)))
 }
 
 /** True for an `online` action if another page has reported that change first. */
@@ -40,15 +40,17 @@ export function advance<S>(before: Point<S>, action: Action, outcome: Outcome, h
   const users = action.kind === 'online' && contentOf(action).online?.[0]
   const [known, seen] = before.online
   const point = users ? { ...before, online: [isAccepted(outcome) ? users : known, seen + 1] as const } : before
-  if (spendsDice(action)) return { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
+  if (spendsDice(action) || (hasDrawn && outcome === 'refused'))
+    return { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
   if (!isAccepted(outcome) || action.kind === 'dismiss') return point
   const draws = hasDrawn ? drawn(point.draws, mixText(0, action.user)) : point.draws
   return { ...point, time: Math.max(point.time, action.time), draws }
 }
 
-/** True if each action of this user has the same result at both points. */
-export function isSamePoint(a: Point<unknown>, b: Point<unknown>, user: string): boolean {
-  return a.hash === b.hash && a.time === b.time && a.online[1] === b.online[1] && diceOf(a, user) === diceOf(b, user)
+/** True if each action has the same result at both points. */
+export function isSamePoint(a: Point<unknown>, b: Point<unknown>): boolean {
+  const isSameDraws = (): boolean => a.draws === b.draws || String([...a.draws]) === String([...b.draws])
+  return a.hash === b.hash && a.time === b.time && a.online[1] === b.online[1] && a.seed === b.seed && isSameDraws()
 }
 
 function drawsOf(draws: Point<unknown>['draws'], drawer: number): number {

@@ -1,15 +1,18 @@
 /** Runs the app's `reduce` and `migrate`. Every page comes to the same result, also for a faulty function. */
 import { type ComityError, LimitExceededError } from '../../client/errors.js'
-import { type Action, contentOf, encodeContent, type Played } from './action.js'
+import { type Action, contentOf, encodeContent, isOfGuest, type Played } from './action.js'
 import { freeze, isMutation } from './data.js'
+import { isSecret, numbersOf, secretOf } from './dice.js'
 import { ActionRefusedError, GameError, ReducerError } from './errors.js'
-import { randomOf } from './hash.js'
+import { nameOf } from './hash.js'
 import { advance, diceOf, firstPoint, isSuperseded, type Point } from './point.js'
 
 /** What `reduce` may depend on, besides the state and the action. It is the same on every page. */
 export interface ActionContext {
   /** The `user` of the page that dispatched the action. */
   readonly user: string
+  /** Set if that page is a guest, with the `role` of its ticket. The action may then be any data, so check it. */
+  readonly guest?: { readonly role: string }
   /** `now()` of that page at the dispatch, ms. Never less than that of an earlier action. */
   readonly time: number
   /**
@@ -35,6 +38,11 @@ export interface Rules<S, A> {
    * The first page with a higher version migrates the game, and pages with a lower one are `outdated`.
    */
   readonly version?: number
+  /**
+   * With `secret`, no number of `random()` can be worked out from the others. A game that draws needs this to be
+   * shared with guests. A stored game keeps its past dice, and pages of Comity 0.5.0 can then no longer read it.
+   */
+  readonly dice?: 'secret'
   /**
    * Returns the state of this version for a frozen state of the version `from`. It has to be pure.
    * Default: the state stays as it is.
@@ -66,6 +74,9 @@ export class Engine<S, A> {
   readonly initial: Point<S>
   /** The refusals of `reduce` that came after a call of `random()`. */
   readonly refusedDraws: WeakSet<object> = new WeakSet()
+  readonly hasSecretDice: boolean
+  /** True once the game was shared with guests. Like secret dice, their actions need format 3. */
+  hasGuests = false
   readonly #rules: Rules<S, A>
 
   /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it. */
@@ -73,7 +84,23 @@ export class Engine<S, A> {
     this.name = name
     this.version = rules.version ?? 0
     this.initial = firstPoint(rules.initial, checkState(rules.initial, 'options.initial'))
+    this.hasSecretDice = rules.dice === 'secret'
     this.#rules = rules
+  }
+
+  /** The lowest format in which this page writes. */
+  get format(): 2 | 3 {
+    return this.hasSecretDice || this.hasGuests ? 3 : 2
+  }
+
+  /** False if a game with this seed needs a new one before this page acts in it. */
+  takesSeed(seed: string): boolean {
+    return this.format === 3 ? isSecret(seed) : seed !== ''
+  }
+
+  /** `random` returns 64 random bits as text. */
+  newSeed(random: () => string): string {
+    return this.format === 3 ? secretOf(random() + random() + random()) : nameOf(random())
   }
 
   /** Applies an action in the place where its write has arrived. */
@@ -91,20 +118,25 @@ export class Engine<S, A> {
     let draw: (() => number) | undefined
     const random = (): number => {
       drawn ??= dice ?? diceOf(before, action.user)
-      draw ??= randomOf(String(drawn))
+      draw ??= numbersOf(drawn)
       return draw()
     }
     const context = { user: action.user, time: Math.max(before.time, action.time), madeAt: action.time, random }
     try {
-      const state = callPure(() => reduce(before.state, contentOf<A>(action).value, context))
+      const state = callPure(() => {
+        const { value, guest } = contentOf<A>(action)
+        return reduce(before.state, value, guest ? { ...context, guest: { role: guest[1] } } : context)
+      })
       const hash = checkResult(state)
       const outcome = hash === before.hash ? 'same' : 'changed'
       const point = { ...advance(before, action, outcome, drawn !== null), state, hash }
       return { ...action, outcome, dice: drawn, point, refusal: null }
     } catch (error) {
       if (drawn !== null && error instanceof ActionRefusedError) this.refusedDraws.add(error)
-      const point = advance(before, action, 'refused', false)
-      return { ...action, outcome: 'refused', dice: null, point, refusal: error as ComityError }
+      // A member's page spends the dice of its refusal by a further action. A guest could act before that one.
+      const spent = isOfGuest(action) ? drawn : null
+      const point = advance(before, action, 'refused', spent !== null)
+      return { ...action, outcome: 'refused', dice: spent, point, refusal: error as ComityError }
     }
   }
 

@@ -52,7 +52,7 @@ async function merge<S, A>(
     mayWrite: () => follower.view.isPlan && !stop.signal.aborted,
     view: () => follower.view,
     hasPending: () => false,
-    seed: draw,
+    seed: () => engine.newSeed(peer.platform.randomAuthor),
     wrote: serve,
     overtaken: () => follower.refresh(),
   })

@@ -120,6 +120,11 @@ export class Follower<S, A> {
     }
   }
 
+  /** The format in which this page writes has risen. */
+  lookAgain(): void {
+    this.#update([], false)
+  }
+
   /** Reads the room's list of deleted games, and then looks at the copies again. */
   refresh(): void {
     if (this.copies.isEmpty) return
@@ -205,14 +210,14 @@ export class Follower<S, A> {
 
   #look(): View<S> {
     const { mirror, copies } = this
-    const { version } = this.#port.engine
+    const { version, format } = this.#port.engine
     const still = { game: this.view.game, isPlan: false, hasSpentCopy: false }
     const highest = Math.max(mirror.head?.version ?? 0, copies.version)
     if (highest > version) return { ...still, fault: outdatedError(highest, version) }
     if (mirror.fault) return { ...still, fault: mirror.fault }
     const { game } = mirror.history
     // A game of format 1 counts as version 0, and the mirror has migrated it.
-    const isOld = game.ids.length > 0 && (mirror.head?.version ?? 0) < version
+    const isOld = game.ids.length > 0 && ((mirror.head?.version ?? 0) < version || (mirror.head?.format ?? 2) < format)
     if (!isOld && copies.isEmpty) return { ...still, game, fault: null }
     try {
       const settled = mirror.settled()

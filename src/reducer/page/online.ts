@@ -25,6 +25,8 @@ export interface OnlinePort {
   readonly peer: Pick<PagePeer, 'connection' | 'members' | 'silences'>
   /** The users as the game has them. Null while this page cannot report a change. */
   known(): readonly string[] | null
+  /** The users of the guests that have opened the game, at all members. */
+  guests(): readonly string[]
   report(users: string[]): void
 }
 
@@ -67,7 +69,7 @@ export class OnlineWatch {
     const linked = pages.filter(({ connected }) => connected)
     const arrived = linked.filter(({ peerId, self }) => leads || self || !this.#counted.includes(peerId))
     const staying = known.filter((user) => goneAt(user) > now)
-    const users = [...new Set([...staying, ...arrived.map(({ user }) => user)])]
+    const users = [...new Set([...staying, ...arrived.map(({ user }) => user), ...this.#port.guests()])]
     const isChanged = users.length !== listed.length || users.some((user, i) => user !== listed[i])
     this.#changedAt = isChanged ? (this.#changedAt ?? now) : null
     // After a deletion each page reports at once, so that no action of its app comes first.
@@ -98,9 +100,10 @@ export class OnlineWatch {
         ? page.connected || isUnseen(page)
         : (page.connected && silenceOf(page) < heardWithin) || (isReady && isUnseen(page))
     const absent = new Map<string, number>()
+    const guests = new Set(this.#port.guests())
     for (const user of known) {
       const own = pages.filter((page) => page.user === user)
-      if (own.some(isThere)) continue
+      if (guests.has(user) || own.some(isThere)) continue
       const silence = own.length > 0 && this.#known.includes(user) ? Math.min(...own.map(silenceOf)) : 0
       const since = silence > staleAfter ? now : now - Math.min(silence, goneAfter - noticeMin)
       absent.set(user, this.#absent.get(user) ?? since)

@@ -4,7 +4,7 @@
  * no action waits for the answer to an earlier one.
  */
 import { OutcomeUnknownError } from '../../client/errors.js'
-import { type Action, idOf, isAccepted, type Played } from '../game/action.js'
+import { type Action, idOf, isAccepted, isOfGuest, type Played } from '../game/action.js'
 import type { Authors } from '../game/authors.js'
 import { ActionRefusedError, isOutcomeUnknown } from '../game/errors.js'
 import type { Game } from '../game/game.js'
@@ -84,7 +84,7 @@ export class Outbox<S> {
     const { author, count } = one.action
     if (author === this.#next.author) this.#next = { author, count: count + 1 }
     this.pending.push(one)
-    if (one.action.kind === 'app') this.dispatched += 1
+    if (isDispatch(one)) this.dispatched += 1
   }
 
   send(): void {
@@ -94,7 +94,8 @@ export class Outbox<S> {
     const batch: Pending<S>[] = []
     let bytes = 0
     for (const one of fitting(this.pending, game)) {
-      bytes += one.action.bytes.length + stampBytes
+      bytes +=
+        one.action.bytes.length + stampBytes + (typeof one.predicted?.dice === 'string' ? one.predicted.dice.length : 0)
       if (one.stage !== 'unsent' && bytes > repeatedMax) return
       if (bytes > batchBytesMax && batch.length > 0) break
       batch.push(one)
@@ -158,6 +159,10 @@ export class Outbox<S> {
     this.#reject((one) => chosen.has(one) && one.game !== null && !ids.includes(one.game), deleted)
     for (const one of this.take((one) => chosen.has(one) && isForgotten(one, authors)))
       one.reject(unknown('hundreds of other pages have acted since it was sent'))
+    // Another member may have the action of a guest too, so it must keep its author.
+    const isStray = ({ action }: Pending<S>): boolean => isOfGuest(action) && action.count > authors.next(action.author)
+    for (const one of this.take((one) => chosen.has(one) && isStray(one)))
+      one.reject(unknown('the game has lost the earlier actions of its guest'))
     const open = this.pending.filter(({ action }) => !authors.has(action))
     const stuck = open[fitting(open, game).length]
     if (stuck && chosen.has(stuck)) this.#rename(stuck)
@@ -170,7 +175,7 @@ export class Outbox<S> {
   take(isChosen: (one: Pending<S>) => boolean): Pending<S>[] {
     const chosen = this.pending.filter(isChosen)
     if (chosen.length > 0) this.pending = this.pending.filter((one) => !isChosen(one))
-    this.dispatched -= chosen.filter(({ action }) => action.kind === 'app').length
+    this.dispatched -= chosen.filter(isDispatch).length
     return chosen
   }
 
@@ -229,6 +234,10 @@ export class Outbox<S> {
     const why = error instanceof Error ? error.message : String(error)
     for (const { isInDoubt, reject } of this.take(isChosen)) reject(isInDoubt ? unknown(why) : error)
   }
+}
+
+function isDispatch<S>({ action }: Pending<S>): boolean {
+  return action.kind === 'app' && !isOfGuest(action)
 }
 
 /** The first actions that can follow in this game: each belongs to it, and is the next one of its author. */

@@ -17,7 +17,7 @@ import {
   type Played,
 } from '../game/action.js'
 import { ActionRefusedError, isOutcomeUnknown, isStoreFull } from '../game/errors.js'
-import { outdatedMessage } from '../game/game.js'
+import { type Game, outdatedMessage } from '../game/game.js'
 import { nameOf } from '../game/hash.js'
 import { patchOf } from '../game/patch.js'
 import { isSamePoint, type Point } from '../game/point.js'
@@ -29,6 +29,8 @@ import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
 import { Dropped } from './dropped.js'
 import { Follower, type View } from './follower.js'
+import { type Audience, type GuestPort, guestPortKey } from './guest-port.js'
+import { GuestUsers } from './guest-users.js'
 import { OnlineWatch } from './online.js'
 import { Outbox, type Pending } from './outbox.js'
 import { Saved, type SavedAction } from './saved.js'
@@ -78,6 +80,9 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #heldActions = 0
   /** When the adopted actions were dispatched whose pages had not loaded, ms of wall time. */
   readonly #unstamped = new WeakMap<Pending<S>, number>()
+  readonly #audiences = new Set<Audience>()
+  /** Null without the option `online`, and while the game can have no guests. */
+  #guestUsers: GuestUsers | null = null
   #head: Head | null = null
   #batches = 0
   /** The highest position in a key of this page. A merge can lower that of the game. */
@@ -111,7 +116,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       mayWrite: () => this.#mayWrite,
       view: () => this.#follower.view,
       hasPending: () => this.#outbox.pending.length > 0,
-      seed: () => this.#saved.seed(draw),
+      seed: () => this.#saved.seed(engine, peer.platform.randomAuthor),
       wrote: (error) => {
         if (error) this.#refused(error)
         this.#serve()
@@ -119,7 +124,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       overtaken: () => this.#follower.refresh(),
     })
     this.#outbox = new Outbox(this.#name, {
-      stored: () => (this.#mayWrite && !this.#follower.view.isPlan ? mirror.history.game : null),
+      stored: () => this.#stored,
       history: () => peer.connection.status?.history,
       isReady: () => room.status === 'ready',
       open: () => this.#writer.openHead() !== null,
@@ -230,6 +235,34 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'), true)
   }
 
+  /** For `shareGame` of `comity/guests`. */
+  get [guestPortKey](): GuestPort<S, A> {
+    const { peer, engine, online } = this.#setup
+    return {
+      ...{ peer, engine, online, signal: this.#stop.signal },
+      stored: () => this.#stored,
+      hasFault: () => this.#follower.view.fault !== null,
+      review: () => this.#follower.review(),
+      now: () => this.now(),
+      write: (action) => this.#writeForGuest(action),
+      usersChanged: () => this.#guestUsers?.ownChanged(),
+      attach: (audience) => {
+        engine.hasGuests = true
+        this.#predictAll()
+        this.#follower.lookAgain()
+        this.#audiences.add(audience)
+        return () => {
+          this.#audiences.delete(audience)
+          this.#guestUsers?.ownChanged()
+        }
+      },
+    }
+  }
+
+  get #stored(): Game<S> | null {
+    return this.#mayWrite && !this.#follower.view.isPlan ? this.#follower.mirror.history.game : null
+  }
+
   get #mayWrite(): boolean {
     return this.#basis !== null && !this.#follower.view.fault && !this.#stop.signal.aborted
   }
@@ -258,21 +291,13 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       if (fault) throw fault
       this.#checkSpace()
       const action = { ...id, kind, user: room.user, version: engine.version, time: 0, bytes: encodeContent(content) }
-      const unsent = {
-        game: game.ids[0] ?? null,
-        sentAt: null,
-        predicted: null,
-        stage: 'unsent',
-        isInDoubt: false,
-        history: undefined,
-      } as const
       let ended = (): void => {}
       const end = (isKept: boolean): void => {
         if (!isKept) this.#saved.remove(one.action)
         ended()
       }
       const one: Pending<S> = {
-        ...{ action, ...unsent },
+        ...unsent(action, game),
         resolve: () => resolve(end(false)),
         reject: (error) => {
           // The next page sends an action that was on its way when this one ended.
@@ -294,6 +319,19 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       this.#save(one)
       this.#flushSoon()
       this.#show()
+    })
+  }
+
+  /** The guest saves the action, and sends it again if this page ends. */
+  #writeForGuest(action: Action): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const { game } = this.#follower.view
+      const one: Pending<S> = { ...unsent(action, game), resolve, reject }
+      this.#predict(this.#outbox.pending.at(-1)?.predicted?.point ?? game.point, one)
+      this.#outbox.add(one)
+      this.#flushSoon()
+      // The app's subscribers may end the guest's visit, whose member is in the middle of a change.
+      queueMicrotask(() => this.#show())
     })
   }
 
@@ -354,6 +392,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
         const isFree = this.#mayWrite && !this.#outbox.pending.some(({ action }) => action.kind === 'online')
         return isFree ? this.#follower.view.game.point.online[0] : null
       },
+      guests: () => this.#guestUsers?.all ?? [],
       report: (users) => {
         const { authors, point } = this.#follower.view.game
         const { hash, time } = this.#outbox.pending.at(-1)?.predicted?.point ?? point
@@ -382,13 +421,27 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     return watch
   }
 
+  #watchGuests(online: OnlineWatch): GuestUsers {
+    const { room, peer, engine } = this.#setup
+    return new GuestUsers({
+      channel: (room as Room).channel<readonly string[]>(`comity:players/${nameOf(engine.name)}`),
+      clock: peer.connection.clock,
+      signal: this.#stop.signal,
+      own: () => [...new Set([...this.#audiences].flatMap((audience) => audience.users()))],
+      changed: () => online.look(),
+    })
+  }
+
   #confirm(view: View<S>, latest: readonly Played[], isResync: boolean): void {
     const { room, engine } = this.#setup
     const { mirror, copies } = this.#follower
     const { game, fault } = view
     const before = this.#basis
-    if (mirror.head && mirror.head.id !== this.#head?.id) this.#saved.forgetSeed()
+    if (mirror.head && (mirror.head.id !== this.#head?.id || mirror.head.format !== this.#head.format))
+      this.#saved.forgetSeed()
     this.#head = mirror.head
+    if (this.#online && (engine.hasGuests || mirror.head?.format === 3))
+      this.#guestUsers ??= this.#watchGuests(this.#online)
     const expected = this.#outbox.settle(mirror.history.game).at(-1)?.predicted?.point ?? before
     if (isResync) this.#outbox.repeat()
     // The page may be in another group now.
@@ -400,7 +453,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     // Until the migration is stored, an earlier write of such an action can still arrive.
     const old = view.isPlan ? [] : this.#outbox.take(isOld)
     for (const { action, reject } of old) reject(new Error(outdatedMessage(action.version, engine.version)))
-    const isSame = (other: Point<S> | null): boolean => other !== null && isSamePoint(other, game.point, room.user)
+    const isSame = (other: Point<S> | null): boolean => other !== null && isSamePoint(other, game.point)
     // A checkpoint makes this page compute some states again, and the app should not see those as new.
     this.#basis = before && isSame(before) ? { ...game.point, state: before.state } : game.point
     // The next plan may drop other actions, so only the stored notices are final.
@@ -417,6 +470,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#outbox.send()
     this.#writer.serve()
     this.#online?.look()
+    for (const audience of this.#audiences) audience.changed()
   }
 
   #predict(before: Point<S>, one: Pending<S>): Result<S> {
@@ -427,8 +481,9 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       const age = Math.max(0, wall - (this.#unstamped.get(one) ?? wall))
       one.action = { ...one.action, time: Math.max(0, Math.floor(this.now() - age)) }
     }
-    const seed = before.seed || this.#saved.seed(() => nameOf(peer.platform.randomAuthor()))
-    const point = before.seed ? before : { ...before, seed }
+    const point = engine.takesSeed(before.seed)
+      ? before
+      : { ...before, seed: this.#saved.seed(engine, peer.platform.randomAuthor) }
     // A merge that is not stored yet may have the action already.
     one.predicted =
       this.#follower.view.game.authors.has(one.action) || one.action.version < engine.version
@@ -513,6 +568,18 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#show()
     this.end(error)
     this.#setup.onClosed(isByCall)
+  }
+}
+
+function unsent<S>(action: Action, { ids }: Game<S>): Omit<Pending<S>, 'resolve' | 'reject'> {
+  return {
+    action,
+    game: ids[0] ?? null,
+    sentAt: null,
+    predicted: null,
+    stage: 'unsent',
+    isInDoubt: false,
+    history: undefined,
   }
 }
 

@@ -5,7 +5,9 @@
 import * as v from 'valibot'
 import type { TextStorage } from '../../client/page/platform.js'
 import { type Action, actionKinds, contentOf, idOf } from '../game/action.js'
+import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
+import type { Engine } from '../game/rules.js'
 import { authorSchema, natural, prefixOf } from '../stored/format.js'
 import type { Pending } from './outbox.js'
 
@@ -94,9 +96,11 @@ export class Saved {
   }
 
   /** The seed with which this browser would begin the game, so that a reload gives its first action no other dice. */
-  seed(draw: () => string): string {
-    if (this.#seed) return this.#seed
-    const seed = this.#attempt((storage) => storage.getItem(this.#prefix)) || draw()
+  seed(engine: Pick<Engine<never, never>, 'format' | 'newSeed'>, random: () => string): string {
+    const fits = (seed?: string | null): seed is string => !!seed && isSecret(seed) === (engine.format === 3)
+    if (fits(this.#seed)) return this.#seed
+    const stored = this.#attempt((storage) => storage.getItem(this.#prefix))
+    const seed = fits(stored) ? stored : engine.newSeed(random)
     this.#attempt((storage) => storage.setItem(this.#prefix, seed))
     this.#seed = seed
     return seed

@@ -11,9 +11,10 @@ import type { Transaction } from '../../client/store/transaction.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { Action } from '../game/action.js'
 import { freeze } from '../game/data.js'
+import { isSecret } from '../game/dice.js'
 import { isOutcomeUnknown, isStoreFull } from '../game/errors.js'
 import type { Game } from '../game/game.js'
-import { mixText } from '../game/hash.js'
+import { mixText, nameOf } from '../game/hash.js'
 import type { Engine } from '../game/rules.js'
 import { withList } from '../stored/deleted.js'
 import { type Head, openGate, partsWithin, pastKeys, type StoredBatch } from '../stored/format.js'
@@ -62,7 +63,7 @@ export interface WriterPort<S, A> {
   mayWrite(): boolean
   view(): View<S>
   hasPending(): boolean
-  /** The seed for a game that has none. */
+  /** The seed for a game that has none, or needs a secret one. */
   seed(): string
   /** 12 random letters or digits. */
   draw(): string
@@ -128,6 +129,7 @@ export class Writer<S, A> {
       void this.#run({ at: 0, make: () => rewriteOf(this.#port.prefix, mirror, game), isRewrite: true })
       this.#founding = headOf(game)
     }
+    if ((this.#founding?.format ?? 0) < this.#port.engine.format) return null
     return this.#isBusy && this.#doneFor === mirror.history ? this.#founding : null
   }
 
@@ -256,8 +258,8 @@ export class Writer<S, A> {
   /** A copy that has a seed and an id. */
   #seeded(given: Game<S>): Game<S> {
     const game = given.clone()
-    if (!game.point.seed) game.point = { ...game.point, seed: this.#port.seed() }
-    if (game.ids.length === 0) game.ids = [game.point.seed]
+    if (!this.#port.engine.takesSeed(game.point.seed)) game.point = { ...game.point, seed: this.#port.seed() }
+    if (game.ids.length === 0) game.ids = [isSecret(game.point.seed) ? nameOf(game.point.seed) : game.point.seed]
     return game
   }
 

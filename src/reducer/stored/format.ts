@@ -1,14 +1,16 @@
 /**
- * A reducer's keys in the store, format 2. Under its prefix:
+ * A reducer's keys in the store, formats 2 and 3. Under its prefix:
  *
  * - `state/head` has the game's id, version and gate. Each batch is written on the condition that it is unchanged.
  * - `log/POSITION-WRITER-NUMBER` is a batch of actions. Batches count in the order of their revisions,
  *   then of their keys. `POSITION` is the number of actions that the writer had seen.
  * - `state/0` to `state/3` and `past/0` to `past/2` are a checkpoint (`checkpoint.ts`).
+ *
+ * A game has format 3 if its seed is secret. Only then may a batch have dice as text, and the actions of guests.
  */
 import * as v from 'valibot'
 import type { Value } from '../../shared/value.js'
-import { actionKinds, contentOf, outcomes, type Played } from '../game/action.js'
+import { actionKinds, contentOf, guestOf, isOfGuest, outcomes, type Played } from '../game/action.js'
 
 export const headKey = 'state/head'
 export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
@@ -25,7 +27,7 @@ export const authorSchema = v.pipe(v.string(), v.maxLength(12))
 export const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
 
 const headSchema = v.object({
-  format: v.literal(2),
+  format: v.picklist([2, 3]),
   id: v.string(),
   version: natural,
   /** A closed gate is 12 random characters, and a digit for the number of earlier tries. */
@@ -45,7 +47,7 @@ export interface Batch {
   readonly saw: readonly [chain: number, hash: number]
   /** The last of those actions. The batch has no effect in a game that lacks it. */
   readonly after: readonly [author: string, count: number] | null
-  /** Each with the outcome that the writer has predicted from there. All have one user. */
+  /** Each with the outcome that the writer has predicted from there. All have one user, except those of guests. */
   readonly actions: readonly Played[]
   /** The hash of the predicted state, and the patch that leads to it. Null in format 1. */
   readonly result: readonly [hash: number, patch: Uint8Array | null] | null
@@ -66,7 +68,17 @@ const batchSchema = v.object({
   saw: v.tuple([natural, natural]),
   after: v.nullable(v.tuple([authorSchema, natural])),
   /** Author, count, time, kind, outcome, dice and content. */
-  played: v.array(v.tuple([authorSchema, natural, natural, natural, natural, v.nullable(natural), bytesSchema])),
+  played: v.array(
+    v.tuple([
+      authorSchema,
+      natural,
+      natural,
+      natural,
+      natural,
+      v.nullable(v.union([natural, v.string()])),
+      bytesSchema,
+    ]),
+  ),
   result: v.tuple([natural, v.nullable(bytesSchema)]),
 })
 
@@ -94,7 +106,7 @@ export function encodeBatch({ actions, ...rest }: Batch): Value {
   const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
     return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
   })
-  return { ...rest, user: actions[0]?.user ?? '', played }
+  return { ...rest, user: actions.find((action) => !isOfGuest(action))?.user ?? '', played }
 }
 
 /** Null unless `encodeBatch` has written this value. */
@@ -107,7 +119,8 @@ export function readBatch(value: Value): Batch | null {
   })
   try {
     actions.forEach(contentOf)
-    return { game, version, writer, shift, saw, after, actions, result }
+    const named = actions.map((action) => ({ ...action, user: guestOf(action)?.[0] ?? user }))
+    return { game, version, writer, shift, saw, after, actions: named, result }
   } catch {
     return null
   }

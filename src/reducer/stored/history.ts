@@ -6,6 +6,7 @@
  * page first repeats the writer's prediction. If it gets another result, it waits for a checkpoint.
  */
 import { isAccepted, type Played } from '../game/action.js'
+import { isSecret } from '../game/dice.js'
 import { chainAfter, type Game } from '../game/game.js'
 import { patched } from '../game/patch.js'
 import { advance, isSuperseded, type Point } from '../game/point.js'
@@ -148,9 +149,7 @@ export class History<S, A> {
     const { engine } = this.#options
     let point = from
     return actions.map((action) => {
-      // Only the dice of format 1 are text. They do not follow from the point.
-      const result =
-        typeof action.dice === 'string' ? engine.run(point, action, action.dice) : engine.step(point, action)
+      const result = hasOldDice(action) ? engine.run(point, action, action.dice) : engine.step(point, action)
       point = result.point
       return result
     })
@@ -183,7 +182,7 @@ export class History<S, A> {
         : isAccepted(action.outcome)
           ? action.outcome
           : 'same'
-      const dice = typeof action.dice === 'string' ? action.dice : null
+      const dice = hasOldDice(action) ? action.dice : null
       game.replay(this.#options.engine, { ...action, outcome, dice }, reason)
     }
     return true
@@ -194,6 +193,11 @@ export class History<S, A> {
     points.delete(this.game.chain)
     points.set(this.game.chain, this.game.point)
   }
+}
+
+/** The dice of format 1 do not follow from the point. */
+function hasOldDice({ dice }: Played): boolean {
+  return typeof dice === 'string' && !isSecret(dice)
 }
 
 /** Whether the last actions of the batch have these results in the writer's prediction. */

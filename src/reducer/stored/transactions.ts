@@ -2,6 +2,7 @@
 import type { Store } from '../../client/store/store.js'
 import type { Operation, Transaction } from '../../client/store/transaction.js'
 import { Authors } from '../game/authors.js'
+import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
 import type { Game } from '../game/game.js'
 import type { Engine } from '../game/rules.js'
@@ -18,8 +19,8 @@ const replacedMax = 40
 
 type Keys = Pick<Mirror<unknown, unknown>, 'head' | 'parts' | 'batches'>
 
-export function headOf<S>({ ids, version }: Game<S>): Head {
-  return { format: 2, id: ids[0] ?? '', version, gate: openGate }
+export function headOf<S>({ ids, version, point }: Game<S>): Head {
+  return { format: isSecret(point.seed) ? 3 : 2, id: ids[0] ?? '', version, gate: openGate }
 }
 
 /** Sets one key, unless the game has another head. */

@@ -1,13 +1,13 @@
 /** What a member shares, which of it each guest has asked for, and when the guests get it (U7). */
-import { ComityError } from '../../client/errors.js'
-import { disposable, type Subscription } from '../../client/observable.js'
-import type { Timer } from '../../shared/instant.js'
-import type { ShareReason } from '../errors.js'
-import { namesMax } from '../limits.js'
-import type { Link } from '../link.js'
-import { type GuestMessage, writeMessage } from '../messages.js'
-import type { MemberContext } from './context.js'
-import type { Guest } from './types.js'
+import { ComityError } from '../../../client/errors.js'
+import { disposable, type Subscription } from '../../../client/observable.js'
+import type { Timer } from '../../../shared/instant.js'
+import type { ShareReason } from '../../errors.js'
+import { namesMax } from '../../limits.js'
+import type { Link } from '../../link.js'
+import { type GuestMessage, writeMessage } from '../../messages.js'
+import type { MemberContext } from '../context.js'
+import type { Guest } from '../types.js'
 
 /** The least time between two rounds of messages, ms: as for presence. */
 const sendEvery = 50
@@ -20,10 +20,11 @@ export interface Seat {
   readonly link: Link
 }
 
-export type Request = Extract<GuestMessage, { type: 'observe' | 'open' }>
+export type Request = Extract<GuestMessage, { type: 'observe' | 'open' | 'play' }>
 export type Input = Extract<GuestMessage, { type: 'edit' | 'cursor' }>
+export type Move = Extract<GuestMessage, { type: 'act' | 'dismiss' }>
 
-/** An observable or a document. It sends only in `flush`, and only on links that are idle. */
+/** An observable, a document or a game. It sends only in `flush`, and only on links that are idle. */
 export interface Share {
   readonly answers: Request['type']
   /** The guest wants to begin anew. */
@@ -31,6 +32,9 @@ export interface Share {
   delete(seat: Seat): void
   /** False if the guest has sent something that no release sends. */
   receive?(seat: Seat, input: Input): boolean
+  move?(seat: Seat, move: Move): void
+  /** True while this member cannot follow what it shares, and another member might. */
+  readonly isStale?: boolean
   flush(): void
   close(): void
 }
@@ -76,6 +80,14 @@ export class Shares {
     })
   }
 
+  get hasStale(): boolean {
+    return [...this.#shares.values()].some(({ isStale }) => isStale)
+  }
+
+  isPlaying(seat: Seat): boolean {
+    return [...(this.#wishes.get(seat)?.values() ?? [])].some(({ request }) => request.type === 'play')
+  }
+
   add(name: string, create: (context: ShareContext) => Share): Subscription {
     if (this.#shares.has(name))
       throw new ComityError('conflict', `${JSON.stringify(name)} is shared already: dispose of that share first`)
@@ -97,6 +109,10 @@ export class Shares {
     this.#wishes.set(seat, wishes)
     const known = wishes.get(message.name)
     if (message.type === 'edit' || message.type === 'cursor') return known?.share?.receive?.(seat, message) ?? true
+    if (message.type === 'act' || message.type === 'dismiss') {
+      known?.share?.move?.(seat, message)
+      return true
+    }
     if (known) this.#forget(seat, known)
     wishes.delete(message.name)
     if (message.type === 'close') return true

@@ -4,12 +4,12 @@
  */
 import type { Awareness, applyAwarenessUpdate } from 'y-protocols/awareness'
 import type * as Y from 'yjs'
-import { cursorUpdateOf, guestOrigin } from '../../shared/guest-documents.js'
-import { ShareError } from '../errors.js'
-import { documentBytesMax } from '../limits.js'
-import { writeMessage } from '../messages.js'
+import { cursorUpdateOf, guestOrigin } from '../../../shared/guest-documents.js'
+import { ShareError } from '../../errors.js'
+import { documentBytesMax } from '../../limits.js'
+import { writeMessage } from '../../messages.js'
+import type { DocumentOptions } from '../types.js'
 import { type Input, type Request, type Seat, type Share, type ShareContext, sendFault } from './shares.js'
-import type { DocumentOptions } from './types.js'
 
 /** A round answers no further guest after so many bytes of the document, so that a crowd does not block the page. */
 const roundBytes: number = 1024 * 1024

@@ -1,0 +1,154 @@
+/** A guest's pending actions in one game. Only the oldest is on its way, and it keeps its id until it has a verdict (U10). */
+import { LimitExceededError, OutcomeUnknownError } from '../../client/errors.js'
+import { ActionRefusedError, GameError } from '../../reducer/game/errors.js'
+import { randomText } from '../../shared/random-text.js'
+import { encodeValue } from '../../shared/value.js'
+import { ShareError } from '../errors.js'
+import { actionBytesMax, pendingMax } from '../limits.js'
+import type { GuestMessage, Verdict } from '../messages.js'
+import { idOf, type Saved, type SavedAction } from './saved.js'
+
+export interface Caller {
+  resolve(): void
+  reject(error: unknown): void
+}
+
+interface Pending {
+  saved: SavedAction
+  /** True if a member may have got it. */
+  wasSent: boolean
+  /** Absent for the action of another page. */
+  readonly caller?: Caller
+}
+
+export class Actions {
+  /** The actions of other pages that have failed. No dispatch waits for them, so `dropped` lists them. */
+  failed: readonly SavedAction[]
+  readonly #name: string
+  readonly #saved: Saved
+  #pending: Pending[]
+  #next = newAuthor()
+
+  constructor(name: string, saved: Saved) {
+    const found = saved.read()
+    this.#name = name
+    this.#saved = saved
+    this.failed = found.filter(({ failure }) => failure)
+    this.#pending = found.filter(({ failure }) => !failure).map((one) => ({ saved: one, wasSent: true }))
+  }
+
+  get length(): number {
+    return this.#pending.length
+  }
+
+  /** Throws `TypeError` or `LimitExceededError`. */
+  add(value: unknown, madeIn: Pick<SavedAction, 'mark' | 'version'>, caller: Caller): void {
+    const action = encodeValue(value, 'action')
+    if (action.length > actionBytesMax) {
+      const message = `action: expected at most ${actionBytesMax} bytes from a guest, got ${action.length}`
+      throw new LimitExceededError(message, 'actionBytes', actionBytesMax)
+    }
+    if (this.length >= pendingMax) {
+      const message = `this guest has ${pendingMax} pending actions: wait for earlier ones, or send several moves as one action`
+      throw new LimitExceededError(message, 'pendingActions', pendingMax)
+    }
+    const order = (this.#pending.at(-1)?.saved.order ?? 0) + 1
+    const saved = { ...this.#next, ...madeIn, action, order, failure: null }
+    this.#next.count += 1
+    this.#pending.push({ saved, wasSent: false, caller })
+    this.#saved.put(saved)
+  }
+
+  /** The game may lack this page's earlier actions. Later ones need not follow them, which saves a round trip. */
+  changeAuthor(): void {
+    this.#next = newAuthor()
+  }
+
+  /** The message for the oldest action, which then counts as sent. One that was made without a view belongs to this view. */
+  offer(view: { readonly mark: string; readonly version: number }): GuestMessage | null {
+    const [one] = this.#pending
+    if (!one) return null
+    const { author, count, action } = one.saved
+    const [mark, version] = [one.saved.mark ?? view.mark, one.saved.version ?? view.version]
+    if (one.saved.mark === null) this.#change(one, { mark, version })
+    const isRepeat = one.wasSent
+    one.wasSent = true
+    return { type: 'act', name: this.#name, author, count, action, version, mark, isRepeat }
+  }
+
+  /** False if the verdict is not that of the oldest action. */
+  settle(verdict: Verdict): boolean {
+    const [one] = this.#pending
+    const { outcome } = verdict
+    if (!one || idOf(one.saved) !== idOf(verdict)) return false
+    if (outcome !== 'applied' && outcome !== 'refused' && outcome !== 'rules') this.changeAuthor()
+    if (outcome === 'gap') {
+      for (const own of this.#pending.filter(({ caller }) => caller)) {
+        this.#change(own, this.#next)
+        this.#next.count += 1
+      }
+      one.wasSent = false
+      return true
+    }
+    this.#pending.shift()
+    this.#saved.remove(one.saved)
+    if (outcome === 'applied') one.caller?.resolve()
+    else {
+      const error = errorOf(this.#name, outcome, verdict.message)
+      const reason = outcome === 'unknown' || outcome === 'outdated' ? outcome : 'refused'
+      if (one.caller) one.caller.reject(error)
+      else this.#keep({ ...one.saved, failure: { reason, message: error.message } })
+    }
+    return true
+  }
+
+  dismiss(ids: readonly string[]): void {
+    for (const one of this.failed) if (ids.includes(idOf(one))) this.#saved.remove(one)
+    this.failed = this.failed.filter((one) => !ids.includes(idOf(one)))
+  }
+
+  /** Gives up the actions that no member has got. */
+  rejectUnsent(error: Error): void {
+    for (const { saved, caller } of this.#pending.filter(({ wasSent }) => !wasSent)) {
+      this.#saved.remove(saved)
+      caller?.reject(error)
+    }
+    this.#pending = this.#pending.filter(({ wasSent }) => wasSent)
+    this.changeAuthor()
+  }
+
+  /** An action that is on its way stays saved, and the user's next page learns its verdict. */
+  end(error: Error): void {
+    this.rejectUnsent(error)
+    for (const { caller } of this.#pending.splice(0)) caller?.reject(errorOf(this.#name, 'unknown', error.message))
+  }
+
+  #keep(failed: SavedAction): void {
+    this.failed = [...this.failed, failed]
+    this.#saved.put(failed)
+  }
+
+  #change(one: Pending, changes: Partial<SavedAction>): void {
+    this.#saved.remove(one.saved)
+    one.saved = { ...one.saved, ...changes }
+    this.#saved.put(one.saved)
+  }
+}
+
+export function outdatedError(): GameError {
+  return new GameError('outdated', 'the game has newer rules than this page: reload it')
+}
+
+function newAuthor(): { readonly author: string; count: number } {
+  return { author: randomText(), count: 0 }
+}
+
+function errorOf(name: string, outcome: Exclude<Verdict['outcome'], 'applied' | 'gap'>, message: string): Error {
+  if (outcome === 'refused') return new ActionRefusedError(message)
+  if (outcome === 'unknown')
+    return new OutcomeUnknownError(`the action may or may not have changed the state: ${message}`)
+  if (outcome === 'malformed') return new TypeError(`the action cannot be stored: ${message}`)
+  if (outcome === 'outdated')
+    return new GameError('outdated', 'the action was made for older rules, and no migrateAction converts it')
+  return new ShareError(outcome, name)
+}

@@ -1,0 +1,195 @@
+/** A guest's side of one shared game: a view, with its pending and dropped actions and the game's clock. */
+import type { ComityError } from '../../client/errors.js'
+import { GameError } from '../../reducer/game/errors.js'
+import type { DroppedAction } from '../../reducer/replicated.js'
+import { decodeValue, type Value } from '../../shared/value.js'
+import { ShareError } from '../errors.js'
+import { readMemberMessage } from '../messages.js'
+import type { GuestPlatform } from '../platform.js'
+import { Actions, type Caller, outdatedError } from './actions.js'
+import type { PartMessage, PartPort } from './part.js'
+import { idOf, Saved } from './saved.js'
+import type { GuestGame } from './types.js'
+import { GuestView } from './view.js'
+
+/** Time that an app has to read `dropped` before `onError` hears of it, ms: enough for a render. */
+const reportAfter = 1_000
+
+type News = Extract<PartMessage, { type: 'game' }>
+
+export interface GameSetup {
+  readonly name: string
+  readonly version: number | null
+  readonly port: PartPort
+  readonly platform: GuestPlatform
+  /** The beginning of its keys in `localStorage`. */
+  readonly prefix: string
+}
+
+export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
+  outdated = false
+  readonly #setup: GameSetup
+  readonly #actions: Actions
+  #version: number | null
+  /** The last news, and when it came, ms. */
+  #last: (Pick<News, 'mark' | 'epoch' | 'version' | 'now'> & { readonly at: number }) | null = null
+  /** `closed`: no member serves this game. `busy`: an action is on its way. */
+  #line: 'closed' | 'free' | 'busy' = 'closed'
+  /** The game's notices for this user. */
+  #notices: NonNullable<News['dropped']> = []
+  #dismissals: (Caller & { readonly ids: readonly string[] })[] = []
+  #dropped: readonly DroppedAction<Value>[] = []
+  #isDroppedRead = false
+  #cancelReport = (): void => {}
+  /** What subscribers have been told of, besides the view. */
+  #shown: readonly unknown[] = []
+  /** Why `dispatch` rejects now. */
+  #refusal: ComityError | null = null
+  #ending: ComityError | null = null
+
+  constructor(setup: GameSetup) {
+    const { name, port, platform, prefix } = setup
+    super(name, port)
+    this.#setup = setup
+    this.#version = setup.version
+    this.#actions = new Actions(name, new Saved(platform, prefix, port.report))
+  }
+
+  get pending(): number {
+    return this.#actions.length
+  }
+
+  get dropped(): readonly DroppedAction<Value>[] {
+    this.#isDroppedRead = true
+    return this.#dropped
+  }
+
+  readonly dispatch = (action: unknown): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const refusal = this.#ending ?? (this.outdated ? outdatedError() : this.#refusal)
+      if (refusal) throw refusal
+      this.#actions.add(action, { mark: this.#last?.mark ?? null, version: this.#version }, { resolve, reject })
+      this.#sendAction()
+      this.#show()
+    })
+
+  readonly dismiss = (ids: readonly string[]): Promise<void> =>
+    new Promise((resolve, reject) => {
+      if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
+        throw new TypeError('ids: expected an array with ids of dropped')
+      if (this.#ending) throw this.#ending
+      this.#actions.dismiss(ids)
+      this.#dismissals.push({ ids: [...ids], resolve, reject })
+      this.#sendDismissals()
+      this.#show()
+    })
+
+  readonly now = (): number =>
+    this.#last ? Math.floor(this.#last.now + this.#setup.platform.now() - this.#last.at) : 0
+
+  override linked(): void {
+    this.#setup.port.send({ type: 'play', name: this.#setup.name, mark: this.#last?.mark ?? null })
+  }
+
+  unlinked(): void {
+    this.#line = 'closed'
+  }
+
+  override receive(message: PartMessage): boolean {
+    if (message.type === 'game') return this.#take(message)
+    if (message.type !== 'fault') return true
+    // A game that this page has seen may come back, as when its member has just reloaded.
+    if (message.reason === 'not-shared' && !this.#last) {
+      this.#refusal = new ShareError(message.reason, this.#setup.name)
+      this.#actions.rejectUnsent(this.#refusal)
+    }
+    return super.receive(message)
+  }
+
+  /** Also tells the subscribers if only `pending`, `outdated` or `dropped` has changed. */
+  override set(value: Value): void {
+    this.#listDropped()
+    const shown = [this.pending, this.outdated, this.#dropped]
+    if (shown.some((one, i) => one !== this.#shown[i])) this.hasValue = false
+    this.#shown = shown
+    super.set(value)
+  }
+
+  override end(error: ComityError): void {
+    this.#ending = error
+    this.#actions.end(error)
+    for (const { reject } of this.#dismissals.splice(0)) reject(error)
+    this.#show()
+    this.#cancelReport()
+    super.end(error)
+  }
+
+  #take({ isFirst, version, now, mark, epoch, view, verdict, dropped }: News): boolean {
+    const { name, platform } = this.#setup
+    this.#version ??= version
+    this.#refusal = null
+    if (version < this.#version) {
+      this.#line = 'closed'
+      if (isFirst) this.fail(new ShareError('old-member', name))
+      return true
+    }
+    const wasOutdated = this.outdated
+    this.outdated ||= version > this.#version
+    if (epoch !== this.#last?.epoch) this.#actions.changeAuthor()
+    this.#last = { mark, epoch, version, now, at: platform.now() }
+    if ((verdict && this.#actions.settle(verdict)) || isFirst) this.#line = 'free'
+    this.#sendAction()
+    if (dropped) {
+      this.#notices = dropped
+      this.#sendDismissals()
+    }
+    if (this.outdated && !wasOutdated) this.fail(outdatedError())
+    if (view && !this.outdated) {
+      const inner = readMemberMessage(view)
+      if (!inner || !('name' in inner) || !super.receive(inner)) return false
+    }
+    this.#show()
+    return true
+  }
+
+  #sendAction(): void {
+    const message = this.#line === 'free' && this.#last && this.#actions.offer(this.#last)
+    if (!message) return
+    this.#line = 'busy'
+    this.#setup.port.send(message)
+  }
+
+  /** Ends the dismissals whose notices are gone, and asks for the others. */
+  #sendDismissals(): void {
+    const ids = this.#notices.map(({ id }) => id).filter((id) => this.#isDismissed(id))
+    const open = this.#dismissals.filter((dismissal) => dismissal.ids.some((id) => ids.includes(id)))
+    for (const dismissal of this.#dismissals) if (!open.includes(dismissal)) dismissal.resolve()
+    this.#dismissals = open
+    if (ids.length > 0) this.#setup.port.send({ type: 'dismiss', name: this.#setup.name, ids })
+  }
+
+  #isDismissed(id: string): boolean {
+    return this.#dismissals.some(({ ids }) => ids.includes(id))
+  }
+
+  #show(): void {
+    if (this.isLoaded) this.set(this.current)
+  }
+
+  #listDropped(): void {
+    const { port } = this.#setup
+    const failed = this.#actions.failed.flatMap((one) =>
+      one.failure ? { ...one.failure, id: idOf(one), action: one.action } : [],
+    )
+    const all = [...failed, ...this.#notices.filter(({ id }) => !this.#isDismissed(id))]
+    if (all.length === this.#dropped.length && all.every(({ id }, i) => id === this.#dropped[i]?.id)) return
+    this.#dropped = all.map((entry) => ({ ...entry, action: decodeValue(entry.action) }))
+    this.#cancelReport()
+    if (this.#isDroppedRead || all.length === 0) return
+    const message = `${all.length} of this guest's actions were dropped. Show the list dropped to the user, then call dismiss()`
+    this.#cancelReport = port.setTimer(
+      () => this.#isDroppedRead || port.report(new GameError('dropped', message)),
+      reportAfter,
+    )
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * Takes the actions of guests into the game's log, and finds their verdicts there (U10). A guest's page is an author
+ * of the reducer. So an action has one id at every member, and counts once however often it is sent.
+ */
+import {
+  type Action,
+  type ActionKind,
+  contentOf,
+  encodeContent,
+  guestMark,
+  idOf,
+  isAccepted,
+} from '../../../reducer/game/action.js'
+import { isMeantForGuest, isOutcomeUnknown } from '../../../reducer/game/errors.js'
+import type { Game } from '../../../reducer/game/game.js'
+import type { Result } from '../../../reducer/game/rules.js'
+import type { GuestPort } from '../../../reducer/page/guest-port.js'
+import { decodeValue } from '../../../shared/value.js'
+import { TokenBucket } from '../../../signaling/bucket.js'
+import { ShareError } from '../../errors.js'
+import { actionRate, authorRate, guestsMax } from '../../limits.js'
+import type { GuestMessage, Verdict } from '../../messages.js'
+import type { MemberContext } from '../context.js'
+import type { GameOptions, Guest } from '../types.js'
+import type { Mark, Marks } from './mark.js'
+import { looksLikeOnline } from './online-shape.js'
+
+/** The most actions that wait for the log. Without a majority, guests that come and go could add ever more. */
+const writingMax = 2 * guestsMax
+/** The longest message of a refusal, code units: a few sentences. */
+const messageMax = 1_000
+
+export type Act = Extract<GuestMessage, { type: 'act' }>
+export type Ruling = Pick<Verdict, 'outcome' | 'message'> & {
+  /** For the member's `onError`. */
+  readonly fault?: ShareError
+}
+
+/** One action of a guest, from its arrival to its verdict. */
+export interface Turn {
+  readonly guest: Guest
+  readonly act: Act
+  readonly id: Pick<Action, 'author' | 'count'>
+  readonly mark: Mark | null
+  /** The first history that the action may have reached. */
+  readonly history: string
+  /** Set once the action has passed the checks. */
+  action?: Action
+  /** True while a write or a read for it is under way. */
+  isBusy?: boolean
+  /** Set if that has shown that the action will not go in. */
+  failure?: Ruling | null
+}
+
+export interface RefereeSetup<S, A> {
+  readonly name: string
+  readonly member: MemberContext
+  readonly port: GuestPort<S, A>
+  readonly marks: Marks
+  readonly mayAct: GameOptions<S, A>['mayAct']
+  /** Asks for another call of `judge` in a moment. */
+  retry(): void
+}
+
+/** True if the game has drawn numbers that a guest could work out (U12). */
+export function hasOpenDice<S, A>({ engine, stored }: GuestPort<S, A>): boolean {
+  return !engine.hasSecretDice && (stored()?.point.draws.size ?? 0) > 0
+}
+
+export class Referee<S, A> {
+  readonly #setup: RefereeSetup<S, A>
+  /** By the ids of their actions. A guest that has reloaded joins the write of its earlier page. */
+  readonly #writing = new Map<string, Promise<void>>()
+  /** By user, so that further links give a guest no more. */
+  readonly #buckets = new Map<string, { readonly actions: TokenBucket; readonly authors: TokenBucket }>()
+  readonly #dismissing = new Set<string>()
+
+  constructor(setup: RefereeSetup<S, A>) {
+    this.#setup = setup
+  }
+
+  begin(guest: Guest, act: Act): Turn {
+    const { marks } = this.#setup
+    const mark = marks.read(act.mark)
+    const author = guestMark + marks.digest(JSON.stringify([guest.user, act.author]))
+    const history = act.isRepeat && mark ? mark.history : marks.history
+    return { guest, act, mark, history, id: { author, count: act.count } }
+  }
+
+  /** Takes the turn one step further. Returns null until it has its verdict. */
+  judge(game: Game<S>, turn: Turn): Ruling | null {
+    const found = game.authors.has(turn.id) ? this.#verdictIn(game, turn) : this.#offer(game, turn)
+    const mayBeElsewhere = turn.history !== this.#setup.marks.history && (turn.act.isRepeat || found?.outcome !== 'gap')
+    return found && found.outcome !== 'applied' && mayBeElsewhere
+      ? unknown('it was on its way when the room split')
+      : found
+  }
+
+  /** Takes these notices of the guest's user out of the game. The caller repeats this while the game has them. */
+  dismiss(guest: Guest, ids: readonly string[]): void {
+    const { member, marks, port, retry } = this.#setup
+    if (this.#dismissing.has(guest.user) || !this.#takeToken(guest, true)) return
+    const id = { author: guestMark + marks.digest(member.peer.platform.randomAuthor()), count: 0 }
+    const ended = (): void => {
+      this.#dismissing.delete(guest.user)
+      retry()
+    }
+    this.#dismissing.add(guest.user)
+    port.write(this.#stamp(guest, id, 'dismiss', ids)).then(ended, ended)
+  }
+
+  #offer(game: Game<S>, turn: Turn): Ruling | null {
+    const { mark, act, guest } = turn
+    if (!mark) return ruling('malformed', 'its saved copy is damaged')
+    if (turn.failure) return turn.failure
+    if (turn.isBusy || mark.version > game.version) return null
+    const checked = turn.action ?? this.#check(turn, mark)
+    if ('outcome' in checked) return checked
+    turn.action = checked
+    const fits = this.#obstacleIn(game, turn, mark) === null
+    const writing = this.#writing.get(idOf(turn.id))
+    if (!writing && !this.#takeToken(guest, fits && act.count === 0)) return null
+    turn.isBusy = true
+    const work = writing || fits ? this.#write(turn, checked, writing) : this.#confirmObstacle(turn, mark)
+    void work.then((failure) => {
+      Object.assign(turn, { failure, isBusy: false })
+      this.#setup.retry()
+    })
+    return null
+  }
+
+  #check({ guest, act, id }: Turn, mark: Mark): Action | Ruling {
+    const { name, port, mayAct } = this.#setup
+    let sent: Action
+    try {
+      sent = { ...this.#stamp(guest, id, 'app', decodeValue(act.action)), version: act.version }
+    } catch (error) {
+      return ruling('malformed', (error as Error).message)
+    }
+    const action = act.version === mark.version && port.engine.convert(sent)
+    if (!action) return ruling('outdated')
+    const { value } = contentOf<A>(action)
+    let refusal = ruling('not-allowed')
+    try {
+      if (port.online && looksLikeOnline(port.online, value)) return refusal
+      if (hasOpenDice(port)) refusal = ruling('dice')
+      else if (mayAct?.(guest, value) === true) return action
+    } catch (cause) {
+      refusal = { ...refusal, fault: new ShareError('view', name, { cause }) }
+    }
+    return doubted(act, refusal, 'this member does not allow it')
+  }
+
+  /** Its time is 0, so the reducer gives it that of its clock. Throws if the value is no action. */
+  #stamp({ user, role }: Guest, id: Turn['id'], kind: ActionKind, value: unknown): Action {
+    const { member, port } = this.#setup
+    const bytes = encodeContent({ value, guest: [user, role, member.peer.platform.randomAuthor()] })
+    return { ...id, user, kind, bytes, time: 0, version: port.engine.version }
+  }
+
+  /** Why the action cannot be the next one of its author in this game, or null. */
+  #obstacleIn(game: Game<S>, { act, id }: Turn, mark: Mark): Ruling | null {
+    const deleted = 'the game was deleted before the action arrived'
+    if (!this.#setup.marks.belongsTo(game, mark))
+      return doubted(act, ruling('refused', deleted), 'the game was deleted')
+    if (act.isRepeat && game.authors.mayHaveDropped(id.author, mark.position))
+      return unknown('hundreds of other pages have acted since it was sent')
+    if (id.count <= game.authors.next(id.author)) return null
+    return doubted(act, ruling('gap'), 'the game lacks the action before it')
+  }
+
+  /** This member may only be behind, so the majority's game decides. */
+  async #confirmObstacle(turn: Turn, mark: Mark): Promise<Ruling | null> {
+    const game = await this.#setup.port.review()
+    return game && !game.authors.has(turn.id) ? this.#obstacleIn(game, turn, mark) : null
+  }
+
+  /** Its result counts only if the game lacks the action. The error itself may stem from a prediction, so no guest gets it. */
+  async #write({ act }: Turn, action: Action, joined: Promise<void> | undefined): Promise<Ruling> {
+    const { name, port } = this.#setup
+    const writing = joined ?? port.write(action).finally(() => this.#writing.delete(idOf(action)))
+    this.#writing.set(idOf(action), writing)
+    try {
+      await writing
+    } catch (cause) {
+      const isDeleted = (cause as ShareError).code === 'action-refused'
+      const refusal = isDeleted
+        ? ruling('refused', 'the game was deleted before the action arrived')
+        : { ...ruling('rules'), fault: new ShareError('rules', name, { cause }) }
+      if (!isOutcomeUnknown(cause)) return doubted(act, refusal, 'this member could not write it')
+    }
+    return unknown('the game has been replaced meanwhile')
+  }
+
+  #verdictIn({ authors, recent, notices }: Game<S>, { id }: Turn): Ruling {
+    const isSame = ({ author, count }: Action): boolean => count === id.count && author === id.author
+    // Only an action that this page has applied itself has its `refusal`.
+    const played: Partial<Result<S>> | undefined = recent.find(isSame)
+    const wasRefused = played?.outcome ? !isAccepted(played.outcome) : authors.wasRefused(id.author, id.count)
+    if (wasRefused === null) return unknown('the room has judged it while this page was away')
+    if (!wasRefused) return ruling('applied')
+    const cause = played?.refusal
+    if (cause && !isMeantForGuest(cause))
+      return { ...ruling('rules'), fault: new ShareError('rules', this.#setup.name, { cause }) }
+    const { message } = cause ?? notices.find(({ action }) => isSame(action)) ?? {}
+    return ruling('refused', message ?? 'the rules have refused the action')
+  }
+
+  /** False if the user is too fast, or too many actions wait. */
+  #takeToken({ user }: Guest, isNewAuthor: boolean): boolean {
+    const now = this.#setup.member.platform.now()
+    if (this.#buckets.size > writingMax)
+      for (const [other, { actions, authors }] of this.#buckets)
+        if (actions.isFull(now) && authors.isFull(now)) this.#buckets.delete(other)
+    const own = this.#buckets.get(user) ?? {
+      actions: new TokenBucket({ ...actionRate, now }),
+      authors: new TokenBucket({ ...authorRate, now }),
+    }
+    this.#buckets.set(user, own)
+    const mayGo = this.#writing.size < writingMax && own.actions.take(now) && (!isNewAuthor || own.authors.take(now))
+    if (!mayGo) this.#setup.retry()
+    return mayGo
+  }
+}
+
+function ruling(outcome: Ruling['outcome'], message = ''): Ruling {
+  return { outcome, message: message.slice(0, messageMax) }
+}
+
+function unknown(why: string): Ruling {
+  return ruling('unknown', why)
+}
+
+/** A refusal outside the log is no verdict on an action that another member may have written. */
+function doubted({ isRepeat }: Act, refusal: Ruling, why: string): Ruling {
+  return isRepeat ? { ...refusal, ...unknown(`it was sent before, and ${why}`) } : refusal
+}

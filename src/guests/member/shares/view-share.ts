@@ -1,0 +1,51 @@
+/** One shared observable: each guest gets its own view of it, as a difference from the last one (U7). */
+import type { Loadable } from '../../../client/observable.js'
+import type { ShareOptions, Source } from '../types.js'
+import { Round, type Viewer } from './round.js'
+import type { Seat, Share, ShareContext } from './shares.js'
+
+export class ViewShare<T> implements Share {
+  readonly answers = 'observe'
+  readonly #context: ShareContext
+  readonly #source: Source<T>
+  readonly #view: ShareOptions<T>['view']
+  readonly #viewers = new Map<Seat, Viewer>()
+  /** The guests whose views may be out of date. */
+  readonly #due = new Set<Seat>()
+  readonly close: () => void
+
+  constructor(context: ShareContext, source: Source<T>, view: ShareOptions<T>['view']) {
+    this.#context = context
+    this.#source = source
+    this.#view = view
+    this.close = source.subscribe(() => {
+      for (const seat of this.#viewers.keys()) this.#due.add(seat)
+      if (this.#due.size > 0) context.changed()
+    })
+  }
+
+  add(seat: Seat): void {
+    this.#viewers.set(seat, { bytes: null, isFailing: false })
+    this.#due.add(seat)
+    this.#context.changed()
+  }
+
+  delete(seat: Seat): void {
+    this.#viewers.delete(seat)
+    this.#due.delete(seat)
+  }
+
+  flush(): void {
+    if (this.#due.size === 0 || (this.#source as Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>>).isLoaded === false)
+      return
+    const round = new Round(this.#context.name, this.#source.current, this.#view)
+    for (const seat of [...this.#due]) {
+      const viewer = this.#viewers.get(seat)
+      if (!viewer || !seat.link.isIdle) continue
+      this.#due.delete(seat)
+      const message = round.messageFor(seat.guest, viewer)
+      if (message) seat.link.send(message)
+    }
+    if (round.fault) this.#context.fail(round.fault)
+  }
+}
