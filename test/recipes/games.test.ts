@@ -4,7 +4,8 @@ import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reference/games.md'
+const page = 'docs/guide/games.md'
+const reference = 'docs/reference/games.md'
 
 it('seats follow their users, a third person watches, and the game outlives its founder', async () => {
   await using network = createNetwork()
@@ -48,7 +49,7 @@ it('neither player sees a hand before both have chosen', async () => {
 async function party(network: TestNetwork, user: string, isDeployed = false) {
   const [tab, draw, showBanner, showError] = [network.page(user), vi.fn(), vi.fn(), vi.fn()]
   const join = (name: string, options: JoinOptions) => tab.join(name, { ...options, user })
-  const block = blockOf(page, "'party'")
+  const block = blockOf(reference, "'party'")
   const text = block.text.replace('version = 1', 'version = 2').replace('{ 1: 1_000 }', '{ 1: 1_000, 2: 5_000 }')
   const given = { join, replicate, draw, showBanner, showError }
   const answer = await evaluate<(text: string) => Promise<void>>(
@@ -111,3 +112,4 @@ it('a phone that plays on alone keeps its points through a deploy and a merge, a
 })
 
 itRunsEveryBlock(page)
+itRunsEveryBlock(reference)

@@ -163,6 +163,19 @@ describe.runIf(isInHistory('0.5.0'))('beside a page with the reducer of 0.5.0', 
     expect(today.errors).toEqual([])
   })
 
+  it('[U12] secret dice keep its past rolls, and it is told to reload', async () => {
+    const { replicate: released } = await loadReleasedReducer('0.5.0')
+    const network = startNetwork()
+    const old = await open(await network.page().join(roomName, { user: 'zoe' }), 'live', released)
+    await rollOnce(old, 'zoe')
+    const game = replicate(await network.page().join(roomName, { user: 'max' }), 'live', { ...rules, dice: 'secret' })
+    await game.dispatch({ type: 'roll' })
+    await network.advance(5_000)
+    expect(game.confirmed.rolls).toMatchObject([...old.game.confirmed.rolls, { user: 'max' }])
+    expect(old.errors).toContainEqual(expect.objectContaining({ reason: 'unreadable' }))
+    await expect(old.game.dispatch({ type: 'roll' })).rejects.toMatchObject({ reason: 'unreadable' })
+  })
+
   it('both play one game, through refusals after a draw and a deletion', async () => {
     const { replicate: released } = await loadReleasedReducer('0.5.0')
     const network = startNetwork()
