@@ -36,6 +36,17 @@ it('every link leads to a file and its heading', () => {
   expect(links.filter(({ page, link }) => !leadsSomewhere(page, link))).toEqual([])
 })
 
+it('every page that an error, a docstring or a comment names exists, with its heading', () => {
+  const sources = [...folders, 'deploy', 'scripts']
+    .filter((folder) => folder !== 'docs' && folder !== 'test')
+    .flatMap(filesIn)
+  const links = sources
+    .filter((file) => /\.(tsx?|m?js|html|service|conf)$/.test(file))
+    .flatMap((file) => found(file, /\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g).map((link) => ({ file, link })))
+  expect(links).not.toEqual([])
+  expect(links.filter(({ link }) => !leadsSomewhere('README.md', link))).toEqual([])
+})
+
 it('every path that a page names exists', () => {
   const paths = pages.flatMap((page) => found(page, /`((?:src|test|scripts)\/[\w./-]+)`/g))
   expect(paths).not.toEqual([])

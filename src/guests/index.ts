@@ -1,4 +1,4 @@
-/** `comity/guests`: people who see what a member shows them, and whom the room does not trust. See docs/reference/guests.md. */
+/** `comity/guests`: people who see what a member shows them, and whom the room does not trust. See docs/guide/guests.md. */
 export { ActionRefusedError, GameError } from '../reducer/game/errors.js'
 export { guestAddress } from './address.js'
 export { ShareError, type ShareReason, TicketError, type TicketReason } from './errors.js'

@@ -1,6 +1,6 @@
 'use client'
 
-/** A provider and hooks for React 18 and 19. See docs/reference/react.md. */
+/** A provider and hooks for React 18 and 19. See docs/guide/react.md. */
 export { useChannel } from './channel.js'
 export { MissingProviderError, type Register, useRoom } from './context.js'
 export { type GuestGameView, useGuestGame } from './guest-game.js'

@@ -1,9 +1,18 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, uncaughtErrors } from './harness.js'
+import {
+  blockOf,
+  evaluate,
+  failing,
+  failure,
+  itRunsEveryBlock,
+  RecipeStory,
+  threeTabs,
+  uncaughtErrors,
+} from './harness.js'
 
-const page = 'docs/reference/alone.md'
+const manual = ['docs/guide/offline.md', 'docs/guide/backups.md', 'docs/reference/alone.md']
 
 /** Two browsers have worked together, and `b` has left first. */
 async function yesterday(seed: string) {
@@ -21,7 +30,7 @@ it('a lone page shows its last title and why it waits, until the other returns',
   const { story, a, b } = await yesterday('waits')
   const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn() }
   const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
-  await evaluate(blockOf(page, 'showWaiting'), { ...shown, join })
+  await evaluate(blockOf(manual, 'showWaiting'), { ...shown, join })
   await story.pass(3_000)
   expect(shown.showWaiting.mock.calls).toEqual([['Waiting for the others to come back', [a.page.peerId]]])
   expect([shown.showTitle.mock.calls, shown.hideWaiting.mock.calls]).toEqual([[['old']], []])
@@ -35,7 +44,7 @@ it('a lone page whose view has failed shows the next title, and none after leave
   const errors = uncaughtErrors()
   const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn(failing(1)) }
   const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
-  const room = await evaluate<Room>(blockOf(page, 'showWaiting'), { ...shown, join }, 'room')
+  const room = await evaluate<Room>(blockOf(manual, 'showWaiting'), { ...shown, join }, 'room')
   await story.pass(3_000)
   const other = visit(story, {}, a)
   await story.until(() => shown.hideWaiting.mock.calls.length > 0)
@@ -50,7 +59,7 @@ it('each conflict is settled once, after a failing question and a reload, and th
   await set(story, alone, 'title', 'of b')
   await story.settle(alone.page.room.store.delete('note'))
   await allInOne(story, [alone, visit(story, {}, a)])
-  const block = blockOf(page, 'askToKeep')
+  const block = blockOf(manual, 'askToKeep')
   await expect(story.run(alone, block, { askToKeep: failing() })).rejects.toBe(failure)
   await story.reload(alone)
   const askToKeep = vi.fn(() => true)
@@ -67,11 +76,20 @@ it('a backup fills another room', async () => {
   const other = await ready(story, visit(story))
   const result = await story.run(
     visit(story, {}, a),
-    blockOf(page, 'other.import'),
+    blockOf(manual, 'other.import'),
     { other: other.page.room },
     '[written, skipped]',
   )
   expect([result, await storeOf(story, other)]).toEqual([[2, []], { title: 'of a', note: 'of a' }])
 })
 
-itRunsEveryBlock(page, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it' })
+it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
+  const { story, a } = await threeTabs('offline start')
+  a.reload()
+  const navigator = { serviceWorker: { register: () => Promise.reject(failure) } }
+  const room = await story.run<Room>(a, blockOf(manual, 'serviceWorker'), { navigator }, 'room')
+  expect([room.status, story.logged]).toEqual(['joining', [[failure]]])
+  await story.settle(room.ready)
+})
+
+itRunsEveryBlock(manual, { 'await forget(': 'needs IndexedDB: test/browser/week.spec.ts runs it' })

@@ -1,15 +1,15 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const page = 'docs/reference/ballots.md'
-const twoPhases = blockOf(page, "'schema'")
+const manual = ['docs/guide/ballots.md', 'docs/reference/ballots.md']
+const twoPhases = blockOf(manual, "'schema'")
 const voter = () => ({ prepare: vi.fn((value: number): unknown => value), commit: vi.fn(), discard: vi.fn() })
 
 afterEach(() => void vi.unstubAllGlobals())
 
 it('voters accept a budget and reject a higher one, also after a reload and leave()', async () => {
   const { story, a, b, c } = await threeTabs('budget')
-  const [block, show] = [blockOf(page, 'budget/'), vi.fn()]
+  const [block, show] = [blockOf(manual, 'budget/'), vi.fn()]
   const ask = (question: string) => !question.includes('proposes 101')
   await story.run(a, block, { ask, show })
   await story.run(b, block, { ask, show })
@@ -47,4 +47,4 @@ it('a voter that leaves before the verdict neither commits nor discards, and say
   expect(story.logged).toMatchObject([['the draft is still open', { name: 'RoomLeftError' }]])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -3,7 +3,7 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { withLease } from '../scenario/story.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/reference/barriers.md'
+const manual = ['docs/guide/barriers.md', 'docs/reference/barriers.md']
 
 /** Tabs of these users, each in a browser of its own. */
 async function people<const T extends readonly string[]>(seed: string, ...users: T) {
@@ -22,7 +22,7 @@ async function people<const T extends readonly string[]>(seed: string, ...users:
 
 it('a ready check waits for the second person, however long and however many tabs the first one has', async () => {
   const { story, tabs } = await people('ready', 'ada', 'ada', 'bob')
-  const ready = (tab: SimTab) => story.start(tab, blockOf(page, "'rematch'"), {}, 'arrived')
+  const ready = (tab: SimTab) => story.start(tab, blockOf(manual, "'rematch'"), {}, 'arrived')
   const early = [ready(tabs[0]), ready(tabs[0]), ready(tabs[1])]
   await story.pass(40_000)
   for (const call of [ready(tabs[2]), ...early]) expect(await story.end(call)).toEqual(['ada', 'bob'])
@@ -31,7 +31,7 @@ it('a ready check waits for the second person, however long and however many tab
 it('an arrival ends with leave(), and stays over a reload', async () => {
   const { story, tabs } = await people('gone', 'ada', 'bob', 'dan')
   const [ada, bob, dan] = tabs
-  const ready = (tab: SimTab) => story.start<string[]>(tab, blockOf(page, "'rematch'"), {}, 'arrived')
+  const ready = (tab: SimTab) => story.start<string[]>(tab, blockOf(manual, "'rematch'"), {}, 'arrived')
   const leaving = ready(dan)
   await story.pass(500)
   await story.leave(dan)
@@ -47,9 +47,9 @@ it('players get both moves at once, and a spectator sees them only then, also af
   const { story, tabs } = await people('game', 'ada', 'bob', 'eve')
   const [ada, bob, eve] = tabs
   const [show, play] = [vi.fn(), vi.fn()]
-  const watch = () => story.run(eve, blockOf(page, 'show(ready'), { show })
+  const watch = () => story.run(eve, blockOf(manual, 'show(ready'), { show })
   const choose = (tab: SimTab, move: string) =>
-    story.start(tab, blockOf(page, 'function choose'), { play }, `await choose('${move}')`)
+    story.start(tab, blockOf(manual, 'function choose'), { play }, `await choose('${move}')`)
   await watch()
   const first = choose(ada, 'rock')
   await story.pass(1_000)
@@ -72,7 +72,7 @@ it('everyone who is here votes, from any tab, and a latecomer is offered the nex
     const showCards = vi.fn()
     const seated = story.start<(points: number) => Promise<unknown>>(
       tab,
-      blockOf(page, "'estimate'"),
+      blockOf(manual, "'estimate'"),
       { showCards },
       'vote',
     )
@@ -102,7 +102,12 @@ it('a late worker gets the results of the step that it missed, and works on', as
       return 10 * phase + id
     }
     const combine = (values: number[], late: boolean) => steps.push(`${values.sort()}${late ? ' late' : ''}`)
-    return story.start(tab, blockOf(page, "'step'"), { work, combine, steps, isDone: () => steps.length >= 2 }, 'steps')
+    return story.start(
+      tab,
+      blockOf(manual, "'step'"),
+      { work, combine, steps, isDone: () => steps.length >= 2 },
+      'steps',
+    )
   }
   const [one, other, slow] = [start(a, 1, 500), start(b, 2, 500), start(c, 3, 31_000)]
   for (const worker of [one, other]) expect(await story.end(worker)).toEqual(['11,12', '21,22,23'])
@@ -120,7 +125,7 @@ it('training averages only the results of one round, while a worker fails, lags,
     }
     return story.start(
       tab,
-      blockOf(page, 'pipeline('),
+      blockOf(manual, 'pipeline('),
       { train, average, isTrained: (model = 0) => model >= 12 },
       "(await store.get('model')).value",
     )
@@ -172,4 +177,4 @@ it.each([
   expect(own.phase).toBe(41)
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

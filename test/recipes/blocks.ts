@@ -19,7 +19,11 @@ export function docPages(): string[] {
   return ['README.md', ...files.filter((file) => file.endsWith('.md') && !file.startsWith('docs/reference/api'))]
 }
 
-export function blocksOf(page: string): Block[] {
+/** The path of a page, or the paths of a topic's pages in the guide and the reference. */
+export type Pages = string | readonly string[]
+
+export function blocksOf(page: Pages): Block[] {
+  if (typeof page !== 'string') return page.flatMap(blocksOf)
   const text = readFileSync(join(root, page), 'utf8').replaceAll('\r\n', '\n')
   return [...text.matchAll(/^ *```(tsx?|typescript)\n(.*?)^ *```/gms)].map((match) => ({
     at: `${page}:${text.slice(0, match.index).split('\n').length}`,
@@ -29,7 +33,7 @@ export function blocksOf(page: string): Block[] {
 }
 
 /** The block of a page that contains `quote`. Throws unless there is exactly one. */
-export function blockOf(page: string, quote: string): Block {
+export function blockOf(page: Pages, quote: string): Block {
   const [block, ...more] = blocksOf(page).filter(({ text }) => text.includes(quote))
   if (!block) throw new Error(`no block of ${page} contains ${JSON.stringify(quote)}`)
   if (more.length > 0) throw new Error(`${more.length + 1} blocks of ${page} contain ${JSON.stringify(quote)}`)

@@ -3,7 +3,7 @@ import type { Booking } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/reference/calendars.md'
+const manual = ['docs/guide/calendars.md', 'docs/reference/calendars.md']
 const atZero = { Date: { now: () => 0 } }
 
 afterEach(() => void vi.unstubAllGlobals())
@@ -13,13 +13,13 @@ it('a booking outlives its page and is moved, and a display follows although it 
   vi.stubGlobal('reportError', reportError)
   const { story, a, b, c } = await threeTabs('telescope')
   const show = vi.fn()
-  await story.run(a, blockOf(page, 'M31'), { show })
+  await story.run(a, blockOf(manual, 'M31'), { show })
   const booking: Booking = show.mock.lastCall?.[0]
   await story.leave(a)
   await story.reload(b, c)
-  await story.run(b, blockOf(page, 'M31'), { show })
+  await story.run(b, blockOf(manual, 'M31'), { show })
   expect(show).toHaveBeenLastCalledWith([booking])
-  await story.run(b, blockOf(page, 'observe()'), { show: failing(1, show), booking })
+  await story.run(b, blockOf(manual, 'observe()'), { show: failing(1, show), booking })
   await story.pass(500)
   const moved: Booking = show.mock.lastCall?.[0][0]
   expect(moved).toEqual({ ...booking, start: booking.start + 600_000, end: booking.end + 600_000 })
@@ -35,7 +35,7 @@ it('a booking outlives its page and is moved, and a display follows although it 
 
 it('racing pages get the next free slots, which a reload and leave() free again', async () => {
   const { story, a, b, c } = await threeTabs('crossing')
-  const book = (tab: SimTab) => story.start<Booking>(tab, blockOf(page, 'crossing.free'), atZero)
+  const book = (tab: SimTab) => story.start<Booking>(tab, blockOf(manual, 'crossing.free'), atZero)
   const starts: number[] = []
   for (const booking of [a, b, c].map(book)) starts.push((await story.end(booking)).start)
   expect([...starts].sort()).toEqual([0, 2_000, 4_000])
@@ -47,7 +47,7 @@ it('racing pages get the next free slots, which a reload and leave() free again'
 it('the lock of a slot ends with a failure, a reload, leave() and the slot', async () => {
   const { story, a, b, c } = await threeTabs('alone')
   const start = (tab: SimTab, cross: unknown, end = 60_000) =>
-    story.start(tab, blockOf(page, 'maxHold'), { ...atZero, cross, booking: { end } })
+    story.start(tab, blockOf(manual, 'maxHold'), { ...atZero, cross, booking: { end } })
   await story.end(start(a, failing(), -1))
   await expect(story.end(start(a, failing()))).rejects.toBe(failure)
   for (const [tab, end, finish] of [
@@ -76,4 +76,4 @@ it('a distant page books while a near one keeps booking', async () => {
   expect(busy.at).toBeNull()
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

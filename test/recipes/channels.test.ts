@@ -2,7 +2,8 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/channels.md', quote)
+const manual = ['docs/guide/channels.md', 'docs/reference/channels.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 it('each reaction is shown by the other page, until that one leaves', async () => {
   const { story, a, b } = await threeTabs('reactions')
@@ -51,4 +52,4 @@ it('a page gets all moves again after its reload', async () => {
   expect(story.logged).toEqual([['stopped'], ['stopped']])
 })
 
-itRunsEveryBlock('docs/reference/channels.md')
+itRunsEveryBlock(manual)

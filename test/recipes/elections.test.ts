@@ -2,12 +2,12 @@ import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/reference/elections.md'
-const leading = blockOf(page, 'hardwareConcurrency')
+const manual = ['docs/guide/elections.md', 'docs/reference/elections.md']
+const leading = blockOf(manual, 'hardwareConcurrency')
 
 it('the first page hosts until it reloads, and the next one shows each host', async () => {
   const { story, a, b } = await threeTabs('no scores')
-  const block = blockOf(page, 'election.observe()')
+  const block = blockOf(manual, 'election.observe()')
   const [first, second, show] = [vi.fn(), vi.fn(), vi.fn()]
   story.start(a, block, { host: first, show() {} })
   await story.until(() => first.mock.calls.length > 0)
@@ -84,7 +84,7 @@ it('lead() stands again with the latest score, and its signal ends the leadershi
 
 it('the next leader sees the last write of a handover, and follows a reload or leave()', async () => {
   const { story, a, b, c } = await threeTabs('progress')
-  const block = blockOf(page, "'coordinator'")
+  const block = blockOf(manual, "'coordinator'")
   await story.run(a, block, { progress: () => 7 })
   const next = story.start(b, block, { progress: () => 8 })
   await story.pass(500)
@@ -97,4 +97,4 @@ it('the next leader sees the last write of a handover, and follows a reload or l
   expect(await story.run(c, block, {}, 'leadership.state')).toBe('held')
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -186,7 +186,7 @@ it('has every key of metrics()', async () => {
 it('leaves the fields of a member to docs/reference/room.md, which has every one', async () => {
   const [tab] = (await new RecipeStory('members').open(1)) as [SimTab]
   const fields = new Set([...Object.keys(tab.page.room.members.current[0] ?? {}), 'keeper', 'state'])
-  const listed = tableOf('docs/reference/room.md', 'Show who is here').flatMap(([cell]) => codeIn(cell))
+  const listed = tableOf('docs/reference/room.md', 'Members').flatMap(([cell]) => codeIn(cell))
   expect(listed.sort()).toEqual([...fields].sort())
 })
 

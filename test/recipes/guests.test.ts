@@ -7,7 +7,7 @@ import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { tableOf } from './blocks.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reference/guests.md'
+const manual = ['docs/guide/guests.md', 'docs/reference/guests.md']
 
 /** A member that has run the first block, and a function that opens a link as the second one does. */
 async function share() {
@@ -15,7 +15,7 @@ async function share() {
   const { room } = await party.join('ann')
   const made = await party.soon(
     evaluate<{ guests: Guests; link: string }>(
-      blockOf(page, 'serveGuests(room)'),
+      blockOf(manual, 'serveGuests(room)'),
       { room, serveGuests },
       '{ guests, link }',
     ),
@@ -23,7 +23,7 @@ async function share() {
   async function open(link: string) {
     const shown = { showTitle: vi.fn(), showNotes: vi.fn(), showError: vi.fn(), showWaiting: vi.fn() }
     const given = { ...shown, visit: party.network.page().visit, location: new URL(link), signaling: '/signal' }
-    return { ...shown, table: await party.soon(evaluate<Visit>(blockOf(page, 'location.hash'), given, 'table')) }
+    return { ...shown, table: await party.soon(evaluate<Visit>(blockOf(manual, 'location.hash'), given, 'table')) }
   }
   return { ...party, ...made, room, open }
 }
@@ -48,7 +48,7 @@ it('a link shows the title and the public notes, also after a chat has put a ful
 it('a reader gets an editor that is read-only, and an author one that edits the room', async () => {
   const { room, guests, guest, soon, network } = await share()
   const provider = new ComityProvider(room, 'text', new Doc())
-  await evaluate(blockOf(page, 'shareDocument'), { guests, provider })
+  await evaluate(blockOf(manual, 'shareDocument'), { guests, provider })
 
   for (const role of ['reader', 'author']) {
     const { table } = await guest(await soon(guests.invite({ role })))
@@ -56,7 +56,7 @@ it('a reader gets an editor that is read-only, and an author one that edits the 
       onTestFinished(() => doc.destroy())
       if (editable) doc.getText().insert(0, role)
     }
-    await soon(evaluate(blockOf(page, 'new GuestProvider'), { table, GuestProvider, Doc, showEditor }))
+    await soon(evaluate(blockOf(manual, 'new GuestProvider'), { table, GuestProvider, Doc, showEditor }))
   }
   await network.settle()
 
@@ -69,7 +69,7 @@ it('the calls that end access tell a removed guest why, and leave the other tick
   const [removed, other] = [await open(link), await open(link)]
   const showGuests = vi.fn()
 
-  await soon(evaluate(blockOf(page, 'keepGuests'), { guests, user: removed.table.user, showGuests }))
+  await soon(evaluate(blockOf(manual, 'keepGuests'), { guests, user: removed.table.user, showGuests }))
   await network.settle()
 
   expect(removed.showError).toHaveBeenCalledWith(expect.objectContaining({ name: 'TicketError', reason: 'removed' }))
@@ -80,7 +80,7 @@ it('the calls that end access tell a removed guest why, and leave the other tick
 })
 
 it('[U13] has the values of the limits', () => {
-  const numbers = tableOf(page, 'Limits and rare cases').flatMap(([, cell = '']) =>
+  const numbers = tableOf('docs/reference/guests.md', 'Limits and rare cases').flatMap(([, cell = '']) =>
     [...cell.matchAll(/([\d,]+)( MiB)?/g)].map(
       ([, digits = '', unit]) => Number(digits.replaceAll(',', '')) * (unit ? 2 ** 20 : 1),
     ),
@@ -98,4 +98,4 @@ it('[U13] has the values of the limits', () => {
   ])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

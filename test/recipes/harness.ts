@@ -8,7 +8,7 @@ import type { Timer } from '../../src/shared/instant.js'
 import type { SimPage } from '../../src/simulation/page.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from '../scenario/story.js'
-import { type Block, blockOf, blocksOf } from './blocks.js'
+import { type Block, blockOf, blocksOf, type Pages } from './blocks.js'
 
 export { blockOf } from './blocks.js'
 
@@ -140,7 +140,7 @@ export function uncaughtErrors(): unknown[] {
  * The last test of a file: fails if the tests before it have not run each block of the page.
  * `exceptions` has a quote of each block that cannot run, with the reason.
  */
-export function itRunsEveryBlock(page: string, exceptions: Readonly<Record<string, string>> = {}): void {
+export function itRunsEveryBlock(page: Pages, exceptions: Readonly<Record<string, string>> = {}): void {
   it(`runs every block of ${page}`, () => {
     const excused = Object.keys(exceptions).map((quote) => blockOf(page, quote).at)
     const notRun = blocksOf(page).flatMap(({ at }) => (ran.has(at) ? [] : [at]))

@@ -6,13 +6,13 @@ import { shown } from '../../src/inspector/text.js'
 import { abroad, visit } from '../scenario/apart.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const page = 'docs/reference/inspector.md'
+const manual = ['docs/guide/inspector.md', 'docs/reference/inspector.md']
 
 it('explains a join that does not finish', async () => {
   const story = new RecipeStory('inspect', abroad)
   const readers: RoomReader[] = []
   const inspect = (room: AnyRoom) => readers.push(new RoomReader(room, () => {}))
-  await story.run(visit(story, { create: false }), blockOf(page, 'inspect(room)'), { inspect })
+  await story.run(visit(story, { create: false }), blockOf(manual, 'inspect(room)'), { inspect })
   await story.pass(15_000)
   expect(readers.flatMap(findingsOf).map(({ cause }) => shown(cause))).toEqual([expect.stringContaining('no copy')])
 })
@@ -22,9 +22,9 @@ it('logs to the console, each line as the only argument', async () => {
   onTestFinished(() => info.mockRestore())
   const story = new RecipeStory('debug', abroad)
   const join = async (_name: string, options: JoinOptions) => visit(story, options).page.room
-  await evaluate(blockOf(page, 'debug: true'), { join })
+  await evaluate(blockOf(manual, 'debug: true'), { join })
   await story.pass(3_000)
   expect(info.mock.calls).toContainEqual([`comity "${story.sim.room}" status: ready`])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -4,7 +4,8 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
 import { blockOf, failing, failure, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/locks.md', quote)
+const manual = ['docs/guide/locks.md', 'docs/reference/locks.md']
+const block = (quote: string) => blockOf(manual, quote)
 const nothing = () => {}
 
 async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
@@ -186,4 +187,4 @@ it('measures the locks of this page load', async () => {
   expect(await waits()).toBeUndefined()
 })
 
-itRunsEveryBlock('docs/reference/locks.md')
+itRunsEveryBlock(manual)

@@ -19,6 +19,7 @@ import { nostr } from '../../src/nostr/index.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
+const manual = ['docs/guide/meeting.md', 'docs/reference/meeting.md']
 const mosquitto = findMosquitto()
 if (!mosquitto) console.warn(noMosquitto)
 
@@ -41,7 +42,7 @@ async function meet(quote: string, given: Record<string, unknown>): Promise<void
   const rooms: Room[] = []
   for (const turn of [0, 1]) {
     const names = { ...given, join: createNodeRooms().join, secret, iceServers: [] }
-    const room = await evaluate<Room>(blockOf('docs/reference/meeting.md', quote), names, 'room')
+    const room = await evaluate<Room>(blockOf(manual, quote), names, 'room')
     onTestFinished(() => room.leave())
     rooms.push(room)
     expect(await room.locks.request('turn', () => room.counter('turns').add(1))).toBe(turn + 1)
@@ -52,7 +53,7 @@ async function meet(quote: string, given: Record<string, unknown>): Promise<void
 /** The block's transport reports a break of its last socket, and by then hears the answers to what it publishes. */
 async function reconnect(quote: string, given: Record<string, unknown>, cut: () => void): Promise<void> {
   const names = { ...given, join: () => {}, secret: '', iceServers: [] }
-  const transport = await evaluate<SignalingTransport>(blockOf('docs/reference/meeting.md', quote), names, 'signaling')
+  const transport = await evaluate<SignalingTransport>(blockOf(manual, quote), names, 'signaling')
   const { signal } = new AbortController()
   const heard = new Promise((receive) => {
     const onReconnect = () => void transport.publish('topic', 'back')
@@ -107,4 +108,4 @@ it('two peers meet at the signaling server of y-webrtc, and a break is reported'
   await reconnect('WebsocketClient', given, () => cut())
 })
 
-itRunsEveryBlock('docs/reference/meeting.md', mosquitto ? {} : { subscribeAsync: 'this machine has no mosquitto' })
+itRunsEveryBlock(manual, mosquitto ? {} : { subscribeAsync: 'this machine has no mosquitto' })

@@ -5,7 +5,7 @@ import { join as joinInNode } from '../../src/node/index.js'
 import { createPairing, type Pairing } from '../../src/pairing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reference/pairing.md'
+const manual = ['docs/guide/pairing.md', 'docs/reference/pairing.md']
 
 /** A code on one device's screen, for the other one's camera. */
 function screen() {
@@ -35,7 +35,7 @@ it('pairs two devices, which then share a lock and a value', async () => {
   const [first, second] = [screen(), screen()]
   const run = (quote: string, given: object) =>
     evaluate<{ room: Room; pairing: Pairing }>(
-      blockOf(page, quote),
+      blockOf(manual, quote),
       { join, createPairing, ...given },
       '{ room, pairing }',
     )
@@ -49,4 +49,4 @@ it('pairs two devices, which then share a lock and a value', async () => {
   await Promise.all([a.room.leave(), b.room.leave()])
 }, 60_000)
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -3,7 +3,8 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/presence.md', quote)
+const manual = ['docs/guide/presence.md', 'docs/reference/presence.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, and goes with a %s', async (ending) => {
   const { story, a, b } = await threeTabs('cursors')
@@ -37,4 +38,4 @@ it.each(endings)('the other page is warned of an intent until %s', async (ending
   expect(warn).toHaveBeenLastCalledWith([])
 })
 
-itRunsEveryBlock('docs/reference/presence.md')
+itRunsEveryBlock(manual)

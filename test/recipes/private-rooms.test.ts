@@ -2,19 +2,19 @@ import { expect, it, vi } from 'vitest'
 import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
-const page = 'docs/reference/private-rooms.md'
+const manual = ['docs/guide/private-rooms.md', 'docs/reference/private-rooms.md']
 const signaling = 'wss://signal.example.org'
 /** Checks name and secret as `join` does, and gives the address of the room. */
 const join = (name: string, { secret }: { secret: string }) => roomAddress(name, secret)
 
 async function open(link: string) {
   const given = { join, signaling, location: new URL(link), showCutLink: () => 'cut', showWaiting() {} }
-  return evaluate(blockOf(page, 'openInvitation'), given, 'await openInvitation()')
+  return evaluate(blockOf(manual, 'openInvitation'), given, 'await openInvitation()')
 }
 
 it('a link leads to the room of its maker, and each cut of it says so', async () => {
   const made = await evaluate<{ room: string; link: string }>(
-    blockOf(page, 'const link = `'),
+    blockOf(manual, 'const link = `'),
     { join, signaling },
     '{ room, link }',
   )
@@ -26,7 +26,7 @@ it('a link leads to the room of its maker, and each cut of it says so', async ()
 
 it('one link opens a room for each document, the same in each page', async () => {
   const given = { join, signaling, team: { name: 'team', secret: await createSecret('team') } }
-  const inPage = (id: string) => evaluate(blockOf(page, 'openDocument'), given, `await openDocument(team, '${id}')`)
+  const inPage = (id: string) => evaluate(blockOf(manual, 'openDocument'), given, `await openDocument(team, '${id}')`)
   expect(await inPage('a')).toBe(await inPage('a'))
   expect(await inPage('a')).not.toBe(await inPage('b'))
 })
@@ -42,7 +42,7 @@ it('[K13] a move takes keys, counters and variables along, and the old room sees
   const joinNext = vi.fn(
     async (name: string, options: { secret: string }) => (await join(name, options)) && moved.page.room,
   )
-  const moving = before.start<Room>(mover, blockOf(page, 'const next'), { join: joinNext, signaling }, 'next')
+  const moving = before.start<Room>(mover, blockOf(manual, 'const next'), { join: joinNext, signaling }, 'next')
   await vi.waitFor(async () => {
     for (const story of [before, after]) await story.pass(500)
     expect(moving.at).not.toBeNull()
@@ -54,4 +54,4 @@ it('[K13] a move takes keys, counters and variables along, and the old room sees
   expect([room.status, await before.settle(removed.page.room.store.get('later'))]).toEqual(['left', undefined])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

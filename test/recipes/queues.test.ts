@@ -4,9 +4,9 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { scopeOf } from '../../src/simulation/users/user-tools.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/reference/queues.md'
-const batch = blockOf(page, 'drained()')
-const ownLoop = blockOf(page, 'for (;;)')
+const manual = ['docs/guide/queues.md', 'docs/reference/queues.md']
+const batch = blockOf(manual, 'drained()')
+const ownLoop = blockOf(manual, 'for (;;)')
 const urls = Array.from({ length: 20 }, (_, i) => `/${i}`)
 const jobs = (tab: SimTab) => tab.page.room.queue('jobs/')
 const forEver = (_url: string, signal: AbortSignal) =>
@@ -19,7 +19,7 @@ async function expectAllDone(story: RecipeStory, tab: SimTab): Promise<void> {
 }
 
 describe.each([
-  ['work()', blockOf(page, 'queue.work('), undefined],
+  ['work()', blockOf(manual, 'queue.work('), undefined],
   ['a loop of take()', ownLoop, expect.objectContaining({ name: 'RoomLeftError' })],
 ])('%s', (name, block, end) => {
   it('finishes all tasks through an outage of 3 s', async () => {
@@ -122,14 +122,14 @@ it('[F5] work() follows the old rules in a room of machine version 3, and says s
   using warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   const story = new RecipeStory('old queue', { surgery: { abilities: () => ({ canApply: 3 }) } })
   const [a] = (await story.open(1)) as [SimTab]
-  story.start(a, blockOf(page, 'queue.work('), { analyse: failing(2, (url: string) => url) })
+  story.start(a, blockOf(manual, 'queue.work('), { analyse: failing(2, (url: string) => url) })
   await expectAllDone(story, a)
   expect(warn).toHaveBeenCalledOnce()
 })
 
 it('a transaction stores a result and deletes its task together, whenever the page ends', async () => {
   const { story, a, b, c } = await threeTabs('exactly once')
-  const block = blockOf(page, 'squares/')
+  const block = blockOf(manual, 'squares/')
   const queue = c.page.room.queue('squares/').observe()
   for (const end of [() => story.reload(a), () => story.leave(a)]) {
     story.start(a, block)
@@ -143,4 +143,4 @@ it('a transaction stores a result and deletes its task together, whenever the pa
   expect(keys).toEqual(['results/squares/1', 'squares/2', 'squares/3'])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

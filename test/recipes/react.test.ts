@@ -23,7 +23,7 @@ await vi.hoisted(async () => {
   for (const name of [...names, 'HTMLMediaElement']) vi.stubGlobal(name, window[name])
 })
 
-const page = 'docs/reference/react.md'
+const manual = ['docs/guide/react.md', 'docs/reference/react.md']
 let network: TestNetwork
 let own: comity.Room
 let other: comity.Room
@@ -38,7 +38,7 @@ beforeEach(async () => {
 afterEach(() => network.close())
 
 function component(name: string): Promise<React.FC<Record<string, unknown>>> {
-  return evaluate(blockOf(page, `function ${name}(`), { ...hooks, React, useState: React.useState }, name)
+  return evaluate(blockOf(manual, `function ${name}(`), { ...hooks, React, useState: React.useState }, name)
 }
 
 function renderIn(room: comity.Room, node: React.ReactNode): View {
@@ -129,7 +129,7 @@ it("Vue's composable follows a changing source, and ends with its scope", async 
   const props = vue.reactive({ name: 'a' })
   const scope = vue.effectScope()
   const given = { shallowRef: vue.shallowRef, watch: vue.watch, room: own, props }
-  const title = await scope.run(() => evaluate<vue.Ref<string>>(blockOf(page, 'shallowRef'), given, 'title'))
+  const title = await scope.run(() => evaluate<vue.Ref<string>>(blockOf(manual, 'shallowRef'), given, 'title'))
   await Promise.all([other.variable('a').set('first'), other.variable('b').set('second')])
   await eventually(() => expect(title?.value).toBe('first'))
   props.name = 'b'
@@ -141,7 +141,7 @@ it("Vue's composable follows a changing source, and ends with its scope", async 
 })
 
 it("Svelte's component shares its field in both directions", async () => {
-  const [, source = ''] = /```svelte\r?\n(.*?)```/s.exec(readFileSync(join(root, page), 'utf8')) ?? []
+  const [, source = ''] = /```svelte\r?\n(.*?)```/s.exec(readFileSync(join(root, 'docs/guide/react.md'), 'utf8')) ?? []
   const { code } = compile(source, { name: 'Title' }).js
   const { outputFiles } = await build({
     stdin: { contents: `${code}\nexport { mount, unmount } from 'svelte'`, resolveDir: root },
@@ -164,4 +164,4 @@ it("Svelte's component shares its field in both directions", async () => {
   await module.exports.unmount(mounted)
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -5,8 +5,8 @@ import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reference/reducer.md'
-const block = (quote: string) => blockOf(page, quote)
+const manual = ['docs/guide/reducer.md', 'docs/reference/reducer.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 type Race = Replicated<{ fields: Record<string, number> }, unknown>
 type Quiz = { quiz: Replicated<unknown, string>; tick(): void }
@@ -139,4 +139,4 @@ describe('after a merge', () => {
   })
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -3,7 +3,8 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/room.md', quote)
+const manual = ['docs/guide/room.md', 'docs/guide/interruptions.md', 'docs/reference/room.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 it('joins with valid options, as the same peer after a reload', async () => {
   const { story, a } = await threeTabs('joining')
@@ -60,6 +61,19 @@ it('hears of a lost quorum, a recovery and leave()', async () => {
   expect(report).not.toHaveBeenCalled()
 })
 
+it('shows the banner only while the page is cut off', async () => {
+  const story = new RecipeStory('banner', { registrar: true })
+  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  const banner = { hidden: false }
+  await story.run(a, block('banner.hidden'), { banner })
+  await story.until(() => banner.hidden)
+  story.cutOff(a, [b, c])
+  await story.until(() => !banner.hidden)
+  expect(a.page.room.status).toBe('no-quorum')
+  story.heal()
+  await story.until(() => banner.hidden, 30_000)
+})
+
 it('a spectator gives up its vote, and takes it again', async () => {
   const story = new RecipeStory('spectator', { registrar: true })
   const [a] = (await story.open(1, 1, 1)) as [SimTab]
@@ -71,4 +85,4 @@ it('a spectator gives up its vote, and takes it again', async () => {
   expect(showVote.mock.calls).toEqual([[false], [true]])
 })
 
-itRunsEveryBlock('docs/reference/room.md')
+itRunsEveryBlock(manual)

@@ -2,7 +2,8 @@ import { expect, it, vi } from 'vitest'
 import { endings, Work } from './endings.js'
 import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/semaphore-counter.md', quote)
+const manual = ['docs/guide/semaphore-counter.md', 'docs/reference/semaphore-counter.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 it.each(endings)('a fourth download waits, and begins after %s', async (ending) => {
   const { story, a, b } = await threeTabs(ending)
@@ -29,4 +30,4 @@ it('the counter outlives a reload, and counts nothing after leave()', async () =
   expect(await story.settle(b.page.room.counter('visits').get())).toBe(0)
 })
 
-itRunsEveryBlock('docs/reference/semaphore-counter.md')
+itRunsEveryBlock(manual)

@@ -2,7 +2,8 @@ import { expect, it, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
 import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/store.md', quote)
+const manual = ['docs/guide/store.md', 'docs/reference/store.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 it('reads sorted entries after a reload, and rejects after leave()', async () => {
   const { story, a, b, c } = await threeTabs('reading')
@@ -143,4 +144,4 @@ it('shows stored keys first after a reload, goes on after a failing view, and sh
   expect(errors).toEqual([failure])
 })
 
-itRunsEveryBlock('docs/reference/store.md')
+itRunsEveryBlock(manual)

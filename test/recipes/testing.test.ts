@@ -4,9 +4,9 @@ import { createNetwork } from '../../src/testing/index.js'
 import { blocksOf } from './blocks.js'
 import { evaluate, itRunsEveryBlock } from './harness.js'
 
-const page = 'docs/reference/testing.md'
+const manual = ['docs/guide/testing.md', 'docs/reference/testing.md']
 
-it.each(blocksOf(page))('the test at $at passes', async (block) => {
+it.each(blocksOf(manual))('the test at $at passes', async (block) => {
   const tests: (() => Promise<void>)[] = []
   const test = (_title: string, run: () => Promise<void>) => tests.push(run)
   await evaluate(block, { createNetwork, serveGuests, expect, test })
@@ -14,4 +14,4 @@ it.each(blocksOf(page))('the test at $at passes', async (block) => {
   await tests[0]?.()
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

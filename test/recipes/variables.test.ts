@@ -3,7 +3,7 @@ import { RoomLeftError, type Variable } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
-const page = 'docs/reference/variables.md'
+const manual = ['docs/guide/variables.md', 'docs/reference/variables.md']
 let reported: unknown[]
 
 beforeEach(() => {
@@ -39,7 +39,7 @@ function field(failures = 0) {
 
 it('a title follows its field, through a failed update, a reload and a leave', async () => {
   const { story, a, b } = await threeTabs('title')
-  const block = blockOf(page, "'Untitled'")
+  const block = blockOf(manual, "'Untitled'")
   const [mine, theirs, again] = [field(), field(1), field()]
   await story.run(a, block, { input: mine })
   await story.run(b, block, { input: theirs })
@@ -59,7 +59,7 @@ it('a title follows its field, through a failed update, a reload and a leave', a
 it('a page without a majority has its saved title after a reload', async () => {
   const story = new RecipeStory('offline', { registrar: true })
   const [a, ...others] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  const run = () => story.run<Variable<string>>(a, blockOf(page, "until: 'local'"), {}, 'title')
+  const run = () => story.run<Variable<string>>(a, blockOf(manual, "until: 'local'"), {}, 'title')
   story.cutOff(a, others)
   await story.settle((await run()).set('offline'))
   a.reload()
@@ -72,7 +72,7 @@ it('a page without a majority has its saved title after a reload', async () => {
 it('a newcomer to a room with 4 MB sets no default over the real title', async () => {
   const story = new RecipeStory('default', { registrar: true })
   const [a] = (await story.open(1)) as [SimTab]
-  const block = blockOf(page, 'title.synced')
+  const block = blockOf(manual, 'title.synced')
   const run = (tab: SimTab, suggestTitle: () => unknown) => story.run(tab, block, { suggestTitle }, 'title.current')
   await expect(run(a, failing())).rejects.toBe(failure)
   expect(await run(a, () => 'real')).toBe('real')
@@ -93,7 +93,7 @@ it('a list shows what is added and removed, through a failing view, a reload and
   const { story, a, b } = await threeTabs('list')
   type List = Record<'add' | 'remove', (text: string) => Promise<unknown>>
   const run = (tab: SimTab, show: unknown) =>
-    story.run<List>(tab, blockOf(page, "'item/'"), { show }, '{ add, remove }')
+    story.run<List>(tab, blockOf(manual, "'item/'"), { show }, '{ add, remove }')
   const shown: [string, string][][] = []
   const theirs = await run(
     b,
@@ -119,7 +119,7 @@ async function openList(story: RecipeStory, tab: SimTab, now = 1_800_000_000_000
   let shown: [string, string][] = []
   const given = { show: (items: typeof shown) => (shown = items), Date: { now: () => now } }
   type Names = { add(text: string): Promise<void>; append: unknown }
-  const names = await story.run<Names>(tab, blockOf(page, "'item/'"), given, '{ add, append }')
+  const names = await story.run<Names>(tab, blockOf(manual, "'item/'"), given, '{ add, append }')
   return { ...names, texts: () => shown.map(([, text]) => text) }
 }
 
@@ -152,7 +152,7 @@ async function openChat(story: RecipeStory, tab: SimTab, now?: number) {
   let shown: string[] = []
   const { append } = await openList(story, tab, now)
   const given = { append, show: (texts: string[]) => (shown = texts) }
-  const say = await story.run<(text: string) => Promise<void>>(tab, blockOf(page, "'chat/'"), given, 'say')
+  const say = await story.run<(text: string) => Promise<void>>(tab, blockOf(manual, "'chat/'"), given, 'say')
   const sayAll = async (texts: readonly string[]) => {
     for (const text of texts) await say(text)
   }
@@ -203,7 +203,7 @@ it('a card that is deleted during an offline edit does not come back as a title 
       everShown.push(...cards.values())
     }
     const given = { append: (await openList(story, tab)).append, show, showError: reportError }
-    const names = await story.run<Names>(tab, blockOf(page, "'card/'"), given, '{ add, edit, remove }')
+    const names = await story.run<Names>(tab, blockOf(manual, "'card/'"), given, '{ add, edit, remove }')
     return { ...names, ids: () => [...shown.keys()], cards: () => [...shown.values()] }
   }
   const [ann, ben] = [await open(a), await open(b)]
@@ -237,7 +237,7 @@ it('tags and clicks lose nothing, and a text is asked about until a dialog answe
   const run = (tab: SimTab, askPerson: (texts: string[], signal: AbortSignal) => unknown) =>
     story.run<Names>(
       tab,
-      blockOf(page, 'askPerson'),
+      blockOf(manual, 'askPerson'),
       { askPerson, showSideBySide },
       'await add(), { tags, clicks, text, add }',
     )
@@ -263,7 +263,7 @@ it('typing leaves one version beside an unread text, through a failed update, a 
   const edit = async (failures: number) => {
     const input = field(failures)
     const document = { activeElement: input }
-    const note = await story.run<Variable<string>>(a, blockOf(page, 'onScreen'), { input, document }, 'note')
+    const note = await story.run<Variable<string>>(a, blockOf(manual, 'onScreen'), { input, document }, 'note')
     return { input, texts: () => note.versions.map(({ value }) => value) }
   }
   await expect(edit(1)).rejects.toBe(failure)
@@ -282,4 +282,4 @@ it('typing leaves one version beside an unread text, through a failed update, a 
   expect([input.value, texts()]).toEqual(['hello!!', ['hello!!', 'unread']])
 })
 
-itRunsEveryBlock(page)
+itRunsEveryBlock(manual)

@@ -4,7 +4,8 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
 import { blockOf, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/reference/yjs.md', quote)
+const manual = ['docs/guide/yjs.md', 'docs/reference/yjs.md']
+const block = (quote: string) => blockOf(manual, quote)
 
 /** CodeMirror needs a browser: `test/browser/yjs.spec.ts` has the real one. */
 async function openEditor(story: RecipeStory, tab: SimTab): Promise<{ text: Text; provider: ComityProvider }> {
@@ -45,4 +46,4 @@ it("a lock's next holder writes behind the last holder's edit", async () => {
   expect(seen.map(({ mock }) => mock.calls[0]?.[0]).sort()).toEqual([0, 8])
 })
 
-itRunsEveryBlock('docs/reference/yjs.md', { CollaborationPlugin: 'test/browser/lexical.spec.ts runs it' })
+itRunsEveryBlock(manual, { CollaborationPlugin: 'test/browser/lexical.spec.ts runs it' })
