@@ -67,7 +67,11 @@ export async function openApp(folder: string, name: string): Promise<App> {
   mkdirSync(project, { recursive: true })
   const page = `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,"><script type="module" src="${script}"></script>`
   writeFileSync(join(project, 'index.html'), page)
-  const alias = { 'comity/guests': join(root, 'dist/guests/index.js'), comity: join(root, 'dist/index.js') }
+  const alias = {
+    'comity/reducer': join(root, 'dist/reducer/index.js'),
+    'comity/guests': join(root, 'dist/guests/index.js'),
+    comity: join(root, 'dist/index.js'),
+  }
   await build({ root: project, configFile: false, logLevel: 'error', resolve: { alias } })
   return serve(join(project, 'dist'))
 }

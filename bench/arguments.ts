@@ -40,6 +40,7 @@ const coreNames = [
   'download',
   'cold-start',
   'guests',
+  'guest-game',
   'crowd',
   'crowd-simulated',
 ] as const

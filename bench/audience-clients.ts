@@ -3,6 +3,7 @@ import process from 'node:process'
 import { PeerConnection } from 'node-datachannel'
 import WebSocket from 'ws'
 import { visitOn } from '../src/guests/guest/visit.js'
+import type { Visit } from '../src/guests/index.js'
 import { guestPlatformWith } from '../src/node/platform.js'
 import { loadWebRtc } from '../src/node/webrtc.js'
 import { createPlatform } from '../src/signaling/client/platform.js'
@@ -11,6 +12,7 @@ import { clock, reasonOf } from './waiting.js'
 const rtc = await loadWebRtc()
 /** The library closes a connection or a channel that is garbage. */
 const bare: { connection: PeerConnection; channel: unknown }[] = []
+const visits: Visit[] = []
 const troubles: string[] = []
 let awaited: { value: string; missing: number; resolve(at: number): void } | undefined
 let lastArrival: Promise<number> = Promise.resolve(Number.NaN)
@@ -30,12 +32,23 @@ async function enter(ticket: string, signaling: string): Promise<void> {
   table.observeStatus().subscribe(({ status }) => status !== 'ready' && troubles.push(`a guest was ${status}`))
   table.observe('title').subscribe(see)
   await table.observe('title').loaded
+  visits.push(table)
 }
 
 const orders = {
   /** All at once. */
   async enter(count: number, ticket: string, signaling: string): Promise<void> {
     await Promise.all(Array.from({ length: count }, () => enter(ticket, signaling)))
+  },
+
+  /** All guests dispatch at once. Resolves with the time until the last one has its answer in its view, ms. */
+  async answer(value: number): Promise<number> {
+    const games = visits.map((table) => table.game<{ own: number }, number>('answers'))
+    await Promise.all(games.map(({ loaded }) => loaded))
+    const began = clock()
+    await Promise.all(games.map((game) => game.dispatch(value)))
+    if (games.some(({ current }) => current?.own !== value)) throw new Error('a view lacks a confirmed answer')
+    return clock() - began
   },
 
   /** Resolves with the SDP of a bare channel, with its candidates. */

@@ -17,6 +17,8 @@ import { clock, reasonOf, sleep, until, within } from './waiting.js'
 const changesInTurn = 5
 /** The pause before a change, ms: more than the 50 ms that a member leaves between two views. */
 const changePause = 100
+/** The pause before all guests answer, ms: the checkpoint of their last answers is written by then. */
+const answerPause = 1_000
 /** The longest wait for a step, ms. Guests take turns at the server's 64 seats for one router. */
 const patience = 180_000
 
@@ -125,6 +127,13 @@ async function measure(run: Run, { rows, costs, notes, problems }: Measured): Pr
     const cpu = [hub.changeCpu / hub.samples.length, (idle[i] ?? Number.NaN) / seconds / 10].map((ms) => ms.toFixed(1))
     costs.push([rows.at(i - 2)?.label ?? '', ...hub.costs, ...cpu, await heapOf(hub), heapsBefore[i] ?? ''])
   }
+  rows.push(
+    await answerAtOnce(
+      member,
+      run,
+      rows.find(({ id }) => id.startsWith('answers-')),
+    ),
+  )
   const troubles = [
     ...(await member.page.evaluate(() => audience.troubles())),
     ...(await member.clients.ask('troubles')),
@@ -133,6 +142,18 @@ async function measure(run: Run, { rows, costs, notes, problems }: Measured): Pr
   for (const trouble of new Set(troubles))
     problems.push(`${size} guests: ${trouble}, ${troubles.filter((one) => one === trouble).length} times`)
   if (troubles.length === 0) notes.push(`${size} guests: the page held its lock throughout, and no guest lost its link`)
+}
+
+/** `fewer`: the same row for the smallest number of guests. */
+async function answerAtOnce({ clients }: Hub, { size, rounds }: Run, fewer: Row | undefined): Promise<Row> {
+  const samples: number[] = []
+  await clients.ask('answer', 0)
+  for (let round = 1; round <= rounds; round++) {
+    await sleep(answerPause)
+    samples.push(await clients.ask('answer', round))
+  }
+  const beside = fewer && { limit: { formula: fewer.label, ms: median(fewer.samples) }, aim: { timesLimit: 12 } }
+  return { id: `answers-${size}`, label: `${size} guests answer at once`, samples, ...beside }
 }
 
 async function openHub({ url, stops }: Run): Promise<Hub> {

@@ -20,6 +20,7 @@ import { benchCrowd } from './crowd.js'
 import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
 import { benchDownload } from './download.js'
 import { benchFailover } from './failover.js'
+import { benchGuestGame } from './guest-game.js'
 import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
 import { benchJoining } from './joining.js'
@@ -59,7 +60,7 @@ const cache = join(root, 'node_modules/.cache/comity')
 
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
-  const loadsApps = args.cores.some((name) => ['download', 'cold-start', 'guests'].includes(name))
+  const loadsApps = args.cores.some((name) => ['download', 'cold-start', 'guests', 'guest-game'].includes(name))
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bench-'))
@@ -90,6 +91,7 @@ async function main(args: BenchArguments): Promise<void> {
       add(await benchGuestStart(folder, args.rounds))
       add(await benchAudience(folder, args.rounds, args.seconds))
     }
+    if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
     if (browser && args.places.length > 0) {

@@ -1,6 +1,7 @@
 /** The page of `audience.ts`: a member that holds a lock and serves guests, or the hub of bare data channels. */
 import { join, type Lock, type Variable } from 'comity'
 import { type Guests, serveGuests } from 'comity/guests'
+import { shareAnswers } from './answers.js'
 
 let member: { title: Variable<string>; guests: Guests; lock: Lock } | undefined
 const troubles: string[] = []
@@ -13,6 +14,7 @@ const calls = {
     const guests = serveGuests(room, { onError: (error) => troubles.push(String(error)) })
     member = { title: room.variable<string>('title'), guests, lock: await room.locks.acquire('stage') }
     guests.share('title', member.title)
+    shareAnswers(room, guests)
     room.addEventListener('statuschange', () => troubles.push(`the room was ${room.status}`))
     room.locks.observe('stage').subscribe(({ mine }) => mine === 'unsure' && troubles.push('the lock was unsure'))
     await member.title.set('')
