@@ -53,6 +53,7 @@ export const mainFiles: readonly string[] = [
   'test/recipes/channels.test.ts',
   'test/recipes/elections.test.ts',
   'test/recipes/guests.test.ts',
+  'test/recipes/hidden-cards.test.ts',
   'test/recipes/inspector.test.ts',
   'test/recipes/keeper.test.ts',
   'test/recipes/node.test.ts',

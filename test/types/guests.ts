@@ -1,8 +1,9 @@
 /** Calls of guests and their members that compile and calls that must not. Never run. */
 import type { Doc } from 'yjs'
-import { guestAddress, serveGuests, TicketError, type TicketReason, visit } from '../../src/guests/index.js'
+import { guestAddress, serveGuests, TicketError, type TicketReason, type Visit, visit } from '../../src/guests/index.js'
 import type { Room } from '../../src/index.js'
 import { visit as visitInNode } from '../../src/node/index.js'
+import type { Replicated } from '../../src/reducer/index.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 
 export async function member(room: Room, doc: Doc): Promise<string> {
@@ -41,4 +42,16 @@ export async function guest(ticket: string, signaling: string, room: Room, doc: 
   // @ts-expect-error the member decides that
   provider.mayEdit = true
   return table.error instanceof TicketError ? table.error.reason : null
+}
+
+export async function cards(room: Room, game: Replicated<{ top: number }, 'draw'>, table: Visit): Promise<void> {
+  const guests = serveGuests(room)
+  guests.shareGame('cards', game, { view: ({ top }) => top.toFixed(), mayAct: (_, action) => action === 'draw' })
+  await table.game<string, 'draw'>('cards', { version: 1 }).dispatch('draw')
+  // @ts-expect-error a game needs a view
+  guests.shareGame('cards', game, {})
+  // @ts-expect-error a promise would not allow an action
+  guests.shareGame('cards', game, { view: () => null, mayAct: async () => true })
+  // @ts-expect-error the game has no such action
+  await table.game<string, 'draw'>('cards').dispatch('peek')
 }
