@@ -16,6 +16,7 @@ export const mainFiles: readonly string[] = [
   'test/parts.test.ts',
   'test/architecture.test.ts',
   'test/docs.test.ts',
+  'test/guide.test.ts',
   'test/mutations/rules.test.ts',
   'test/recipes/every-page.test.ts',
   // Raft.
