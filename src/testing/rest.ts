@@ -2,8 +2,11 @@
 import type { HostRecord } from '../simulation/doubles/worker.js'
 import type { Seat, TestRoom } from './room.js'
 
-/** Longer than the 5 s for which a learner waits until it may vote in a room of three voters (M4), ms. */
-const promotedWithin = 5_500
+/**
+ * A learner that will vote does so after this long, ms. In a room of three voters it waits for 5 s (M4), and the leader
+ * of an idle room notices that up to a second later (M6).
+ */
+const promotedWithin = 6_500
 
 /** Says what is still changing, or null. `quietFor`: how long pages and logs must have had no news, ms. */
 export function unrestOf(room: TestRoom, quietFor: number): string | null {
