@@ -155,10 +155,12 @@ describe('what is observed', () => {
     await set(story, writer, 'k', 'before')
     await story.acquire(writer, 'doc')
     const seen: unknown[] = []
+    const views: { holder: string | null; isLive: boolean | undefined }[] = []
     reader.page.room.store.observe('k').subscribe((revised) => seen.push(revised?.value))
-    reader.page.room.locks.observe('doc').subscribe(({ holder }) => seen.push(holder))
-    await story.until(() => seen.includes('before') && seen.includes(story.peerOf(writer)))
+    reader.page.room.locks.observe('doc').subscribe(({ holder, isLive }) => views.push({ holder, isLive }))
+    await story.until(() => seen.includes('before') && views.at(-1)?.holder === story.peerOf(writer))
     seen.length = 0
+    views.length = 0
     reader.page.hide(true)
     await story.pass(500)
     await set(story, writer, 'k', 'meanwhile')
@@ -166,6 +168,7 @@ describe('what is observed', () => {
     await story.until(() => seen.includes('meanwhile'))
     await story.pass(2_000)
     expect(seen).toEqual(['meanwhile'])
+    expect(views).toEqual([false, true].map((isLive) => ({ holder: story.peerOf(writer), isLive })))
     expect(reader.page.room.locks.observe('doc').current.holder).toBe(story.peerOf(writer))
   })
 })
