@@ -22,6 +22,7 @@ const handles = [
   'SignalingServer',
   'Store',
   'Subscription',
+  'TestPage',
   'Variable',
   'VariableMap',
   'WorkQueue',
