@@ -4,6 +4,7 @@ import { notes } from './notes.js'
 import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
+import { site } from './site.js'
 import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
@@ -130,6 +131,7 @@ export const tools = {
   jest30: jest('30.5.2'),
   vitest,
   notes,
+  site,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),
   'typescript5.7': typescript('5.7.3', 'nodenext', 'bundler'),
   'typescript5.8': typescript('5.8.3', 'nodenext', 'bundler'),

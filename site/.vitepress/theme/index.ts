@@ -1,0 +1,12 @@
+/** The default theme of VitePress, with the system's fonts and the demo's colours. */
+import type { Theme } from 'vitepress'
+import DefaultTheme from 'vitepress/theme-without-fonts'
+import { MermaidDiagram } from './diagram.js'
+import './style.css'
+
+export default {
+  extends: DefaultTheme,
+  enhanceApp({ app }) {
+    app.component('MermaidDiagram', MermaidDiagram)
+  },
+} satisfies Theme
