@@ -17,9 +17,17 @@ interface Pending {
   saved: SavedAction
   /** True if a member may have got it. */
   wasSent: boolean
+  /** What its last message has said. */
+  isRepeat?: boolean
   /** Absent for the action of another page. */
   readonly caller?: Caller
 }
+
+/** Takes the place of a refusal, since another history may have applied the action. */
+const sentToSeveral = {
+  outcome: 'unknown',
+  message: 'it was on its way when the room split or the game was deleted',
+} as const
 
 export class Actions {
   /** The actions of other pages that have failed. No dispatch waits for them, so `dropped` lists them. */
@@ -35,6 +43,7 @@ export class Actions {
     this.#saved = saved
     this.failed = found.filter(({ failure }) => failure)
     this.#pending = found.filter(({ failure }) => !failure).map((one) => ({ saved: one, wasSent: true }))
+    for (const one of this.#pending) this.#change(one, { isTakenOver: true })
   }
 
   get length(): number {
@@ -42,7 +51,7 @@ export class Actions {
   }
 
   /** Throws `TypeError` or `LimitExceededError`. */
-  add(value: unknown, madeIn: Pick<SavedAction, 'mark' | 'version'>, caller: Caller): void {
+  add(value: unknown, madeIn: Pick<SavedAction, 'mark' | 'version' | 'epoch'>, caller: Caller): void {
     const action = encodeValue(value, 'action')
     if (action.length > actionBytesMax) {
       const message = `action: expected at most ${actionBytesMax} bytes from a guest, got ${action.length}`
@@ -53,7 +62,7 @@ export class Actions {
       throw new LimitExceededError(message, 'pendingActions', pendingMax)
     }
     const order = (this.#pending.at(-1)?.saved.order ?? 0) + 1
-    const saved = { ...this.#next, ...madeIn, action, order, failure: null }
+    const saved = { ...this.#next, ...madeIn, action, order, isTakenOver: false, failure: null }
     this.#next.count += 1
     this.#pending.push({ saved, wasSent: false, caller })
     this.#saved.put(saved)
@@ -65,22 +74,27 @@ export class Actions {
   }
 
   /** The message for the oldest action, which then counts as sent. One that was made without a view belongs to this view. */
-  offer(view: { readonly mark: string; readonly version: number }): GuestMessage | null {
+  offer(view: { readonly mark: string; readonly version: number; readonly epoch: string }): GuestMessage | null {
     const [one] = this.#pending
     if (!one) return null
     const { author, count, action } = one.saved
     const [mark, version] = [one.saved.mark ?? view.mark, one.saved.version ?? view.version]
-    if (one.saved.mark === null) this.#change(one, { mark, version })
-    const isRepeat = one.wasSent
-    one.wasSent = true
+    const isRepeat = this.#mayBeSent(one)
+    // An epoch names the history, and grows by the game's id when that begins.
+    const epoch = !isRepeat || view.epoch.startsWith(one.saved.epoch) ? view.epoch : 'several'
+    if (epoch !== one.saved.epoch) this.#change(one, { mark, version, epoch })
+    Object.assign(one, { wasSent: true, isRepeat })
     return { type: 'act', name: this.#name, author, count, action, version, mark, isRepeat }
   }
 
   /** False if the verdict is not that of the oldest action. */
   settle(verdict: Verdict): boolean {
     const [one] = this.#pending
-    const { outcome } = verdict
     if (!one || idOf(one.saved) !== idOf(verdict)) return false
+    const isApplied = verdict.outcome === 'applied'
+    // The member has judged it as sent only once. So it stays pending, and goes out again as a repeat.
+    if (!isApplied && !one.isRepeat && this.#saved.isTouched(one.saved)) return true
+    const { outcome, message } = isApplied || one.saved.epoch !== 'several' ? verdict : sentToSeveral
     if (outcome !== 'applied' && outcome !== 'refused' && outcome !== 'rules') this.changeAuthor()
     if (outcome === 'gap') {
       for (const own of this.#pending.filter(({ caller }) => caller)) {
@@ -94,7 +108,7 @@ export class Actions {
     this.#saved.remove(one.saved)
     if (outcome === 'applied') one.caller?.resolve()
     else {
-      const error = errorOf(this.#name, outcome, verdict.message)
+      const error = errorOf(this.#name, outcome, message)
       const reason = outcome === 'unknown' || outcome === 'outdated' ? outcome : 'refused'
       if (one.caller) one.caller.reject(error)
       else this.#keep({ ...one.saved, failure: { reason, message: error.message } })
@@ -109,6 +123,7 @@ export class Actions {
 
   /** Gives up the actions that no member has got. */
   rejectUnsent(error: Error): void {
+    for (const one of this.#pending) one.wasSent = this.#mayBeSent(one)
     for (const { saved, caller } of this.#pending.filter(({ wasSent }) => !wasSent)) {
       this.#saved.remove(saved)
       caller?.reject(error)
@@ -123,13 +138,17 @@ export class Actions {
     for (const { caller } of this.#pending.splice(0)) caller?.reject(errorOf(this.#name, 'unknown', error.message))
   }
 
+  #mayBeSent({ wasSent, saved }: Pending): boolean {
+    return wasSent || this.#saved.isTouched(saved)
+  }
+
   #keep(failed: SavedAction): void {
     this.failed = [...this.failed, failed]
     this.#saved.put(failed)
   }
 
   #change(one: Pending, changes: Partial<SavedAction>): void {
-    this.#saved.remove(one.saved)
+    if (changes.author !== undefined) this.#saved.remove(one.saved)
     one.saved = { ...one.saved, ...changes }
     this.#saved.put(one.saved)
   }

@@ -68,7 +68,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     new Promise((resolve, reject) => {
       const refusal = this.#ending ?? (this.outdated ? outdatedError() : this.#refusal)
       if (refusal) throw refusal
-      this.#actions.add(action, { mark: this.#last?.mark ?? null, version: this.#version }, { resolve, reject })
+      const { mark = null, epoch = '' } = this.#last ?? {}
+      this.#actions.add(action, { mark, epoch, version: this.#version }, { resolve, reject })
       this.#sendAction()
       this.#show()
     })

@@ -16,6 +16,10 @@ const record = s.object({
   /** Those of the view in which it was made. Null until the page has a view. */
   version: s.nullable(s.integer()),
   mark: s.nullable(mark),
+  /** That of the view in which it was sent, or else made. It is `several` once it may have reached two histories. */
+  epoch: s.text(),
+  /** Set by a page that has found it here. The page that has made it may still be open in another tab. */
+  isTakenOver: s.boolean,
   /** Set if it has failed after a reload. It stays saved until it is dismissed. */
   failure: s.nullable(s.object({ reason: dropReason, message: s.text() })),
 })
@@ -29,6 +33,8 @@ export class Saved {
   readonly #platform: GuestPlatform
   readonly #prefix: string
   readonly #report: (error: GameError) => void
+  /** What this page has written, by the ids of the actions. */
+  readonly #written = new Map<string, string>()
   #hasFailed = false
 
   /** `prefix` names the room, the user and the game. */
@@ -58,7 +64,9 @@ export class Saved {
     try {
       const storage = this.#platform.storage()
       if (!storage && typeof document !== 'undefined') throw new TypeError('it is null')
-      storage?.setItem(this.#prefix + idOf(saved), JSON.stringify({ ...saved, action: bytesToHex(saved.action) }))
+      const text = JSON.stringify({ ...saved, action: bytesToHex(saved.action) })
+      storage?.setItem(this.#prefix + idOf(saved), text)
+      if (storage) this.#written.set(idOf(saved), text)
       this.#hasFailed = false
     } catch (cause) {
       const message = `localStorage has not saved a pending action, so a reload could drop it. Free some space, or allow this site to store data (${cause})`
@@ -67,7 +75,16 @@ export class Saved {
     }
   }
 
+  /** True if another tab has changed or removed what this page has saved of the action. */
+  isTouched(saved: SavedAction): boolean {
+    const written = this.#written.get(idOf(saved))
+    return (
+      written !== undefined && written !== attempt(() => this.#platform.storage()?.getItem(this.#prefix + idOf(saved)))
+    )
+  }
+
   remove(saved: SavedAction): void {
+    this.#written.delete(idOf(saved))
     attempt(() => this.#platform.storage()?.removeItem(this.#prefix + idOf(saved)))
   }
 }

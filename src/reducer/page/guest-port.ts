@@ -20,6 +20,8 @@ export interface GuestPort<S, A> {
   hasFault(): boolean
   /** Reads the game from the majority. Resolves with null if it has to be read again. */
   review(): Promise<Game<S> | null>
+  /** Resolves with true if a deleted game had this action, as far as this page knows. */
+  wasDeleted(id: Pick<Action, 'author' | 'count'>): Promise<boolean>
   now(): number
   /** Writes an action that is the next one of its author, also if `reduce` will refuse it. Settles as a dispatch does. */
   write(action: Action): Promise<void>

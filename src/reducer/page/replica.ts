@@ -23,6 +23,7 @@ import { patchOf } from '../game/patch.js'
 import { isSamePoint, type Point } from '../game/point.js'
 import type { Engine, Result } from '../game/rules.js'
 import type { ConfirmedAction, DroppedAction, Replicated } from '../replicated.js'
+import { hasAction, readList } from '../stored/deleted.js'
 import { batchKey, encodeBatch, type Head, prefixOf } from '../stored/format.js'
 import { deleteGame, setUnder } from '../stored/transactions.js'
 import { Announcer } from './announcer.js'
@@ -237,12 +238,13 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   /** For `shareGame` of `comity/guests`. */
   get [guestPortKey](): GuestPort<S, A> {
-    const { peer, engine, online } = this.#setup
+    const { room, peer, engine, online } = this.#setup
     return {
       ...{ peer, engine, online, signal: this.#stop.signal },
       stored: () => this.#stored,
       hasFault: () => this.#follower.view.fault !== null,
       review: () => this.#follower.review(),
+      wasDeleted: async (id) => hasAction(await readList(room.store, { consistency: 'local' }), id),
       now: () => this.now(),
       write: (action) => this.#writeForGuest(action),
       usersChanged: () => this.#guestUsers?.ownChanged(),

@@ -10,7 +10,7 @@ import type { ReadOptions, Store } from '../../client/store/store.js'
 import type { Transaction } from '../../client/store/transaction.js'
 import { deletedPrefix } from '../../shared/reducer-copy.js'
 import { encodeValue, type Value } from '../../shared/value.js'
-import { idOf, isAccepted, isObserver } from '../game/action.js'
+import { type Action, idOf, isAccepted, isObserver } from '../game/action.js'
 import type { Game } from '../game/game.js'
 import { nameOf } from '../game/hash.js'
 import type { Engine } from '../game/rules.js'
@@ -57,6 +57,11 @@ export function listOf(value: Value, revision = 0): DeletedList {
 export async function readList(store: Store, options: ReadOptions = {}): Promise<DeletedList> {
   const found = await store.get(deletedKey, { whenNoQuorum: 'wait', ...options })
   return found ? listOf(found.value, found.revision) : emptyList
+}
+
+/** True if one of the deleted games had this action. */
+export function hasAction({ deletions }: DeletedList, id: Pick<Action, 'author' | 'count'>): boolean {
+  return deletions.some(({ authors }) => authors.some(([author, next]) => author === id.author && id.count < next))
 }
 
 /** Those of the deletions that the list lacks, each once. */

@@ -44,6 +44,8 @@ export interface Turn {
   readonly mark: Mark | null
   /** The first history that the action may have reached. */
   readonly history: string
+  /** True for a repeat until the deleted games are searched for it. A mark from before a game's first action fits each game. */
+  mayBeDeleted: boolean
   /** Set once the action has passed the checks. */
   action?: Action
   /** True while a write or a read for it is under way. */
@@ -84,7 +86,7 @@ export class Referee<S, A> {
     const mark = marks.read(act.mark)
     const author = guestMark + marks.digest(JSON.stringify([guest.user, act.author]))
     const history = act.isRepeat && mark ? mark.history : marks.history
-    return { guest, act, mark, history, id: { author, count: act.count } }
+    return { guest, act, mark, history, mayBeDeleted: act.isRepeat, id: { author, count: act.count } }
   }
 
   /** Takes the turn one step further. Returns null until it has its verdict. */
@@ -114,19 +116,31 @@ export class Referee<S, A> {
     if (!mark) return ruling('malformed', 'its saved copy is damaged')
     if (turn.failure) return turn.failure
     if (turn.isBusy || mark.version > game.version) return null
+    if (turn.mayBeDeleted) return this.#await(turn, this.#searchDeleted(turn))
     const checked = turn.action ?? this.#check(turn, mark)
     if ('outcome' in checked) return checked
     turn.action = checked
     const fits = this.#obstacleIn(game, turn, mark) === null
     const writing = this.#writing.get(idOf(turn.id))
     if (!writing && !this.#takeToken(guest, fits && act.count === 0)) return null
-    turn.isBusy = true
     const work = writing || fits ? this.#write(turn, checked, writing) : this.#confirmObstacle(turn, mark)
+    return this.#await(turn, work)
+  }
+
+  #await(turn: Turn, work: Promise<Ruling | null>): null {
+    turn.isBusy = true
     void work.then((failure) => {
       Object.assign(turn, { failure, isBusy: false })
       this.#setup.retry()
     })
     return null
+  }
+
+  async #searchDeleted(turn: Turn): Promise<Ruling | null> {
+    // A read that has failed is repeated, until the end of the room ends the turn.
+    const wasDeleted = await this.#setup.port.wasDeleted(turn.id).catch(() => null)
+    turn.mayBeDeleted = wasDeleted === null
+    return wasDeleted ? unknown('it was sent before, and the game was deleted') : null
   }
 
   #check({ guest, act, id }: Turn, mark: Mark): Action | Ruling {
