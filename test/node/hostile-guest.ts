@@ -42,6 +42,8 @@ export interface Entry {
   readonly id?: string
   readonly side?: 'guest' | 'member'
   readonly relays?: boolean
+  /** Which of the members it speaks to, from 0 in the server's order. */
+  readonly place?: number
 }
 
 /** One socket at the guests' address. */
@@ -50,6 +52,7 @@ export class HostileSocket {
   readonly peers = new Map<string, string>()
   readonly signals: (Signal & { readonly from: string })[] = []
   readonly #socket: WebSocketLike
+  readonly #place: number
   onFrame = (_frame: Uint8Array, _from: string): void => {}
   onSignal = (_signal: Signal, _from: string): void => {}
 
@@ -57,6 +60,7 @@ export class HostileSocket {
     const { id: peerId = randomText(), side: browserId = 'guest', relays = true } = entry
     const enter = { type: 'enter', version: signalingVersion, room: address, peerId, browserId }
     this.#socket = socket
+    this.#place = entry.place ?? 0
     socket.binaryType = 'arraybuffer'
     socket.addEventListener('error', () => {})
     socket.addEventListener('open', () => socket.send(JSON.stringify({ ...enter, ...(relays && { relays }) })))
@@ -69,9 +73,9 @@ export class HostileSocket {
     })
   }
 
-  /** The id of the first other page that calls itself a member. */
+  /** The id of the chosen one among the other pages that call themselves members. */
   get member(): string {
-    return [...this.peers].find(([, side]) => side === 'member')?.[0] ?? ''
+    return [...this.peers].filter(([, side]) => side === 'member')[this.#place]?.[0] ?? ''
   }
 
   signal(signal: Signal, to = this.member): void {
