@@ -5,11 +5,11 @@ import { type Joining, localNameOf } from '../client/options.js'
 import { keysOf } from '../client/secret.js'
 import type { RoomKeys } from '../shared/secret.js'
 import { DeviceClock, epoch } from '../simulation/doubles/clock.js'
+import { SimGuests } from '../simulation/doubles/guests.js'
 import { Thread } from '../simulation/doubles/thread.js'
 import { World } from '../simulation/doubles/world.js'
 import { checkDuration } from './duration.js'
 import { requireGlobals } from './globals.js'
-import { TestGuests } from './guests.js'
 import { MemoryPage, type PageSurroundings, type TestPage } from './page.js'
 import { unrestOf } from './rest.js'
 import { type Surroundings, TestRoom } from './room.js'
@@ -91,7 +91,7 @@ class MemoryNetwork implements TestNetwork {
     }
     this.#surroundings = {
       ...surroundings,
-      guests: new TestGuests(surroundings),
+      guests: new SimGuests(surroundings),
       keysOf: (name, secret) => this.#keysOf(name, secret),
       roomOf: (joining) => this.#roomOf(joining),
       seats: () => [...this.#rooms.values()].flatMap(({ seats }) => seats),

@@ -6,10 +6,10 @@ import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-
 import type { Visit, VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
 import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
+import type { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
 import type { World } from '../simulation/doubles/world.js'
 import { checkDuration } from './duration.js'
-import type { TestGuests } from './guests.js'
 import type { Seat, TestRoom, Visitor } from './room.js'
 
 /** A page in a tab of its own. It can join any number of rooms. */
@@ -38,7 +38,7 @@ export interface TestPage {
 /** What a page needs of its network. */
 export interface PageSurroundings extends Pick<RoomsPlatform, 'keysOf'> {
   readonly world: World
-  readonly guests: TestGuests
+  readonly guests: SimGuests
   roomOf(joining: Joining): TestRoom
   seats(): readonly Seat[]
 }

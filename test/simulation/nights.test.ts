@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { runNights } from '../../src/simulation/nights/nights.js'
 import { isThorough } from '../thorough.js'
 
-/** A seed takes one to three seconds of one core. */
+/** A seed takes one to three seconds of one core, and up to ten with guests. */
 const seeds = Array.from({ length: isThorough ? 200 : 10 }, (_, i) => i + 1)
 let merged = 0
 
@@ -15,4 +15,11 @@ it.each(seeds)('[N4][N5] no acknowledged write, deletion or action disappears in
 
 it('most of these weeks had merges with conflicts', () => {
   expect(merged).toBeGreaterThan(seeds.length / 2)
+})
+
+it('[U10] guests play in a week, and its seed repeats it', async () => {
+  const first = await runNights(1, { guests: true })
+  expect(first.violation, 'replay: npm run soak -- --nights --guests --seed 1 --trace').toBeNull()
+  expect(first.guestActions).toBeGreaterThan(0)
+  expect((await runNights(1, { guests: true })).hash).toBe(first.hash)
 })

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
-import { replicate } from '../../src/reducer/index.js'
+import { visitOn } from '../../src/guests/guest/visit.js'
+import { ActionRefusedError, replicate } from '../../src/reducer/index.js'
 import type { OpenGame } from '../../src/simulation/nights/night-games.js'
+import type { OpenVisit } from '../../src/simulation/nights/night-guests.js'
 import type { Match, Step } from '../../src/simulation/nights/night-rules.js'
 import { runNights } from '../../src/simulation/nights/nights.js'
 
@@ -58,7 +60,49 @@ const bugs: [name: string, rule: string, planted: OpenGame][] = [
 
 it.each(bugs)('the nights find that %s', async (_, rule, planted) => {
   for (let seed = 1; seed <= 20; seed++) {
-    const { violation } = await runNights(seed, { games: true, replicate: planted })
+    const { violation } = await runNights(seed, { games: true, guests: false, replicate: planted })
+    if (violation?.startsWith(`${rule}:`)) return
+  }
+  expect.unreachable('20 weeks did not show it')
+})
+
+/** A guest whose `dispatch` goes through `change`. */
+const withDispatch =
+  (change: (dispatch: () => Promise<void>) => Promise<void>): OpenVisit =>
+  async (...args) => {
+    const table = await visitOn(...args)
+    const open = table.game.bind(table)
+    return Object.assign(table, {
+      game(...given: Parameters<typeof open>) {
+        const game = open<Match, Step>(...given)
+        const { dispatch } = game
+        return Object.assign(game, { dispatch: (action: Step) => change(() => dispatch(action)) })
+      },
+    })
+  }
+
+const bugsOfGuests: [name: string, rule: string, planted: OpenVisit][] = [
+  [
+    'saves no pending action',
+    'lost-pending',
+    (platform, ...rest) => visitOn(Object.assign(platform, { storage: () => null }), ...rest),
+  ],
+  ['sends an action under two ids', 'told-twice', withDispatch((dispatch) => dispatch().then(dispatch))],
+  [
+    'confirms an action before its view has it',
+    'stale-view',
+    withDispatch((dispatch) => Promise.race([dispatch(), undefined])),
+  ],
+  [
+    'calls an applied action refused',
+    'refusal-undone',
+    withDispatch((dispatch) => dispatch().then(() => Promise.reject(new ActionRefusedError('planted')))),
+  ],
+]
+
+it.each(bugsOfGuests)('the nights find a guest that %s', async (_, rule, planted) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation } = await runNights(seed, { guests: true, visit: planted })
     if (violation?.startsWith(`${rule}:`)) return
   }
   expect.unreachable('20 weeks did not show it')

@@ -41,6 +41,7 @@ npm run soak -- --variables          variables in a world of their own (test/var
 npm run soak -- --nights             weeks of people who are seldom online together; also with --seed, --seeds, --minutes
 npm run soak -- --nights --keeper --seeds 1000   every week has a keeper
 npm run soak -- --nights --games --seeds 1000    every week has a game
+npm run soak -- --nights --guests --seeds 1000   every week has a game with guests
 npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
 npm run soak -- --cores 1`
 
@@ -59,6 +60,7 @@ const { values } = readOptions({
     nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
     forgets: { type: 'boolean', default: false },
+    guests: { type: 'boolean', default: false },
     games: { type: 'boolean', default: false },
     keeper: { type: 'boolean', default: false },
     cores: { type: 'string', default: '2' },
@@ -80,6 +82,7 @@ const runOptions: RunOptions = {
 }
 const nightsOptions = {
   ...(values.keeper && { keeper: true }),
+  ...(values.guests && { guests: true }),
   ...(values.games && { games: true }),
   ...(values.forgets && { forgets: true }),
 }
@@ -89,6 +92,7 @@ const runFlags = [
   ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.keeper ? ['--keeper'] : []),
+  ...(values.guests ? ['--guests'] : []),
   ...(values.forgets ? ['--forgets'] : []),
   ...(values.games ? ['--games'] : []),
   ...(values.chaos === undefined ? [] : ['--chaos', values.chaos]),

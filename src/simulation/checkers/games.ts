@@ -2,10 +2,14 @@
  * Checks the promise of a reducer by what apps see: a confirmed action stays applied, with its result and
  * after the actions that its page had seen, or its user is told. It keeps its moment. A refused or dropped action is never
  * applied, a deleted game never returns, and a merge repeats no `online` action.
+ * The same holds for guests, whose view is the whole state.
  */
 import { ComityError } from '../../client/errors.js'
+import { TicketError } from '../../guests/errors.js'
+import type { GuestGame } from '../../guests/index.js'
 import { isFault } from '../../reducer/game/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
+import { encodeValue } from '../../shared/value.js'
 import type { World } from '../doubles/world.js'
 import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
 
@@ -13,7 +17,7 @@ export interface Player {
   /** The name of its page. */
   readonly name: string
   readonly user: string
-  readonly game: Replicated<Match, Step>
+  readonly game: Replicated<Match, Step> | GuestGame<Match, Step>
   isAlive(): boolean
 }
 
@@ -22,16 +26,20 @@ interface Dispatch {
   readonly player: Player
   /** The page's confirmed rows at the call. */
   readonly seen: readonly Row[]
-  /** `now()` at the call. Null if the page had not loaded, or was deleting the game. */
+  /** `now()` at the call. Null if the page had not loaded, was deleting the game, or is a guest, whose member stamps its actions. */
   readonly madeAt: number | null
   /** True if it has waited for a deletion of its page, so that the browser had not saved it. */
   readonly isHeld: boolean
+  /** True if a guest has made it before its first view. No mark proves its version, so no member converts it. */
+  readonly isBlind: boolean
   /** True if a deletion may have come after it. */
   mayBeDeleted: boolean
   /** What the page has heard. `failed`: an error other than a refusal, which says that nothing was applied. */
   answer: 'none' | 'confirmed' | 'refused' | 'failed' | 'unknown'
   /** Its row when it was confirmed. */
   row?: Row | undefined
+  /** The page's confirmed rows at the answer. */
+  shown?: readonly Row[]
   /** Another tab has opened the game while it was pending, and may have sent it to another history too. */
   isTakenOver?: boolean
 }
@@ -65,17 +73,22 @@ export class GamesChecker {
     return this.#dispatches.filter(({ answer }) => answer === 'confirmed').length
   }
 
+  get confirmedOfGuests(): number {
+    return this.#dispatches.filter(({ answer, player }) => answer === 'confirmed' && !isOfMember(player.game)).length
+  }
+
   /** Follows `onAction` and `dropped` of a page. */
   watch(player: Player): void {
     const { game, name } = player
     for (const one of this.#dispatches)
       if (one.answer === 'none' && one.player.user === player.user) one.isTakenOver = true
     const heard = new Set<string>()
-    game.onAction(({ action }) => {
-      if (action.type === 'online') return
-      if (heard.has(action.id)) this.#world.convict('told-twice', `onAction of ${name} tells ${action.id} again`)
-      heard.add(action.id)
-    })
+    if (isOfMember(game))
+      game.onAction(({ action }) => {
+        if (action.type === 'online') return
+        if (heard.has(action.id)) this.#world.convict('told-twice', `onAction of ${name} tells ${action.id} again`)
+        heard.add(action.id)
+      })
     game.subscribe(() => {
       if (!player.isAlive()) return
       for (const [id, entry] of toldOf(player)) {
@@ -83,7 +96,7 @@ export class GamesChecker {
         this.#told.set(id, entry)
         if (entry.reason !== 'unknown') this.#verdicts.add(id)
       }
-      for (const [report, after] of Object.entries(game.confirmed.reports)) {
+      for (const [report, after] of Object.entries(confirmedOf(player).reports)) {
         if ((this.#reports.get(report) ?? after) !== after)
           this.#world.convict('online-replayed', `${name} has the report of ${report} after ${after}`)
         this.#reports.set(report, after)
@@ -103,8 +116,9 @@ export class GamesChecker {
     const deleting = [...this.#deleting].filter((call) => call.player.isAlive())
     const isHeld = deleting.some((call) => call.player === player)
     const one: Dispatch = {
-      ...{ move, player, isHeld, seen: game.confirmed.rows, answer: 'none' },
-      madeAt: game.isLoaded && !isHeld ? game.now() : null,
+      ...{ move, player, isHeld, seen: confirmedOf(player).rows, answer: 'none' },
+      madeAt: isOfMember(game) && game.isLoaded && !isHeld ? game.now() : null,
+      isBlind: !isOfMember(game) && !game.isLoaded,
       mayBeDeleted: [...this.#deleting].some((call) => call.player !== player),
     }
     this.#dispatches.push(one)
@@ -115,13 +129,24 @@ export class GamesChecker {
     )
     if (!player.isAlive()) return
     one.answer = answer
-    one.row = game.confirmed.rows.find(([id]) => id === move.id)
+    one.shown = confirmedOf(player).rows
+    one.row = one.shown.find(([id]) => id === move.id)
     this.#world.note(`${move.id} is ${answer}`)
+    if (
+      answer === 'confirmed' &&
+      !one.row &&
+      !isOfMember(game) &&
+      !game.outdated &&
+      !this.#hasDeletions &&
+      !toldOf(player).has(move.id)
+    )
+      this.#world.convict('stale-view', `${move.id} is confirmed, and the view of ${name} lacks it`)
   }
 
-  /** Resolves when the page has its answer. */
+  /** Resolves when the page has its answer. A guest cannot delete. */
   async delete(player: Player): Promise<void> {
     const { game, name } = player
+    if (!isOfMember(game)) return
     const call = { player }
     const { rows } = game.confirmed
     this.#hasDeletions = true
@@ -141,29 +166,33 @@ export class GamesChecker {
     player.game.dismiss(player.game.dropped.map(({ id }) => id)).catch((error) => this.#answerOf(player.name, error))
   }
 
-  /**
-   * `players`: one page of each user, at rest in one room. `hasMerged`: the room has had several histories.
-   * `takesOnline`: whether the rules accept an `online` action in that state.
-   */
-  check(players: readonly Player[], hasMerged: boolean, takesOnline: (state: Match) => boolean): void {
+  /** `players`: all open pages, at rest in one room. `takesOnline`: whether the rules accept an `online` action. */
+  checkOnline(players: readonly Player[], takesOnline: (state: Match) => boolean): void {
+    const users = [...new Set(players.map(({ user }) => user))].sort()
+    for (const state of players.map(confirmedOf))
+      if (takesOnline(state) && [...state.online].sort().join() !== users.join())
+        this.#world.convict('wrong-online', `${users} are online, and the game has ${state.online}`)
+  }
+
+  /** `players`: the pages of all users, at rest in one room. `hasMerged`: the room has had several histories. */
+  check(players: readonly Player[], hasMerged: boolean): void {
     const [first] = players
     if (!first) return
-    const { confirmed } = first.game
-    for (const { name, game } of players) {
-      if (JSON.stringify(game.confirmed) !== JSON.stringify(confirmed))
-        this.#world.convict('other-game', `${name} and ${first.name} have different states`)
+    const confirmed = confirmedOf(first)
+    for (const player of players) {
+      // A view travels with its keys sorted.
+      const textOf = isOfMember(player.game) ? JSON.stringify : (state: Match) => encodeValue(state).join()
+      if (textOf(confirmedOf(player)) !== textOf(confirmed))
+        this.#world.convict('other-game', `${player.name} and ${first.name} have different states`)
     }
     const places = new Map(confirmed.rows.map(([id], i) => [id, i]))
     const twice = confirmed.rows.find(([id], i) => places.get(id) !== i)
     if (twice) this.#world.convict('applied-twice', twice[0])
     const back = confirmed.rows.find(([id]) => this.#deleted.has(id))
     if (back) this.#world.convict('deletion-undone', `${back[0]} is of a deleted game`)
-    const users = players.map(({ user }) => user).sort()
-    if (takesOnline(confirmed) && [...confirmed.online].sort().join() !== users.join())
-      this.#world.convict('wrong-online', `${users} are online, and the game has ${confirmed.online}`)
     const lists = new Map(players.map((player) => [player.user, toldOf(player)]))
-    /** The place of each page's last confirmed move so far. */
-    const lastOf = new Map<Player, number>()
+    /** Each page's last confirmed move so far. */
+    const lastOf = new Map<Player, string>()
     for (const one of this.#dispatches) {
       const place = places.get(one.move.id)
       if (place === undefined) {
@@ -174,10 +203,13 @@ export class GamesChecker {
       if (one.isTakenOver && hasMerged) continue
       this.#checkApplied(one, confirmed.rows[place] as Row, hasMerged)
       if (one.answer !== 'confirmed') continue
-      const later = one.seen.find(([id]) => (places.get(id) ?? -1) > place)
-      if (later || place < (lastOf.get(one.player) ?? -1))
-        this.#world.convict('action-order', `${one.move.id} is before ${later?.[0] ?? 'an earlier move of its page'}`)
-      lastOf.set(one.player, place)
+      // A guest can carry an action to a group that lacks what the guest has seen. A merge orders the groups.
+      const mayRoam = hasMerged && !isOfMember(one.player.game)
+      const later = [...one.seen.map(([id]) => id), lastOf.get(one.player) ?? '']
+        .filter((id) => (places.get(id) ?? -1) > place)
+        .find((id) => !mayRoam || one.shown?.some(([shown]) => shown === id))
+      if (later) this.#world.convict('action-order', `${one.move.id} is before ${later}`)
+      lastOf.set(one.player, one.move.id)
     }
   }
 
@@ -191,13 +223,14 @@ export class GamesChecker {
   #checkApplied({ move, row }: Dispatch, now: Row, hasMerged: boolean): void {
     const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
     if (!row) return
+    if (row[3] !== now[3]) convict('changed-moment', `was confirmed with ${row[3]}, and has ${now[3]}`)
     // Under one version, a merge cannot know which of two rules is the author's.
     const keepsPoints = this.#deploys !== 'forgotten' || !hasMerged
     if (row[2] !== now[2] || (keepsPoints && row[1] !== now[1])) convict('changed-result', `was ${row}, and is ${now}`)
   }
 
   /** `listed`: what its user's page has in `dropped` now. */
-  #checkAbsent({ move, answer, isHeld, mayBeDeleted }: Dispatch, listed: Told, hasMerged: boolean): void {
+  #checkAbsent({ move, answer, isHeld, isBlind, mayBeDeleted }: Dispatch, listed: Told, hasMerged: boolean): void {
     const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
     const { reason, message = '' } = this.#told.get(move.id) ?? {}
     if (mayBeDeleted || (isHeld && answer === 'none')) return
@@ -207,6 +240,7 @@ export class GamesChecker {
     // The next page of its browser may be in another history, which does not have the game of a saved action.
     if (reason === 'unknown' && hasMerged && answer !== 'confirmed') return
     if (this.#hasDeletions && message.includes('deleted')) return
+    if (reason === 'outdated' && isBlind) return
     if (reason && !this.#mayDrop(move, reason)) convict('needless-drop', `is dropped as ${reason}`)
   }
 
@@ -220,12 +254,21 @@ export class GamesChecker {
 
   #answerOf(name: string, error: unknown): Dispatch['answer'] {
     const code = error instanceof ComityError && error.code
+    this.#world.note(`${name} gets ${error}`)
     if (code === 'action-refused') return 'refused'
     if (code === 'outcome-unknown') return 'unknown'
-    if (code !== 'room-left' && !(isFault(error) && error.reason === 'outdated'))
+    if (code !== 'room-left' && !(error instanceof TicketError) && !(isFault(error) && error.reason === 'outdated'))
       this.#world.convict('uncaught', `${name}: ${String(error)}`)
     return 'failed'
   }
+}
+
+function isOfMember(game: Player['game']): game is Replicated<Match, Step> {
+  return 'confirmed' in game
+}
+
+function confirmedOf({ game }: Player): Match {
+  return isOfMember(game) ? game.confirmed : (game.current ?? { rows: [], seats: {}, online: [], reports: {} })
 }
 
 function toldOf({ game }: Player): Told {

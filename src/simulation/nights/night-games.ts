@@ -1,10 +1,22 @@
 /** What the pages of a week of nights play. A page keeps the release that was deployed when it loaded. */
-import type { replicate } from '../../reducer/index.js'
+import type { Visit } from '../../guests/index.js'
+import { droppedMax, pendingMax } from '../../guests/limits.js'
+import type { Replicated, replicate } from '../../reducer/index.js'
 import { GamesChecker, type Player } from '../checkers/games.js'
 import type { Prng } from '../doubles/prng.js'
+import type { Thread } from '../doubles/thread.js'
 import type { World } from '../doubles/world.js'
 import type { SimPage } from '../page.js'
-import { type Deploys, isPaused, type Match, type Move, releaseMax, rulesOf, type Step } from './night-rules.js'
+import {
+  type Deploys,
+  type Dice,
+  isPaused,
+  type Match,
+  type Move,
+  releaseMax,
+  rulesOf,
+  type Step,
+} from './night-rules.js'
 
 export type OpenGame = typeof replicate<Match, Step>
 
@@ -15,14 +27,25 @@ const longBurst = 70
 /** A bulk write is so many values of so many bytes: 1 MB, which a merge carries in several commands. */
 const bulk = { keys: 20, bytes: 50 * 1024 }
 
+interface NightPlayer extends Player {
+  readonly release: number
+  /** Absent for a guest. */
+  readonly page?: SimPage
+}
+
 export class NightGames {
   readonly checker: GamesChecker
+  /** Called when the page of a member has opened the game. */
+  onopen: ((page: SimPage, user: string, game: Replicated<Match, Step>) => void) | null = null
+  /** Called when a page begins a burst of moves. */
+  onburst: ((page: Thread) => void) | null = null
   readonly #world: World
   readonly #prng: Prng
   readonly #replicate: OpenGame
   readonly #deploys: Deploys
   readonly #hasOnline: boolean
-  readonly #players = new Map<SimPage, Player & { readonly release: number }>()
+  readonly #players = new Map<Thread, NightPlayer>()
+  readonly #dice: Dice
   /** The chance of a deploy at each step of the week. */
   readonly #deployChance: number
   /** The chance that a page deletes the game before a burst of moves. */
@@ -34,7 +57,7 @@ export class NightGames {
   #bulks: number
   #isOver = false
 
-  constructor(world: World, prng: Prng, open: OpenGame) {
+  constructor(world: World, prng: Prng, open: OpenGame, hasGuests: boolean) {
     this.#world = world
     this.#prng = prng
     this.#replicate = open
@@ -44,12 +67,17 @@ export class NightGames {
     this.#longBursts = prng.pick([0, 0, 0, 1, 3])
     this.#bulks = Number(prng.chance(0.25))
     this.#deleteChance = prng.pick([0, 0, 0.03, 0.1])
+    this.#dice = prng.fork('dice').pick<Dice>(hasGuests ? ['secret', 'secret', 'none'] : ['open', 'open', 'secret'])
     this.checker = new GamesChecker(world, this.#deploys)
   }
 
   /** True if each of these pages has the game, and no pending action. */
-  isResting(pages: readonly SimPage[]): boolean {
+  isResting(pages: readonly Thread[]): boolean {
     return pages.every((page) => this.#players.get(page)?.game.pending === 0)
+  }
+
+  isOutdated(page: Thread): boolean {
+    return this.#players.get(page)?.game.outdated ?? false
   }
 
   /** For a new page. Some open the game before the room is ready, as with `until: 'local'`, and some never do. */
@@ -59,21 +87,27 @@ export class NightGames {
     const start = (): Promise<void> => {
       const { name } = page.thread
       const game = this.#replicate(page.room, 'match', {
-        ...rulesOf(release, this.#deploys, this.#hasOnline),
+        ...rulesOf(release, this.#deploys, this.#hasOnline, this.#dice),
         onError: (error) => this.checker.reported(name, error),
       })
-      const player = { name, user, game, release, isAlive: () => !page.thread.isDead }
-      this.#world.note(`${name} opens the game of release ${release}`)
-      this.#players.set(page, player)
-      this.checker.watch(player)
-      return this.#play(page)
+      this.onopen?.(page, user, game)
+      return this.#begin(page.thread, { user, game, release, page })
     }
     const opened = this.#prng.chance(0.3) ? page.thread.sleep(50) : page.room.ready.catch(() => {})
     void opened.then(start).catch((error) => this.#world.convict('uncaught', `${page.thread.name}: ${error}`))
   }
 
+  /** For the page of a guest that a member has admitted. It may play before it has a view. */
+  admitted(page: Thread, table: Visit): Promise<void> {
+    const release = this.#release
+    // The moves of the first release are valid in all others, so its pages can leave the version to the game.
+    const version = release > 0 && this.#deploys !== 'forgotten' ? release : this.#prng.pick([0, null])
+    const game = table.game<Match, Step>('match', version === null ? {} : { version })
+    return this.#begin(page, { user: table.user, game, release })
+  }
+
   /** One step of the week: perhaps a deploy, and moves of some open pages. */
-  step(pages: readonly SimPage[]): void {
+  step(pages: readonly Thread[]): void {
     if (this.#release < releaseMax && this.#prng.chance(this.#deployChance))
       this.#world.note(`release ${++this.#release} is deployed (${this.#deploys})`)
     for (const page of pages) if (this.#prng.chance(0.6)) void this.#play(page)
@@ -84,36 +118,61 @@ export class NightGames {
     this.#isOver = true
   }
 
-  check(pages: readonly SimPage[], hasMerged: boolean): void {
+  /** A guest sees only a part of a long list of dropped actions, until it dismisses that. False if no list is full. */
+  dismissFullLists(pages: readonly Thread[]): boolean {
+    const full = pages
+      .flatMap((page) => this.#players.get(page) ?? [])
+      .filter(({ game }) => game.dropped.length >= droppedMax)
+    for (const player of full) this.checker.dismiss(player)
+    return full.length > 0
+  }
+
+  check(pages: readonly Thread[], hasMerged: boolean): void {
     const players = pages.flatMap((page) => this.#players.get(page) ?? [])
-    this.checker.check(players, hasMerged, (state) => this.#hasOnline && !isPaused(state))
+    this.checker.check(players, hasMerged)
+    this.checkOnline(pages)
+  }
+
+  checkOnline(pages: readonly Thread[]): void {
+    const players = pages.flatMap((page) => this.#players.get(page) ?? [])
+    this.checker.checkOnline(players, (state) => this.#hasOnline && !isPaused(state))
+  }
+
+  #begin(page: Thread, opened: Omit<NightPlayer, 'name' | 'isAlive'>): Promise<void> {
+    const player = { ...opened, name: page.name, isAlive: () => !page.isDead }
+    this.#world.note(`${page.name} opens the game of release ${player.release}`)
+    this.#players.set(page, player)
+    this.checker.watch(player)
+    return this.#play(page)
   }
 
   /** A few bursts of moves. A long one has a write for each move, so that checkpoints fall into it. */
-  async #play(page: SimPage): Promise<void> {
+  async #play(page: Thread): Promise<void> {
     const prng = this.#prng
     const player = this.#players.get(page)
     if (!player) return
     if (!this.#isOver && player.game.dropped.length > 0 && prng.chance(0.3)) this.checker.dismiss(player)
     for (let bursts = prng.integer(0, 3); bursts > 0; bursts--) {
       if (!this.#isOver && prng.chance(this.#deleteChance)) void this.checker.delete(player)
+      this.onburst?.(page)
       const isLong = this.#longBursts > 0 && prng.chance(0.1)
       if (isLong) this.#longBursts -= 1
       const length = isLong ? longBurst : prng.pick([1, 1, 1, 2, 2, 5])
       const pause = prng.pick(isLong ? [5, 20] : [0, 5, 100])
       for (let i = 0; i < length && this.#moves < movesMax && !this.#isOver; i++) {
+        if (!player.page && player.game.pending >= pendingMax) break
         void this.checker.dispatch(player, this.#moveOf(player, player.release))
-        if (pause > 0) await page.thread.sleep(pause)
+        if (pause > 0) await page.sleep(pause)
       }
-      if (isLong && this.#bulks > 0 && !this.#isOver) this.#writeBulk(page)
-      await page.thread.sleep(prng.pick([0, 50, 400, 1_500]))
+      if (isLong && this.#bulks > 0 && !this.#isOver && player.page) this.#writeBulk(player.page)
+      await page.sleep(prng.pick([0, 50, 400, 1_500]))
     }
   }
 
   #moveOf({ name, game }: Player, release: number): Move {
     const id = `${name}#${++this.#moves}`
     // The next free seat, so that groups which play apart want the same one.
-    if (this.#prng.chance(0.2)) return { type: 'seat', id, seat: Object.keys(game.current.seats).length + 1 }
+    if (this.#prng.chance(0.2)) return { type: 'seat', id, seat: Object.keys(game.current?.seats ?? {}).length + 1 }
     return { type: release > 0 && this.#prng.chance(0.3) ? 'joker' : 'goal', id }
   }
 

@@ -26,6 +26,9 @@ export interface Match {
 /** What the app does at a deploy: nothing, raise `version`, or also convert old actions. */
 export type Deploys = 'forgotten' | 'version' | 'converted'
 
+/** The rules draw with the default dice, with `dice: 'secret'`, or not at all. */
+export type Dice = 'open' | 'secret' | 'none'
+
 export const releaseMax = 2
 
 /** After every fifth move the rules refuse `online` actions, until the next move. */
@@ -34,11 +37,19 @@ export function isPaused({ rows }: Match): boolean {
 }
 
 /** Release 1 adds jokers and gives more points for a goal, and release 2 gives more again. */
-export function rulesOf(release: number, deploys: Deploys, hasOnline: boolean): ReplicateOptions<Match, Step> {
+export function rulesOf(
+  release: number,
+  deploys: Deploys,
+  hasOnline: boolean,
+  dice: Dice,
+): ReplicateOptions<Match, Step> {
   const hasField = release > 0 && deploys !== 'forgotten'
   const reduce = (state: Match, step: Step, { user, madeAt = -1, random }: ActionContext): Match => {
     const withRow = (id: string, points: number): Match => {
-      return { ...state, rows: [...state.rows, [id, points, Math.floor(random() * 1_000), madeAt]] }
+      return {
+        ...state,
+        rows: [...state.rows, [id, points, dice === 'none' ? 0 : Math.floor(random() * 1_000), madeAt]],
+      }
     }
     if (step.type === 'online') {
       if (isPaused(state)) throw new Error('the match is paused')
@@ -58,6 +69,7 @@ export function rulesOf(release: number, deploys: Deploys, hasOnline: boolean): 
   return {
     initial: { rows: [], seats: {}, online: [], reports: {}, ...(hasField && { jokers: 0 }) },
     reduce,
+    ...(dice === 'secret' && { dice }),
     ...(hasOnline && { online: (users: string[]): Step => ({ type: 'online', users }) }),
     ...(hasField && { version: release, migrate: (state: Match): Match => ({ jokers: 0, ...state }) }),
     ...(deploys === 'converted' && {

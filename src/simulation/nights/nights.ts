@@ -2,17 +2,20 @@
  * A week of people who are seldom online together. Browsers open the room, write, lose their
  * network, close and crash, also in the middle of a founding or a merge. Newcomers arrive, and a
  * keeper comes and goes. At the end all meet, and `checkers/lasting.ts` looks for each acknowledged
- * write and deletion. In some weeks they also play a game through deploys, which `checkers/games.ts` judges. In
- * others they call `forget()` when they log out.
+ * write and deletion. In some weeks they also play a game through deploys, often with guests, which
+ * `checkers/games.ts` judges. In others they call `forget()` when they log out.
  */
 import type { Room } from '../../client/room.js'
 import type { Unmerged } from '../../client/unmerged.js'
+import { visitOn } from '../../guests/guest/visit.js'
 import type { Host } from '../../host/host.js'
 import { defaultSettings } from '../../machine/settings.js'
 import { replicate } from '../../reducer/index.js'
 import { LastingChecker } from '../checkers/lasting.js'
 import type { SimBrowser } from '../doubles/browser.js'
 import { Prng } from '../doubles/prng.js'
+import { seedCrypto } from '../doubles/seeded-crypto.js'
+import type { Thread } from '../doubles/thread.js'
 import { Trace } from '../doubles/trace.js'
 import { Violation } from '../doubles/world.js'
 import { historyKey } from '../history-key.js'
@@ -20,6 +23,7 @@ import type { SimPage } from '../page.js'
 import { Simulation } from '../simulation.js'
 import type { SimTab } from '../tab.js'
 import { NightGames, type OpenGame } from './night-games.js'
+import { NightGuests, type OpenVisit } from './night-guests.js'
 import { NightKeeper } from './night-keeper.js'
 import { NightWrites } from './night-writes.js'
 
@@ -29,6 +33,10 @@ export interface NightsResult {
   readonly virtualMs: number
   /** The number of acknowledged writes and confirmed actions. */
   readonly updates: number
+  /** How many of those are actions of guests. */
+  readonly guestActions: number
+  /** The hash of all events, which is the same for two runs of one seed. */
+  readonly hash: string
   readonly histories: number
   readonly unmerged: number
 }
@@ -58,41 +66,54 @@ const dismissalsMax = 40
 const logoutShare = { steps: 0.1, nights: 0.2, evenings: 0.1, lastEvening: 0.7 }
 /** Time until all frames of a closed tab have arrived and are on the disks, ms. */
 const storedWithin = 2_000
+/** Time until a guest has found a member, or counts as gone, ms: twice the longest pause of either. */
+const guestsWithin = 10_000
 
 export interface NightsOptions {
   /** The room gets a keeper, at once or later. Default: in every third week. */
   readonly keeper?: boolean
   /** Pages play a game. Default: in every second week. */
   readonly games?: boolean
+  /** Guests play too. Default: in every second week with a game. */
+  readonly guests?: boolean
   /** Browsers and the keeper call `forget()`. Such a week has no game. Default: in two of three weeks without one. */
   readonly forgets?: boolean
   /** Takes the place of `replicate`, for a planted bug. */
   readonly replicate?: OpenGame
+  /** Takes the place of `visit`, for a planted bug. */
+  readonly visit?: OpenVisit
   /** Is called with each line of the run. */
   readonly print?: (line: string) => void
 }
 
 /** One run, which its seed decides. */
 export async function runNights(seed: string | number, options: NightsOptions = {}): Promise<NightsResult> {
-  const { keeper, games, forgets, print } = options
+  const { keeper, guests, games = guests || undefined, forgets, print } = options
   const hasKeeper = keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3)
   const hasGames = !forgets && (games ?? new Prng(`games of ${seed}`).chance(1 / 2))
   const hasLogouts = !hasGames && (forgets ?? new Prng(`forgets of ${seed}`).chance(2 / 3))
   const open = hasGames ? (options.replicate ?? replicate) : null
-  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, new Trace(print ?? null))
+  const hasGuests = hasGames && (guests ?? new Prng(`guests of ${seed}`).chance(1 / 2))
+  const visit = hasGuests ? (options.visit ?? visitOn) : null
+  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, visit, new Trace(print ?? null))
   const { world, checkers } = week.sim
+  const restoreCrypto = hasGuests ? seedCrypto(world.prng.fork('crypto')) : null
   let unmerged = 0
   try {
     await week.live()
     unmerged = await week.meet()
   } catch (error) {
     if (!(error instanceof Violation)) world.convict('harness', String((error as Error).stack))
+  } finally {
+    restoreCrypto?.()
   }
   return {
     violation: world.violation?.message ?? null,
     tail: world.trace.tail,
     virtualMs: world.now,
     updates: week.checker.acknowledged + (week.games?.checker.confirmed ?? 0),
+    guestActions: week.games?.checker.confirmedOfGuests ?? 0,
+    hash: world.trace.hash,
     histories: checkers.all.length,
     unmerged,
   }
@@ -102,6 +123,7 @@ class Week {
   readonly sim: Simulation
   readonly checker: LastingChecker
   readonly games: NightGames | null
+  readonly #guests: NightGuests | null
   readonly #prng: Prng
   /** Decides the logouts. Null in a week without them. */
   readonly #logouts: Prng | null
@@ -117,8 +139,15 @@ class Week {
   /** Pages that become ready write nothing. */
   #isQuiet = false
 
-  /** `open` is null in a week without a game. */
-  constructor(seed: string, hasKeeper: boolean, hasLogouts: boolean, open: OpenGame | null, trace: Trace) {
+  /** `open` is null in a week without a game, and `visit` in one without guests. */
+  constructor(
+    seed: string,
+    hasKeeper: boolean,
+    hasLogouts: boolean,
+    open: OpenGame | null,
+    visit: OpenVisit | null,
+    trace: Trace,
+  ) {
     const prng = new Prng(`plan of ${seed}`)
     this.#prng = prng
     this.#logouts = hasLogouts ? new Prng(`logouts of ${seed}`) : null
@@ -129,15 +158,25 @@ class Week {
       limits: { ...defaultSettings.limits, snapshotEvery: prng.pick([this.#floods > 0 ? 50 : 10, 1_000]) },
     }
     const snapshotSizes = { tailEntries: 4, chunkBytes: 64 * 1024 }
+    // Only a private room can have guests.
+    const linkKey = visit && new Uint8Array(32)
     const sim = new Simulation(
       seed,
-      { settings, snapshotSizes, registrar: true, goodbyeLost: 0.1, idleAfter: 1_000 },
+      { settings, snapshotSizes, linkKey, registrar: true, goodbyeLost: 0.1, idleAfter: 1_000 },
       trace,
     )
     this.sim = sim
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng)
-    this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open)
+    this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, visit !== null)
+    this.#guests =
+      this.games &&
+      visit &&
+      new NightGuests({
+        ...{ world: sim.world, prng: new Prng(`phones of ${seed}`), games: this.games, visit },
+        groupOf: (id) => 1 + [...this.#offline].findIndex((browser) => browser.id === id),
+        disturb: (page) => this.#disturbMember(page),
+      })
     this.#continuing = prng.pick(this.#floods > 0 ? [0.5, 1, 1] : [0, 0, 0, 0.5, 1, 1])
     const createMachine = (): SimBrowser => this.#connect(sim.createKeeper({ wallOffset: prng.between(-skew, skew) }))
     const forget = hasLogouts ? (machine: SimBrowser) => this.#forget(machine) : null
@@ -171,7 +210,8 @@ class Week {
       else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
       else this.#end(prng.pick(tabs))
       for (const { page } of this.#open) if (prng.chance(0.5)) void this.#writes.work(page)
-      this.games?.step(this.#open.map(({ page }) => page))
+      this.#guests?.step(this.#open.map((tab) => tab.browser.id))
+      this.games?.step(this.#withGuests(this.#open.map(({ page }) => page)))
       if (prng.chance(0.15)) await this.#keeper?.change()
       await this.sim.world.run(prng.pick([500, 2_000, 5_000, 5_000, 10_000]))
       if (this.#logouts?.chance(steps === 1 ? logoutShare.lastEvening : logoutShare.evenings))
@@ -186,11 +226,13 @@ class Week {
     const prng = this.#prng
     this.#writes.isOver = true
     this.games?.end()
+    this.#guests?.end()
     await this.#night()
     sim.registrar?.comeUp(false)
     for (const browser of this.#people) this.#setOnline(browser, true)
     if (prng.chance(0.2)) this.#addPerson()
     const keeper = this.#keeper?.start()
+    this.#guests?.gather(prng.pick(this.#people).id)
     const pages: SimPage[] = []
     for (const browser of prng.shuffled(this.#people)) {
       pages.push(sim.openTab(browser).page)
@@ -223,10 +265,25 @@ class Week {
   async #checkGame(pages: readonly SimPage[]): Promise<void> {
     const { games, sim } = this
     if (!games) return
-    if (!(await sim.world.run(recoverAfter, () => games.isResting(pages))))
+    if (this.#guests) {
+      await sim.world.run(guestsWithin)
+      this.#guests.reloadOutdated()
+    }
+    if (!(await sim.world.run(recoverAfter, () => games.isResting(this.#withGuests(pages)))))
       sim.world.convict('liveness', 'actions stay pending in a room that is ready')
     await sim.world.run(quietFor)
-    games.check(pages, sim.checkers.all.length > 1)
+    for (let round = 0; round < dismissalsMax && games.dismissFullLists(this.#withGuests([])); round++)
+      await sim.world.run(quietFor)
+    games.check(this.#withGuests(pages), sim.checkers.all.length > 1)
+    if (!this.#guests) return
+    this.#guests.leave()
+    await sim.world.run(guestsWithin)
+    games.checkOnline(this.#withGuests(pages))
+  }
+
+  /** The threads of these pages, and of the open pages of guests. */
+  #withGuests(pages: readonly SimPage[]): Thread[] {
+    return [...pages.map(({ thread }) => thread), ...(this.#guests?.pages ?? [])]
   }
 
   /** Resolves with true once all are ready in one history. Only a lost disk makes a person call `recover()`. */
@@ -390,6 +447,15 @@ class Week {
       if (isOnline && !this.#offline.has(other)) ether.reconcile(browser.id, other.id)
       else ether.estrange(browser.id, other.id)
     }
+    this.#guests?.regroup()
+  }
+
+  #disturbMember(page: SimPage): void {
+    const tab = this.#open.find((one) => one.page === page)
+    if (!tab) return
+    if (this.#prng.chance(0.4)) this.#setOnline(tab.browser, this.#offline.has(tab.browser))
+    else if (this.#prng.chance(0.5)) tab.reload()
+    else this.#end(tab)
   }
 
   #disturbMerge(tab: SimTab): void {

@@ -1,9 +1,9 @@
 /** The signaling server at which guests meet members, in memory. It shows a page only the others of its partition. */
-import type { WebSocketLike } from '../signaling/client/platform.js'
-import { readPacket, writePacket } from '../signaling/packet.js'
-import type { ClientMessage, Enter, ServerMessage, SignalingPeer } from '../signaling/protocol.js'
-import { Channel } from '../simulation/doubles/thread.js'
-import type { Surroundings, Visitor } from './room.js'
+import type { WebSocketLike } from '../../signaling/client/platform.js'
+import { readPacket, writePacket } from '../../signaling/packet.js'
+import type { ClientMessage, Enter, ServerMessage, SignalingPeer } from '../../signaling/protocol.js'
+import type { GuestGround, Visitor } from './guest-ground.js'
+import { Channel } from './thread.js'
 
 type Event = { data: unknown; code: number; reason: string }
 
@@ -16,13 +16,13 @@ interface Seat {
 }
 
 export class GuestServer {
-  readonly #surroundings: Surroundings
+  readonly #ground: GuestGround
   readonly #carried: (bytes: number) => void
   readonly #seats = new Set<Seat>()
 
   /** `carried` gets the size of each signal and each relayed frame. */
-  constructor(surroundings: Surroundings, carried: (bytes: number) => void) {
-    this.#surroundings = surroundings
+  constructor(ground: GuestGround, carried: (bytes: number) => void) {
+    this.#ground = ground
     this.#carried = carried
   }
 
@@ -36,7 +36,7 @@ export class GuestServer {
   }
 
   dial(visitor: Visitor): WebSocketLike {
-    const { world, latency } = this.#surroundings
+    const { world, latency } = this.#ground
     const listeners = new Map<string, (event: Event) => void>()
     const down = new Channel(world, visitor.thread, () => latency / 2)
     const emit = (type: string, data?: unknown): void =>
@@ -85,8 +85,7 @@ export class GuestServer {
   }
 
   #othersOf(seat: Seat): Seat[] {
-    const placeOf = ({ enter, visitor }: Seat): string =>
-      `${enter.room} ${this.#surroundings.groupOf(visitor.browserId)}`
+    const placeOf = ({ enter, visitor }: Seat): string => `${enter.room} ${this.#ground.groupOf(visitor.browserId)}`
     return [...this.#seats].filter((other) => other !== seat && placeOf(other) === placeOf(seat))
   }
 

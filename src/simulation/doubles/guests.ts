@@ -1,17 +1,17 @@
-/** What the guests of a test network, and the members that serve them, get in place of a browser. */
-import type { GuestPlatform, PageEvents } from '../guests/platform.js'
-import type { Thread } from '../simulation/doubles/thread.js'
+/** What simulated guests, and the members that serve them, get in place of a browser. */
+import type { GuestPlatform, PageEvents } from '../../guests/platform.js'
 import { GuestChannels } from './guest-channels.js'
+import type { GuestGround, Visitor } from './guest-ground.js'
 import { GuestServer } from './guest-server.js'
-import type { Surroundings, Visitor } from './room.js'
+import type { Thread } from './thread.js'
 
 /** The largest ping or acknowledgement of a link, bytes. Those also flow at rest. */
 const pingBytesMax = 25
 /** A guest that a member would take has found it after this long, ms: two of its longest pauses. */
 const foundWithin = 10_000
 
-export class TestGuests {
-  readonly #surroundings: Surroundings
+export class SimGuests {
+  readonly #ground: GuestGround
   readonly #server: GuestServer
   readonly #channels: GuestChannels
   /** The `localStorage` of each browser, by its id. */
@@ -20,18 +20,18 @@ export class TestGuests {
   #lastNewsAt = Number.NEGATIVE_INFINITY
   #platforms = 0
 
-  constructor(surroundings: Surroundings) {
+  constructor(ground: GuestGround) {
     const carried = (bytes: number): void => {
-      if (bytes > pingBytesMax) this.#lastNewsAt = surroundings.world.now
+      if (bytes > pingBytesMax) this.#lastNewsAt = ground.world.now
     }
-    this.#surroundings = surroundings
-    this.#server = new GuestServer(surroundings, carried)
-    this.#channels = new GuestChannels(surroundings, carried)
+    this.#ground = ground
+    this.#server = new GuestServer(ground, carried)
+    this.#channels = new GuestChannels(ground, carried)
   }
 
   platformOf(visitor: Visitor): GuestPlatform {
     const { browserId, thread } = visitor
-    const prng = this.#surroundings.world.prng.fork(`guests ${++this.#platforms}`)
+    const prng = this.#ground.world.prng.fork(`guests ${++this.#platforms}`)
     const stored = this.#stored.get(browserId) ?? new Map<string, string>()
     this.#stored.set(browserId, stored)
     return {
@@ -71,6 +71,6 @@ export class TestGuests {
   /** Says what is still changing, or null. `waited`: for how long `settle` has been asking, ms. */
   unrest(quietFor: number, waited: number): string | null {
     if (this.#server.hasSeeker) return waited < foundWithin ? 'a guest is looking for a member' : null
-    return this.#surroundings.world.now - this.#lastNewsAt < quietFor ? 'guests keep sending or getting messages' : null
+    return this.#ground.world.now - this.#lastNewsAt < quietFor ? 'guests keep sending or getting messages' : null
   }
 }

@@ -1,8 +1,8 @@
 /** The data channels between guests and members, in memory. A description is the number of its end. */
-import type { Direct } from '../guests/direct.js'
-import type { Description } from '../guests/messages.js'
-import { Channel } from '../simulation/doubles/thread.js'
-import type { Surroundings, Visitor } from './room.js'
+import type { Direct } from '../../guests/direct.js'
+import type { Description } from '../../guests/messages.js'
+import type { GuestGround, Visitor } from './guest-ground.js'
+import { Channel } from './thread.js'
 
 /** The time until an end notices that its channel is broken, ms: as for the links between members. */
 const lostWithin = 100
@@ -17,19 +17,19 @@ interface End extends Direct {
 }
 
 export class GuestChannels {
-  readonly #surroundings: Surroundings
+  readonly #ground: GuestGround
   readonly #carried: (bytes: number) => void
   readonly #ends = new Map<string, End>()
   #count = 0
 
   /** `carried` gets the size of each frame. */
-  constructor(surroundings: Surroundings, carried: (bytes: number) => void) {
-    this.#surroundings = surroundings
+  constructor(ground: GuestGround, carried: (bytes: number) => void) {
+    this.#ground = ground
     this.#carried = carried
   }
 
   create(visitor: Visitor): Direct {
-    const { world, latency } = this.#surroundings
+    const { world, latency } = this.#ground
     const sdp = `m=application ${++this.#count}`
     const end: End = {
       visitor,
@@ -71,12 +71,12 @@ export class GuestChannels {
   }
 
   #reaches(a: End, b: End): boolean {
-    const { groupOf } = this.#surroundings
+    const { groupOf } = this.#ground
     return groupOf(a.visitor.browserId) === groupOf(b.visitor.browserId)
   }
 
   #break(broken: End): void {
-    const { world } = this.#surroundings
+    const { world } = this.#ground
     for (const end of broken.other ? [broken, broken.other] : []) {
       end.other = null
       world.after(lostWithin, 'guest channel breaks', () => end.inbox.post('guest channel', () => end.events?.ended()))
