@@ -53,7 +53,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: ['test/{package,browser}/**', ...mocking],
+          exclude: ['test/{package,browser}/**', 'examples/cards/**', ...mocking],
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
@@ -63,7 +63,12 @@ export default defineConfig({
       {
         extends: true,
         resolve: { alias: entryAliases },
-        test: { name: 'notes', include: ['examples/notes/src/*.test.tsx'], environment: 'jsdom', testTimeout },
+        test: {
+          name: 'notes',
+          include: ['examples/notes/src/*.test.tsx', 'examples/cards/src/*.test.ts'],
+          environment: 'jsdom',
+          testTimeout,
+        },
       },
       {
         // What users get: the packed tarball in their bundlers, in a real browser.

@@ -1,0 +1,65 @@
+/** What guests really get from a table, in a room in memory. */
+import { createSecret } from 'comity'
+import { createNetwork } from 'comity/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import { startDealer } from './dealer'
+import { allCards, type Move, type Tickets, type View, version } from './rules'
+
+/** A table that has dealt to Ann and Ben. */
+async function begin() {
+  const network = createNetwork()
+  onTestFinished(() => network.close())
+  const dealer = await startDealer(await network.page().join('cards', { secret: await createSecret('cards') }))
+  const tickets = dealer.game.confirmed.tickets as Tickets
+
+  async function scan(browser: string, ticket: string) {
+    const table = await network.page(browser).visit(ticket, { onError: () => {} })
+    const game = table.game<View, Move>('cards', { version })
+    const views: unknown[] = []
+    game.subscribe((view) => views.push(view))
+    await game.loaded
+    return { table, game, views }
+  }
+
+  const [ann, ben] = [await scan('ann', tickets.player), await scan('ben', tickets.player)]
+  await ann.game.dispatch({ type: 'sit', name: 'Ann' })
+  await ben.game.dispatch({ type: 'sit', name: 'Ben' })
+  await network.settle()
+  await dealer.deal()
+  return { network, dealer, tickets, scan, ann, ben }
+}
+
+it('shows a guest its own hand and the top card, and no other card or ticket', async () => {
+  const { network, dealer, tickets, scan, ann, ben } = await begin()
+  const spectator = await scan('cy', tickets.spectator)
+  await ann.game.dispatch({ type: 'draw' })
+  await network.settle()
+
+  const { players, pile } = dealer.game.confirmed
+  const secrets = [...allCards, ...Object.values(tickets)]
+  for (const { table, views } of [ann, ben, spectator]) {
+    const hand = players.find(({ user }) => user === table.user)?.hand ?? []
+    const seen = secrets.filter((secret) => JSON.stringify(views).includes(secret))
+    expect(seen.sort()).toEqual([...hand, ...pile].sort())
+  }
+})
+
+it('keeps a removed player out after the lobby has closed, also in another browser', async () => {
+  const { dealer, tickets, scan, ben } = await begin()
+  await dealer.remove(ben.table.user)
+  await expect(scan('ben', tickets.player)).rejects.toMatchObject({ reason: 'removed' })
+  await expect(scan('other', tickets.player)).rejects.toMatchObject({ reason: 'revoked' })
+})
+
+it('seats a new player beside the old ones in a new lobby, and no spectator', async () => {
+  const { dealer, tickets, scan, ben } = await begin()
+  await dealer.remove(ben.table.user)
+  await dealer.openLobby()
+  const spectator = await scan('cy', tickets.spectator)
+  await expect(spectator.game.dispatch({ type: 'sit', name: 'Cy' })).rejects.toMatchObject({ reason: 'not-allowed' })
+  const dee = await scan('dee', (dealer.game.confirmed.tickets as Tickets).player)
+  await dee.game.dispatch({ type: 'sit', name: 'Dee' })
+  await dealer.deal()
+  const { game } = await scan('ann', tickets.player)
+  expect(game.current?.seats.map(({ name, cards }) => `${name} ${cards}`)).toEqual(['Ann 7', 'Dee 7'])
+})

@@ -1,0 +1,36 @@
+/** The page of a player's or a spectator's phone. It is a guest, and has only its own view of the game. */
+import { type Visit, visit } from 'comity/guests'
+import { useGuestGame, useObservable } from 'comity/react'
+import type { ReactNode } from 'react'
+import { Felt } from './felt'
+import { Closed, notices, Opening } from './notices'
+import { Place } from './place'
+import { type Move, type View, version } from './rules'
+
+/** Resolves with the page once a member has admitted this ticket. */
+export async function openGuest(ticket: string): Promise<ReactNode> {
+  return <GuestPage table={await visit(ticket, { signaling: '/signal' })} />
+}
+
+function GuestPage({ table }: { table: Visit }): ReactNode {
+  const { view, dispatch, outdated } = useGuestGame<View, Move>(table, 'cards', { version })
+  const { waiting, error } = useObservable(table.observeStatus())
+  if (error) return <Closed error={error} /> // failure: the table has removed this guest
+  return (
+    <>
+      <p role="status">{outdated ? notices.outdated : waiting && notices[waiting.reason] /* failure */}</p>
+      {view ? (
+        <main className="game">
+          <Felt view={view} user={table.user} />
+          {table.role === 'player' && (view.hand || view.phase === 'lobby') ? (
+            <Place view={view} user={table.user} dispatch={dispatch} />
+          ) : (
+            <p className="place">You are watching.</p>
+          )}
+        </main>
+      ) : (
+        <Opening />
+      )}
+    </>
+  )
+}

@@ -1,0 +1,273 @@
+/**
+ * examples/cards as its README says: copied, installed with the tarball, and served by `comity serve`. A laptop and four
+ * phones play it while devices freeze, close and reload. The tests print the waits that the README has.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { createInterface } from 'node:readline'
+import { afterAll, beforeAll, it } from 'vitest'
+import { root } from '../../scripts/tree.js'
+import { isThorough } from '../thorough.js'
+import { pack } from '../tools/pack.js'
+import { Project } from '../tools/project.js'
+import { Device, expect, inTurn, playToEnd, printWait, timed } from './cards-party.js'
+
+/** Bound for what takes a minute on a quiet machine, ms. */
+const busy = 480_000
+/** How long the laptop's page stalls in mid-move, ms: enough for Playwright to ask for the close. */
+const stall = 200
+
+const project = new Project()
+let server: ChildProcess | undefined
+let site = ''
+
+beforeAll(async () => {
+  cpSync(join(root, 'examples/cards'), project.folder, { recursive: true })
+  // No page shows the voters or a reset.
+  const probe = `Object.assign(globalThis, { room, game }); room.addEventListener('reset', () => console.debug('room: reset'))`
+  project.write('src/dealer.ts', project.read('src/dealer.ts').replace(/= replicate\(.*/, `$&; ${probe}`))
+  await project.install((await pack(project.folder)).tarball)
+  await project.run('npm', 'run', 'build')
+  const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
+  const env = { XDG_STATE_HOME: join(project.folder, 'state') }
+  const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  server = child
+  for await (const line of createInterface(child.stdout)) {
+    site = /https:\S+/.exec(line)?.[0] ?? ''
+    if (site) break
+  }
+  if (!site) throw new Error('the server has printed no address')
+}, busy)
+
+afterAll(async () => {
+  if (server?.kill('SIGTERM')) await once(server, 'exit')
+  await project.remove()
+})
+
+it('passes its own tests, and has at most 5 lines about failures', async () => {
+  await project.run('npm', 'test')
+  const lines = readdirSync(join(project.folder, 'src')).flatMap((file) => project.read(`src/${file}`).split('\n'))
+  expect(lines.filter((line) => line.includes('failure')).length).toBeLessThanOrEqual(5)
+})
+
+const startPhone = (name: string): Promise<Device> => new Device(name, 'phone').start()
+
+interface Party {
+  readonly laptop: Device
+  readonly phones: readonly [Device, Device, Device, Device]
+  /** The link that the lobby has shown. */
+  readonly link: string
+}
+
+/** A laptop deals to four phones. The first phone has the turn. */
+async function begin(): Promise<Party> {
+  const laptop = await new Device('laptop', 'laptop').start()
+  await laptop.open(site)
+  const phones = await Promise.all([startPhone('Ann'), startPhone('Ben'), startPhone('Cy'), startPhone('Dee')])
+  const link = await laptop.link('Scan to play')
+  await Promise.all(phones.map((phone) => phone.open(link)))
+  for (const phone of phones) {
+    await phone.sit()
+    await expect(laptop.page.locator('.seats')).toContainText(phone.name)
+  }
+  await laptop.shoot('lobby')
+  await laptop.press('Deal')
+  const hands = await Promise.all(phones.map((phone) => phone.hand()))
+  expect(new Set(hands.flat()).size).toBe(20)
+  for (const device of [laptop, phones[0]]) await device.shoot('dealt')
+  return { laptop, phones, link }
+}
+
+/** Opens the table on a second device. Resolves when both have a vote. */
+async function addMember(first: Device, second: Device): Promise<void> {
+  await second.open(await first.link('Link of the table'))
+  await second.link('Scan to watch')
+  expect(second.page.url()).not.toContain('#')
+  const voters = 'room.members.current.filter(({ role }) => role !== "learner").length'
+  for (const { page } of [first, second]) await expect.poll(() => page.evaluate(voters)).toBe(2)
+}
+
+/** The player in turn draws as `steps` say, gets exactly one card, and passes. */
+async function drawsOnce({ phones }: Party, steps: (player: Device) => Promise<unknown>): Promise<void> {
+  const player = await inTurn(phones)
+  const before = await player.hand()
+  await steps(player)
+  await player.move()
+  const after = await player.hand()
+  expect(after).toEqual(expect.arrayContaining(before))
+  expect(after).toHaveLength(before.length + 1)
+}
+
+async function allSay(phones: readonly Device[], banner: string | RegExp): Promise<void> {
+  const banners = () => Promise.all(phones.map((phone) => phone.banner.textContent()))
+  const each = typeof banner === 'string' ? banner : expect.stringMatching(banner)
+  await expect.poll(banners, { intervals: [100] }).toEqual(phones.map(() => each))
+}
+
+/** The first phone has the turn, and moves while the others are frozen. The table skips them. */
+async function freezeThree({ laptop, phones: [awake, ...frozen] }: Party): Promise<void> {
+  for (const { processes } of frozen) processes.stop()
+  const waits = [await awake.move(), await awake.move()]
+  for (const { name } of frozen) await laptop.press(`Skip ${name}`)
+  waits.push(await awake.move(), await awake.move())
+  printWait('three phones are frozen, the slowest of 4 moves', Math.max(...waits))
+  expect(awake.logged.filter((line) => /shows: \w/.test(line))).toEqual([])
+  for (const { processes } of frozen) processes.wake()
+}
+
+/** All phones are guests of the laptop, since the second member comes later. */
+async function closeInMidMove(party: Party, second: Device): Promise<void> {
+  const { laptop, phones } = party
+  await addMember(laptop, second)
+  const { name } = await inTurn(phones)
+  // The page stalls when it has got the move, so that the close comes before the answer. The wait includes the stall.
+  await laptop.page.evaluate(`{
+    const { current } = game
+    const stop = game.subscribe(() => {
+      if (game.current === current) return
+      stop()
+      console.debug('has the move')
+      for (const end = Date.now() + ${stall}; Date.now() < end; );
+    })
+  }`)
+  const hasMove = laptop.page.waitForEvent('console', (line) => line.text() === 'has the move')
+  await timed('the laptop closes in mid-move, until each phone shows the next move', async () => {
+    await drawsOnce(party, (player) => Promise.all([hasMove.then(() => laptop.closeTab()), player.move()]))
+    const hasPassed = `document.querySelector('.felt p').textContent === '${name} passed.'`
+    await Promise.all(phones.map(({ page }) => page.waitForFunction(hasPassed)))
+  })
+}
+
+/** Of two members, the leader can go on alone and the other cannot (M2). So the laptop is made the leader first. */
+async function loseMajority(party: Party, second: Device): Promise<void> {
+  const { laptop, phones } = party
+  await addMember(second, laptop)
+  await drawsOnce(party, (player) => player.move())
+  await second.closeTab()
+  await drawsOnce(party, (player) => player.move())
+  await addMember(laptop, second)
+  const link = await second.link('Link of the table')
+  await drawsOnce(party, async (player) => {
+    await laptop.processes.kill()
+    const comeBack = async (): Promise<void> => {
+      await timed('the laptop is killed, until each phone says why it waits', () => allSay(phones, /is missing/))
+      await player.shoot('waiting')
+      await laptop.start()
+      await timed('the laptop is back, until the waiting move is shown', () => Promise.all([laptop.open(link), moved]))
+    }
+    const moved = player.move()
+    await Promise.all([moved, comeBack()])
+    await allSay(phones, '')
+  })
+}
+
+it(
+  'a laptop and four phones play to the end, while phones freeze and reload and the laptop goes',
+  async () => {
+    const party = await begin()
+    const { laptop, phones, link } = party
+    const [ann, ben, cy, dee] = phones
+    await freezeThree(party)
+
+    const hand = await ann.hand()
+    await timed('a phone reloads, until it has its hand', async () => {
+      await ann.page.reload()
+      expect(await ann.hand()).toEqual(hand)
+    })
+
+    const spare = await startPhone('spare')
+    await closeInMidMove(party, spare)
+    await loseMajority(party, spare)
+
+    const winner = await playToEnd(phones)
+    for (const device of [laptop, spare, ...phones])
+      await expect(device.headline).toHaveText(device === winner ? 'You win!' : `${winner.name} wins!`)
+    for (const device of [laptop, winner]) await device.shoot('won')
+    await laptop.press('Rematch')
+    for (const phone of phones) expect(await phone.hand()).toHaveLength(5)
+
+    await laptop.press('Remove Dee')
+    await expect(dee.headline).toHaveText('You were removed')
+    await dee.open(link)
+    await expect(dee.headline).toHaveText('You were removed')
+    // Without its stored secret, the phone is a new user.
+    await dee.page.evaluate('localStorage.clear()')
+    await dee.open(link)
+    await expect(dee.headline).toHaveText('The lobby has closed')
+    await dee.shoot('closed')
+    await (await inTurn([ann, ben, cy])).move('play')
+    await expect(ann.page.locator('.seats bdi')).toHaveText(['Ann', 'Ben', 'Cy'])
+  },
+  busy,
+)
+
+it.runIf(isThorough)(
+  'phones that stay frozen lose their turns and keep their hands, and a lone table opens again',
+  async () => {
+    const { laptop, phones } = await begin()
+    const [awake, ...frozen] = phones
+    const hands = () => Promise.all(frozen.map((phone) => phone.hand()))
+    const before = await hands()
+    const away = laptop.page.locator('[data-away=true]')
+    const waits: number[] = []
+    for (const { processes } of frozen) processes.stop()
+    await timed('three phones are frozen, until their turns are skipped', async () => {
+      waits.push(await awake.move(), await awake.move())
+      await expect(away).toHaveCount(3)
+    })
+    while (waits.length < 20) waits.push(await awake.move())
+    printWait('three phones are frozen, the slowest of 20 moves', Math.max(...waits))
+    for (const device of [laptop, awake]) await device.shoot('away')
+    for (const { processes } of frozen) processes.wake()
+    await timed('three phones wake, until they are back', () => expect(away).toHaveCount(0))
+
+    await laptop.closeTab()
+    await allSay(phones, /The table is closed/)
+    await timed('the only table opens again, until no phone waits', async () => {
+      await laptop.open(site)
+      await allSay(phones, '')
+    })
+    await expect(awake.headline).toHaveText('Your turn')
+    expect(await hands()).toEqual(before)
+    await expect(laptop.headline).toHaveText(`${(await playToEnd(phones)).name} wins!`)
+  },
+  busy,
+)
+
+it.runIf(isThorough)(
+  'a player has the table on a phone, and a spectator joins the next game',
+  async () => {
+    const [ann, ben, cy] = await Promise.all([startPhone('Ann'), startPhone('<b>Ben</b>'), startPhone('Cy')])
+    await ann.open(site)
+    await ann.press('Play on this device')
+    await ann.sit()
+    const link = await ann.link('Scan to play')
+    await ben.open(link.slice(0, -5))
+    await expect(ben.headline).toHaveText('This link is incomplete')
+    await ben.open(link)
+    await ben.sit('ANN')
+    await expect(ben.page.locator('output')).toHaveText('“ANN” is taken. Choose another name.')
+    await ben.shoot('name-taken')
+    await ben.sit()
+    await ann.shoot('table-lobby')
+    await ann.press('Deal')
+
+    await cy.open(await ann.link('Scan to watch'))
+    await expect(cy.page.locator('.place')).toHaveText('You are watching.')
+    await expect(cy.page.locator('.seats bdi')).toHaveText([ann.name, ben.name])
+    await expect(cy.page.getByRole('img')).toHaveCount(1)
+    await ann.shoot('table')
+    await expect(cy.headline).toHaveText(`${(await playToEnd([ann, ben])).name} wins!`)
+
+    await ann.press('Let more players in')
+    await cy.open(await ann.link('Scan to play'))
+    await cy.sit()
+    await expect(ann.page.locator('.seats bdi')).toHaveCount(3)
+    await ann.press('Deal')
+    for (const phone of [ann, ben, cy]) expect(await phone.hand()).toHaveLength(5)
+  },
+  busy,
+)
