@@ -84,7 +84,7 @@ const refusal = (reason: string) => ({ name: 'PairingError', details: { reason }
 async function pair(host: KitTab, guest: KitTab, between = 0): Promise<void> {
   const code = await invite(host)
   const reply = await answer(guest, code)
-  for (const one of [code, reply]) expect(one).toMatch(/^[\w-]{1,900}$/)
+  for (const one of [code, reply]) expect(one).toMatch(/^[\w-]{1,899}[A-Za-z0-9]$/)
   expect(await readCode(reply, 'answer')).toMatchObject({ isPacked: true })
   await setTimeout(between)
   expect

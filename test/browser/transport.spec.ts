@@ -1,5 +1,6 @@
 /** Browsers that meet through a publish/subscribe service, which the test plays, and through no server. */
 import type { Browser } from '@playwright/test'
+import { nostrRsRelay } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { newSecret } from '../../src/shared/secret.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
@@ -78,19 +79,23 @@ for (const [kind, count] of [
   })
 }
 
+async function joinAtRelay({ page }: Tab, url: string, secret: string): Promise<void> {
+  await page.addScriptTag({ type: 'module', url: '/test/browser/pages/nostr.ts' })
+  const joined = await page.evaluate(
+    ({ url, secret }) => window.kit.join('minutes', { secret, signaling: window.nostr({ relays: [url] }) } as never),
+    { url, secret },
+  )
+  expect(joined).toMatchObject({ ok: true })
+}
+
 test('two browsers share a lock through a Nostr relay, and the founder gets no warning', async ({ browser }) => {
   const relay = await startRelay()
   const secret = await newSecret('minutes')
   const warnings: string[] = []
   const enter = async (): Promise<Tab> => {
     const tab = await openTab(await browser.newContext())
-    await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/nostr.ts' })
     tab.page.on('console', (line) => line.text().includes('no-member') && warnings.push(line.text()))
-    const joined = await tab.page.evaluate(
-      ({ url, secret }) => window.kit.join('minutes', { secret, signaling: window.nostr({ relays: [url] }) } as never),
-      { url: relay.url, secret },
-    )
-    expect(joined).toMatchObject({ ok: true })
+    await joinAtRelay(tab, relay.url, secret)
     return tab
   }
   const [ann, bob] = [await enter(), await enter()]
@@ -101,4 +106,38 @@ test('two browsers share a lock through a Nostr relay, and the founder gets no w
   await ann.release('turn')
   expect([await next, await bob.get('move'), warnings]).toMatchObject([{ ok: true }, 'e4', []])
   for (const { page } of [ann, bob]) await page.context().close()
+})
+
+/** Ann holds a lock in a room at this relay. Bob comes after `meanwhile`, and has to find that lock held. */
+async function expectOneRoom(browser: Browser, url: string, meanwhile?: () => Promise<void>): Promise<void> {
+  const secret = await newSecret('minutes')
+  const [ann, bob] = [await openTab(await browser.newContext()), await openTab(await browser.newContext())]
+  await joinAtRelay(ann, url, secret)
+  expect(await ann.acquire('turn')).toMatchObject({ ok: true })
+  await meanwhile?.()
+  await joinAtRelay(bob, url, secret)
+  const isGranted = await bob.page.evaluate(() =>
+    window.kit.room.locks.request('turn', { ifAvailable: true }, (lock) => lock !== null),
+  )
+  expect(isGranted).toBe(false)
+  for (const { page } of [ann, bob]) await page.context().close()
+}
+
+test('a quiet page keeps its socket to a Nostr relay in use, and is found right after a cut', async ({ browser }) => {
+  const relay = await startRelay()
+  await expectOneRoom(browser, relay.url, async () => {
+    // nginx closes a socket that was silent for this long.
+    await until('a keep-alive frame', async () => relay.recording.includes('["CLOSE","keep-alive"]'), 60_000)
+    expect(relay.counts.sockets).toBe(1)
+    for (const socket of relay.clients) socket.terminate()
+  })
+  await relay.close()
+})
+
+test('browsers whose clocks are an hour ahead meet at nostr-rs-relay', async ({ browser }) => {
+  const relay = await startRelay(nostrRsRelay)
+  relay.skip(-3_600_000)
+  await expectOneRoom(browser, relay.url)
+  expect(relay.counts.refusals).toBeGreaterThan(0)
+  await relay.close()
 })

@@ -1,9 +1,13 @@
 /** A laptop as the server: `comity serve` of the installed package, and `npm start -- --lan`, with Chromium over https. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream'
+import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { type Browser, chromium, expect as expectPage, type Page } from '@playwright/test'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
@@ -65,6 +69,37 @@ it(
     await project.install('--save-dev', 'send', 'selfsigned', 'qr')
     const url = `${await start(project.folder, project.own('comity'), ...args)}?pages=2&signaling=/signal`
     for (const page of [await open(url), await open(url)]) await expectPage(page).toHaveTitle('tally 10', patience)
+  },
+  busy,
+)
+
+/** Forwards another port of loopback to this one until the test ends, as Docker does. Resolves with that other port. */
+async function mapPort(port: number): Promise<number> {
+  const server = createServer((socket) => pipeline(socket, connect(port, '127.0.0.1'), socket, () => {}))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return (server.address() as AddressInfo).port
+}
+
+it(
+  'behind a mapped port, a browser opens a route with %2F and compiles the compressed files of Unity',
+  async () => {
+    const folder = join(project.folder, 'game')
+    const emptyModule = Buffer.from('0061736d01000000', 'hex')
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'index.html'), '<title>game</title>')
+    writeFileSync(join(folder, 'game.wasm.br'), brotliCompressSync(emptyModule))
+    writeFileSync(join(folder, 'game.wasm.gz'), gzipSync(emptyModule))
+    const args = ['serve', folder, '--host', '127.0.0.1', '--state', '']
+    const served = new URL(await start(root, 'scripts/run.mjs', 'src/command/bin.ts', ...args))
+    const route = `127.0.0.1:${await mapPort(Number(served.port))}/rooms/a%2Fb`
+
+    const page = await open(`http://${route}`)
+    expect([page.url(), await page.title()]).toEqual([`https://${route}`, 'game'])
+    for (const file of ['/game.wasm.br', '/game.wasm.gz']) {
+      const compiled = await page.evaluate((file) => WebAssembly.compileStreaming(fetch(file)).then(String), file)
+      expect(compiled).toBe('[object WebAssembly.Module]')
+    }
   },
   busy,
 )
