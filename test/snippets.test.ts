@@ -56,7 +56,8 @@ it('every example of the documentation compiles', async () => {
   for (const [i, snippet] of snippets.entries())
     writeFileSync(join(folder, `snippet-${i}.${snippet.extension}`), moduleOf(snippet))
   const complaints = (await complaintsOf(folder))
-    .filter((line) => !leftToReader.some((code) => line.includes(`error ${code}:`)))
     .map((line) => line.replace(/^.*?snippet-(\d+)\.tsx?\((\d+)/, (_all, i, at) => `${snippets[Number(i)]?.at} (${at}`))
+    // The README's sample has to run as pasted.
+    .filter((line) => line.startsWith('README.md') || !leftToReader.some((code) => line.includes(`error ${code}:`)))
   expect(complaints).toEqual([])
 })

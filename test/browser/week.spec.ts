@@ -35,7 +35,7 @@ async function visit(profile: Profile, options: PageJoinOptions): Promise<Tab> {
   return tab
 }
 
-/** The README's way to write. */
+/** The guide's way to write. */
 function save({ page }: Tab, key: string, text: string) {
   return page.evaluate(
     ({ key, text }) => window.kit.room.locks.request(key, (fence) => window.kit.room.store.set(key, text, { fence })),
