@@ -24,7 +24,7 @@ export function readPages(): Map<string, string> {
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file))
   const files = [
     ...readdirSync(root).filter((file) => file.endsWith('.md')),
-    ...['demo', 'docs', 'examples'].flatMap(filesIn),
+    ...['demo', 'docs', 'examples', 'starter'].flatMap(filesIn),
   ]
   const pages = files.filter((file) => /\.(tsx?|js|html|md)$/.test(file)).sort()
   return new Map(pages.map((file) => [file.replaceAll('\\', '/'), readFileSync(join(root, file), 'utf8')]))

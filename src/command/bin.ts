@@ -9,6 +9,10 @@ interface Command {
 }
 
 const commands: Readonly<Record<string, Command>> = {
+  create: {
+    summary: 'make a new app with Vite, in plain TypeScript or React',
+    load: async () => (await import('./create/create.js')).create,
+  },
   signal: {
     summary: 'run a signaling server, which introduces browsers to each other',
     load: async () => (await import('./signal.js')).signal,

@@ -7,7 +7,7 @@ import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { outliveOutage } from '../browser/outage.js'
@@ -16,6 +16,7 @@ import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
 import { compilePage, compileServer, resolutions } from '../tools/types.js'
+import { createOffline } from './offline-starter.js'
 import { followTutorial } from './tutorial.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
@@ -43,7 +44,7 @@ afterAll(async () => {
 })
 
 describe('the tarball', () => {
-  it('holds the build and the papers, nothing else', () => {
+  it('holds the build, the starter and the papers, nothing else', () => {
     const papers = [
       'CHANGELOG.md',
       'LICENSE',
@@ -52,8 +53,8 @@ describe('the tarball', () => {
       'deploy/turnserver.conf',
       'package.json',
     ]
-    expect(files.filter((file) => !file.startsWith('dist/')).sort()).toEqual(papers)
-    expect(files.filter((file) => /\.test\.|\/test-/.test(file))).toEqual([])
+    expect(files.filter((file) => !/^(dist|starter)\//.test(file)).sort()).toEqual(papers)
+    expect(files.filter((file) => /\.test\.|\/test-/.test(file))).toEqual(['starter/common/src/room.test.ts'])
   })
 
   it('has no complaint from publint', async () => {
@@ -276,7 +277,16 @@ await room.locks.request('x', async (lock) => { document.title = 'token ' + lock
   }
 })
 
-it('the tutorial leads from an empty folder through its steps in order', () => followTutorial(tarball, browser), busy)
+it(
+  'comity create keeps the app if npm fails, and that app leads through the tutorial',
+  async () => {
+    const app = new Project(folder)
+    onTestFinished(() => app.remove())
+    await createOffline(consumer, app)
+    await followTutorial(app)
+  },
+  2 * busy,
+)
 
 describe('in Node', () => {
   it('has a Node peer that works without the optional packages, and names the one that it lacks', async () => {

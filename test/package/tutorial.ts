@@ -1,159 +1,133 @@
-/** Follows docs/guide/tutorial.md with its own files and commands. Servers listen on free ports of loopback, and Vite is this repository's. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import process from 'node:process'
-import { createInterface } from 'node:readline'
-import { type Browser, type BrowserContext, expect as eager, type Page } from '@playwright/test'
-import { onTestFinished } from 'vitest'
+/** Follows docs/guide/tutorial.md in an app that `comity create` has made. Servers listen on free ports of loopback. */
+import type { Page } from '@playwright/test'
+import { encodeQR } from 'qr'
 import { freePort } from '../../scripts/port.js'
-import { root } from '../../scripts/tree.js'
 import { khatru, noteguard, proofOfWork, strfry } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
-import { ours, Project } from '../tools/project.js'
+import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
+import type { Project } from '../tools/project.js'
 
-/** The time-out, ms, allows for Vite's first start on a busy machine. */
-const expect = eager.configure({ timeout: 60_000 })
-/** A server waits this long for the members of a listed room, ms: so long that such a wait fails the test. */
-const roomIdleMs = 3_600_000
-
-export async function followTutorial(tarball: string, browser: Browser): Promise<void> {
-  const text = readFileSync(join(root, 'docs/guide/tutorial.md'), 'utf8').replaceAll('\r\n', '\n')
-  const blocks = [...text.matchAll(/^```\w+\n(.*?)\n```/gms)].map(([, block]) => block ?? '')
-  const [
-    install,
-    html = '',
-    main = '',
-    dev,
-    signal = '',
-    config = '',
-    newJoin = '',
-    build,
-    serve = '',
-    nostrJoin = '',
-    ...more
-  ] = blocks
-  expect([install, dev, build, serve, more]).toEqual([
-    'npm init -y\nnpm install ../comity/comity-*.tgz\nnpm install --save-dev vite',
-    'npx vite',
-    'npx vite build',
-    'npm install --save-dev send selfsigned qr\nnpx --no comity serve dist',
+/** Works for both templates. Only the plain one gets the feature of step 4. */
+export async function followTutorial(app: Project): Promise<void> {
+  const [create, fromTarball, lan, feature, test, settings = '', build, ...more] = samplesOf('tutorial.md')
+  expect([create, fromTarball, lan, test, build, more]).toEqual([
+    'npm ci\nnpm run create -- ../my-app\ncd ../my-app\nnpm run dev',
+    'npx --package ./comity-VERSION.tgz comity create my-app',
+    'npm run dev -- --lan',
+    'npm test',
+    'npm run build',
     [],
   ])
 
-  const project = new Project()
-  const accepting = { ignoreHTTPSErrors: true }
-  const [first, second] = [await browser.newContext(accepting), await browser.newContext(accepting)]
-  onTestFinished(async () => {
-    await Promise.all([first.close(), second.close()])
-    await project.remove()
+  await atDesk(app.folder, async (desk) => {
+    const { a, b } = desk
+    const dev = (...flags: string[]) => desk.start('run', 'dev', '--', '--host', '127.0.0.1', ...flags)
+    await share(desk, (await dev('--port', String(await freePort()))).url)
+    await b.reload()
+    await expect(b.getByLabel('Note')).toHaveValue('Ship it')
+    await b.goto(a.url().slice(0, -5))
+    await expect(b.locator('#status')).toContainText('This invite link is incomplete')
+
+    const { url, output } = await dev('--lan', '--port', '0')
+    expect(url).toMatch(/^https:/)
+    await expect.poll(output).toContain(encodeQR(url, 'ascii', { border: 4 }).trim())
+    await share(desk, url)
+    const code = (await a.locator('img').getAttribute('src')) ?? ''
+    expect(decodeURIComponent(code)).toContain(encodeQR(a.url(), 'svg', { border: 4 }))
+
+    if (!app.read('index.html').includes('main.tsx')) {
+      const oldScript = /assets\/index-.*?\.js/.exec(app.read('dist-lan/index.html'))?.[0]
+      app.write(
+        'src/main.ts',
+        app.read('src/main.ts').replace(/.*await joinRoom.*\n/, (line) => `${line}${feature}\n`),
+      )
+      await expect.poll(output).toContain('Built again')
+      expect(app.read(`dist-lan/${oldScript}`)).toContain('microphone')
+      // One write can start two builds, of which the first has read an empty file.
+      await expect(async () => {
+        for (const page of [a, b]) await page.reload()
+        for (const page of [a, b]) await expect(page.locator('main')).toContainText('Applause', { timeout: 20_000 })
+      }).toPass({ timeout: 120_000 })
+      for (const page of [a, b]) await press(page, 'Applause')
+      for (const page of [a, b]) await expect(page.getByText('Applause: 2')).toBeVisible()
+    }
   })
-  for (const file of readdirSync(project.folder)) rmSync(join(project.folder, file), { recursive: true })
-  await project.run('npm', 'init', '-y')
-  await project.install(tarball)
-  project.write('index.html', html)
-  project.write('main.js', main)
-  await inTwoTabs(first, await project.viteDev(ours('vite')))
+  await app.run('npm', 'test')
+  await atDesk(app.folder, (desk) => publish(desk, app, settings))
+}
 
-  const port = String(await freePort())
-  const signaling = await startComity(project, signal.replace('4444', port), port)
-  project.write('vite.config.mjs', config.replace('4444', port))
-  project.write('main.js', main.replace(/^const room = .*$/m, newJoin))
-  await inTwoBrowsers(first, second, await project.viteDev(ours('vite')))
-
-  // The pages of step 4 stay open, so the server stops while it lists their room.
-  await project.run(ours('vite'), 'build')
-  await signaling.stop()
-  const [packages = '', command = ''] = serve.split('\n')
-  await project.install(...packages.split(' ').slice(2))
-  await inTwoBrowsers(first, second, (await startComity(project, command, port)).url)
-  await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
-
-  const hostWith = async (relayUrl: string): Promise<string> => {
-    const onLoopback = nostrJoin.replace('wss://relay.example.org', relayUrl).replace(/\[\{ urls.*\}\]/, '[]')
+async function publish(desk: Desk, app: Project, settings: string): Promise<void> {
+  const { a, b } = desk
+  // A static host may have the app in a folder.
+  const url = `${await app.serve('.')}dist/`
+  const build = async (words: string, status = 0): Promise<void> => {
+    for (const page of [a, b]) await page.goto('about:blank')
+    expect(await app.try('npm', 'run', 'build')).toMatchObject({ status, text: expect.stringContaining(words) })
+  }
+  const nameRelays = (...urls: string[]): void => {
+    const onLoopback = settings.replace(/wss:.*/, urls.join(',')).replace(/stun:.*/, '')
     expect(onLoopback).not.toContain('example.org')
-    project.write(
-      'main.js',
-      main.replace(/^const room = .*$/m, () => onLoopback),
-    )
-    await project.run(ours('vite'), 'build')
-    return project.serve('dist')
-  }
-  for (const policy of [noteguard(), khatru(), strfry()]) {
-    const relay = await startRelay(policy)
-    onTestFinished(relay.close)
-    await inTwoBrowsers(first, second, await hostWith(relay.url))
-    expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
-    await Promise.all([...first.pages(), ...second.pages()].map((page) => page.close()))
+    app.write('.env.production', onLoopback)
   }
 
-  const useless = await startRelay(proofOfWork)
-  onTestFinished(useless.close)
-  const [url, page] = [await hostWith(useless.url), await first.newPage()]
-  const warned = page.waitForEvent('console', { predicate: (line) => line.text().includes('pow: 28'), timeout: 15_000 })
-  await page.goto(url)
-  expect((await warned).text()).toContain(useless.url)
+  await build('Only tabs of one browser meet')
+  const tab = await a.context().newPage()
+  await share({ a, b: tab }, url)
+  await expect(a.locator('footer')).toContainText('Only tabs of one browser meet')
+  await tab.close()
+
+  nameRelays('no-url')
+  await build('VITE_RELAYS: expected URLs that begin with wss://', 1)
+
+  const relays = await Promise.all([noteguard(), khatru(), strfry()].map((policy) => startRelay(policy)))
+  for (const relay of relays) desk.defer(relay.close)
+  nameRelays(...relays.map((relay) => relay.url))
+  await build(`Pages meet through the relay ${relays[0]?.url}`)
+  await share(desk, url)
+  for (const relay of relays) expect(relay.counts).toMatchObject({ refusals: 0, bans: 0, sockets: 2 })
+
+  // An invitation waits while its room's only member is away.
+  await a.getByRole('link', { name: 'Start a new room' }).click()
+  await expect(a.locator('#status')).toHaveText('Only this page is here')
+  const invitation = a.url()
+  await a.goto('about:blank')
+  await b.goto(invitation)
+  await expect(b.locator('#status')).toHaveText('Waiting for a member to open this room')
+  await a.goto(invitation)
+  await expect(b.locator('#status')).toHaveText('2 pages are here')
+
+  const [useless, dead] = [await startRelay(proofOfWork), await startRelay(strfry())]
+  desk.defer(useless.close)
+  await dead.close()
+  nameRelays(useless.url, dead.url)
+  await build(dead.url)
+  await a.goto(url)
+  for (const words of ['Still looking for other pages', 'pow: 28', useless.url, dead.url])
+    await expect(a.locator('#status')).toContainText(words)
+  await expect(a.getByLabel('Note')).toBeEditable()
   expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
 }
 
-/** Runs a line `npx --no comity …` until `stop` or the end of the test. All runs share their temporary folder, as on one machine. */
-async function startComity(
-  project: Project,
-  line: string,
-  port: string,
-): Promise<{ url: string; stop(): Promise<void> }> {
-  const state = join(project.folder, '.state')
-  mkdirSync(state, { recursive: true })
-  const env = { ...process.env, HOST: '127.0.0.1', PORT: port, TMPDIR: state, TEMP: state, XDG_STATE_HOME: state }
-  const args = [project.own('comity'), ...line.split(' ').slice(3), '--limit', `roomIdleMs=${roomIdleMs}`]
-  const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
-  const exited = once(child, 'exit')
-  const stop = async (): Promise<void> => {
-    child.kill('SIGINT')
-    await exited
-  }
-  onTestFinished(stop)
-  for await (const url of createInterface(child.stdout)) return { url, stop }
-  throw new Error(`${line} has printed no address`)
-}
-
-async function inTwoTabs(context: BrowserContext, url: string): Promise<void> {
-  const [a, b] = [await open(context, url), await open(context, url)]
+/** The first page makes a room and invites the second. They share the note, and take turns at the microphone. */
+async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void> {
+  await a.goto(url)
+  await expect(a.locator('#status')).toHaveText('Only this page is here')
   await a.getByLabel('Note').fill('Ship it')
+  await b.goto(await a.getByLabel('Invite link').inputValue())
   await expect(b.getByLabel('Note')).toHaveValue('Ship it')
-  await b.reload()
-  await expect(b.getByLabel('Note')).toHaveValue('Ship it')
-  await queueUp(a, b)
-  await expect(b.getByText('This page waits for the lock “microphone”')).toBeVisible()
-  await a.close({ runBeforeUnload: true })
-  await expect(b.locator('#microphone')).toHaveText('You speak, 0 waiting')
-  await b.close()
+  await expect(b.locator('#status')).toHaveText('2 pages are here')
+  for (const [page, button, words] of [
+    [a, 'Speak', 'Another page speaks'],
+    [b, 'Speak', 'Another page speaks, 1 waiting'],
+    [b, 'Cancel', 'Another page speaks'],
+    [b, 'Speak', 'Another page speaks, 1 waiting'],
+    [a, 'Done', 'You speak'],
+  ] as const) {
+    await press(page, button)
+    await expect(b.locator('#microphone')).toHaveText(words)
+  }
 }
 
-async function inTwoBrowsers(first: BrowserContext, second: BrowserContext, url: string): Promise<void> {
-  const a = await open(first, url)
-  await a.getByLabel('Note').fill('From the first browser')
-  const b = await open(second, a.url())
-  await expect(b.getByLabel('Note')).toHaveValue('From the first browser')
-  await queueUp(a, b)
-  await expect(b.getByRole('table', { name: 'Members' })).toContainText('webrtc')
-  await a.getByRole('button', { name: 'Done' }).click()
-  await expect(b.locator('#microphone')).toHaveText('You speak, 0 waiting')
-}
-
-async function open(context: BrowserContext, url: string): Promise<Page> {
-  const page = await context.newPage()
-  await page.goto(url)
-  await expect(page.locator('#microphone')).toHaveText('Free, 0 waiting')
-  return page
-}
-
-/** The first page takes the microphone. The second one waits for it, and opens its inspector. */
-async function queueUp(a: Page, b: Page): Promise<void> {
-  await a.getByRole('button', { name: 'Speak' }).click()
-  await expect(a.locator('#microphone')).toHaveText('You speak, 0 waiting')
-  await b.getByRole('button', { name: 'Speak' }).click()
-  await expect(b.locator('#microphone')).toHaveText('Another page speaks, 1 waiting')
-  await b.getByRole('button', { name: /^Comity/ }).click()
+function press(page: Page, name: string): Promise<void> {
+  return page.getByRole('button', { name }).click()
 }

@@ -158,7 +158,7 @@ export function run(cwd: string, command: string, args: readonly string[]): Prom
 }
 
 /** A user's shell: without what npm and the test runner set for their children, and without reports to a tool's makers. */
-function plainEnvironment(): NodeJS.ProcessEnv {
+export function plainEnvironment(): NodeJS.ProcessEnv {
   const set = /^(VITEST.*|VITE_.*|NODE_ENV|TEST|DEV|PROD|SSR|MODE|BASE_URL|INIT_CWD|npm_(command|lifecycle|package).*)$/
   const inherited = Object.entries(process.env).filter(([name]) => !set.test(name))
   return { ...Object.fromEntries(inherited), NEXT_TELEMETRY_DISABLED: '1' }

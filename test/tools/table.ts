@@ -1,10 +1,12 @@
 /** The tools that the package has to work in, each with its version and the few lines of configuration that it needs. */
 
+import { nextGuide, svelteKitGuide } from './frameworks.js'
 import { notes } from './notes.js'
 import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
 import { site } from './site.js'
+import { reactStarter, starter } from './starter.js'
 import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
@@ -132,6 +134,10 @@ export const tools = {
   vitest,
   notes,
   site,
+  starter,
+  'starter-react': reactStarter,
+  'sveltekit-guide': svelteKitGuide,
+  'next-guide': nextGuide,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),
   'typescript5.7': typescript('5.7.3', 'nodenext', 'bundler'),
   'typescript5.8': typescript('5.8.3', 'nodenext', 'bundler'),

@@ -1,0 +1,67 @@
+/** The command `comity create`: copies the starter into a new folder, and installs its packages. */
+import { cpSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import process from 'node:process'
+import { readArguments, UsageError } from '../mistake.js'
+import { manifestOf, type Template } from './manifest.js'
+import { runNpm } from './npm.js'
+import { packageRoot, packInto } from './own-package.js'
+
+const flags = { react: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
+
+const help = `comity create FOLDER [options]
+
+Makes a Vite app with a private room in FOLDER, which has to be new or empty, and installs
+its packages with npm. The app gets this copy of Comity, as a tarball in its folder vendor.
+
+  --react   uses React   default plain TypeScript
+  --help
+`
+
+/** Throws `UsageError` for wrong arguments, for a folder that is not empty, and if npm fails. */
+export async function create(args: readonly string[]): Promise<void> {
+  const { values, positionals } = readArguments('create', args, flags, true)
+  if (values.help) return void process.stdout.write(help)
+  const given = readFolder(positionals)
+  const folder = resolve(given)
+  process.stdout.write(`Packing Comity for an app in ${folder}\n`)
+  writeApp(folder, values.react ? 'react' : 'plain')
+  process.stdout.write('Installing its packages\n')
+  runNpm(['install', '--include=dev', '--no-audit', '--no-fund'], folder, 'The app is written: run npm install in it')
+  process.stdout.write(`
+The app is ready. Start it:
+
+  cd ${quoted(given)}
+  npm run dev
+
+For a phone in your Wi-Fi: npm run dev -- --lan
+`)
+}
+
+function readFolder([folder, ...more]: readonly string[]): string {
+  if (!folder || more.length > 0)
+    throw new UsageError('expected one folder, as in comity create my-app. See comity create --help')
+  const stats = statSync(resolve(folder), { throwIfNoEntry: false })
+  if (stats && !stats.isDirectory()) throw new UsageError(`${JSON.stringify(folder)} is a file: name a new folder`)
+  if (stats && readdirSync(resolve(folder)).length > 0)
+    throw new UsageError(`${JSON.stringify(folder)} is not empty: name a new folder`)
+  return folder
+}
+
+function writeApp(folder: string, template: Template): void {
+  mkdirSync(folder, { recursive: true })
+  // Packing comes first: if it fails, the folder is still empty, and the command can be repeated.
+  const tarball = packInto(join(folder, 'vendor'))
+  for (const part of ['common', template]) cpSync(join(packageRoot, 'starter', part), folder, { recursive: true })
+  for (const file of readdirSync(folder)) {
+    if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
+  }
+  const manifest = manifestOf(basename(folder), template, `vendor/${tarball}`)
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+}
+
+/** A path as one argument of the user's shell. */
+function quoted(path: string): string {
+  if (/^[\w./-]+$/.test(path)) return path
+  return process.platform === 'win32' ? `"${path}"` : `'${path.replaceAll("'", "'\\''")}'`
+}

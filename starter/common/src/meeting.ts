@@ -1,0 +1,28 @@
+/** The URLs by which pages find each other, and the same in words. */
+export interface Meeting {
+  servers: string[]
+  relays: string[]
+  stun: string[]
+  description: string
+}
+
+/** Reads the values of `.env.development` or `.env.production`. Throws a `TypeError` for a URL of the wrong kind. */
+export function readMeeting(env: Record<string, string | undefined>): Meeting {
+  const list = (name: string, ...starts: string[]): string[] => {
+    const urls = env[name]?.match(/[^\s,]+/g) ?? []
+    const wrong = urls.find((url) => !starts.some((start) => url.startsWith(start)))
+    if (wrong) throw new TypeError(`${name}: expected URLs that begin with ${starts.join(' or ')}, got ${wrong}`)
+    return urls
+  }
+  const servers = list('VITE_SIGNALING', 'wss://', 'ws://', '/')
+  const relays = list('VITE_RELAYS', 'wss://', 'ws://')
+  const stun = list('VITE_STUN', 'stun:')
+
+  const ways = [...servers.map((url) => `the signaling server ${url}`), ...relays.map((url) => `the relay ${url}`)]
+  const limit = servers.length + stun.length === 0 ? ' Without VITE_STUN, they have to be in one network.' : ''
+  const description =
+    ways.length > 0
+      ? `Pages meet through ${ways.join(' and ')}.${limit}`
+      : 'Only tabs of one browser meet. For other devices, name relays or a signaling server in .env.production.'
+  return { servers, relays, stun, description }
+}

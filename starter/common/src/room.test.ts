@@ -1,0 +1,22 @@
+import { createSecret } from 'comity'
+import { createNetwork } from 'comity/testing'
+import { expect, onTestFinished, test } from 'vitest'
+import { joinRoom, name } from './room.ts'
+
+test('an invited page reads the note, and cannot take a microphone that is held', async () => {
+  const network = createNetwork()
+  onTestFinished(() => network.close())
+  const secret = await createSecret(name)
+
+  network.page().install()
+  const ada = await joinRoom({ secret, isInvitation: false }, () => {})
+  await ada.variable('note').set('Ship it')
+  await ada.locks.acquire('microphone')
+
+  network.page().install()
+  const ben = await joinRoom({ secret, isInvitation: true }, () => {})
+  const note = ben.variable('note')
+  expect(await ben.locks.acquire('microphone', { ifAvailable: true })).toBeNull()
+  await network.settle()
+  expect(note.current).toBe('Ship it')
+}, 60_000)

@@ -1,0 +1,39 @@
+import { createSecret, join, type Room, type Waiting } from 'comity'
+import { nostr } from 'comity/nostr'
+import { readMeeting } from './meeting.ts'
+import { watchStatus } from './status.ts'
+
+/** Each secret makes a different private room of this name. */
+export const name = 'stand-up'
+export const meeting = readMeeting(import.meta.env)
+
+/** The room that a page opens, and whether another browser has made it. */
+export interface Link {
+  secret: string
+  isInvitation: boolean
+}
+
+/** Reads the secret after the `#`. An address without one gets a new secret, and becomes the invite link. */
+export async function readLink(): Promise<Link> {
+  if (!location.hash) {
+    // The history's state outlives a reload, so the founder's tab does not take its own link for an invitation.
+    history.replaceState({ isFounder: true }, '', `#${await createSecret(name)}`)
+  }
+  return { secret: location.hash.slice(1), isInvitation: !history.state?.isFounder }
+}
+
+/** Resolves without waiting for other members. Rejects with a `RoomAuthError` if the link was cut off. */
+export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text: string) => void): Promise<Room> {
+  const { servers, relays, stun } = meeting
+  let onWaiting = (_why: Waiting): void => {}
+  const room = await join(name, {
+    secret,
+    create: !isInvitation,
+    signaling: relays.length > 0 ? [...servers, nostr({ relays })] : servers,
+    ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),
+    until: 'local',
+    onWaiting: (why) => onWaiting(why),
+  })
+  onWaiting = watchStatus(room, showStatus)
+  return room
+}

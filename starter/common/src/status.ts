@@ -1,0 +1,49 @@
+import { type Room, RoomAuthError, SignalingError, type Waiting } from 'comity'
+
+const reasons: Record<Waiting['reason'], string> = {
+  loading: 'Connecting…',
+  'no-member': 'Waiting for a member to open this room',
+  'no-quorum': 'The microphone waits for the other members to come back',
+  unreachable: 'Cannot connect to the other members',
+}
+
+/** Tells `show` how many pages are here, or why the room is not ready. Returns the listener for `onWaiting`. */
+export function watchStatus(room: Room, show: (text: string) => void): (why: Waiting) => void {
+  let reason = reasons.loading
+  let failure = ''
+  const update = (): void => {
+    if (room.status === 'ready') {
+      reason = reasons.loading
+      failure = ''
+      const pages = room.members.current.filter(({ connected }) => connected).length
+      show(pages > 1 ? `${pages} pages are here` : 'Only this page is here')
+    } else {
+      show(room.error ? describeError(room.error) : failure || reason)
+    }
+  }
+  room.observeStatus().subscribe(update)
+  room.members.subscribe(update)
+  // With dead relays, `onWaiting` only says that no member is found. This event names the cause.
+  room.addEventListener('error', ({ detail }) => {
+    console.warn(detail)
+    if (detail instanceof SignalingError) failure = `Still looking for other pages. Last error: ${detail.message}`
+    update()
+  })
+  return (why) => {
+    reason = reasons[why.reason]
+    update()
+  }
+}
+
+/** Which page holds the microphone, and how many wait for it. */
+export function describeMicrophone(room: Room, holder: string | null, waiters: number): string {
+  if (holder === null) return 'Free'
+  const speaker = holder === room.peerId ? 'You speak' : 'Another page speaks'
+  return waiters > 0 ? `${speaker}, ${waiters} waiting` : speaker
+}
+
+/** Why the room cannot be opened. */
+export function describeError(error: unknown): string {
+  if (error instanceof RoomAuthError) return 'This invite link is incomplete. Ask for it again.'
+  return error instanceof Error ? error.message : String(error)
+}

@@ -1,0 +1,70 @@
+import type { Room } from 'comity'
+import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
+import { joinRoom, meeting, readLink } from './room.ts'
+import { describeError, describeMicrophone } from './status.ts'
+
+const element = <T extends HTMLElement>(id: string): T => document.getElementById(id) as T
+
+/** A variable: each page may set it at any time, also offline. */
+function showNote(room: Room): void {
+  const input = element<HTMLTextAreaElement>('note')
+  const note = room.variable('note', { initial: '' })
+  note.subscribe((text) => {
+    input.value = text
+    input.disabled = false
+  })
+  input.oninput = () => note.set(input.value)
+}
+
+/** A lock: one page holds it, and the others wait in line. */
+function showMicrophone(room: Room): void {
+  room.locks.observe('microphone').subscribe(({ holder, waiters }) => {
+    element('microphone').textContent = describeMicrophone(room, holder, waiters.length)
+  })
+  const button = element('speak')
+  button.onclick = async function speak() {
+    const cancel = new AbortController()
+    button.textContent = 'Cancel'
+    button.onclick = () => cancel.abort()
+    try {
+      // The page holds the lock until the callback's promise settles.
+      await room.locks.request('microphone', { signal: cancel.signal }, () => {
+        button.textContent = 'Done'
+        return new Promise((resolve) => (button.onclick = resolve))
+      })
+    } catch (error) {
+      // A lock can be lost, as when a laptop sleeps.
+      if (!cancel.signal.aborted) console.warn(error)
+    }
+    button.textContent = 'Speak'
+    button.onclick = speak
+  }
+}
+
+function showInvite(): void {
+  element('hint').textContent = inviteHint()
+  element('meeting').textContent = meeting.description
+  element<HTMLInputElement>('link').value = location.href
+  element<HTMLImageElement>('code').src = `data:image/svg+xml,${inviteCode()}`
+  element('code').hidden = isLocal
+  element('copy').onclick = async () => (element('copy').textContent = await copyInvite())
+}
+
+function showStatus(text: string): void {
+  element('status').textContent = text
+}
+
+async function start(): Promise<void> {
+  const room = await joinRoom(await readLink(), showStatus)
+  showNote(room)
+  showMicrophone(room)
+  showInvite()
+}
+
+// A link that is pasted into an open page changes only the part after the #, which loads nothing.
+addEventListener('hashchange', () => location.reload())
+start().catch((error: unknown) => {
+  console.error(error)
+  showStatus(describeError(error))
+  for (const section of document.querySelectorAll('section')) section.remove()
+})
