@@ -168,6 +168,9 @@ function errorOf(name: string, outcome: Exclude<Verdict['outcome'], 'applied' | 
     return new OutcomeUnknownError(`the action may or may not have changed the state: ${message}`)
   if (outcome === 'malformed') return new TypeError(`the action cannot be stored: ${message}`)
   if (outcome === 'outdated')
-    return new GameError('outdated', 'the action was made for older rules, and no migrateAction converts it')
+    return new GameError(
+      'outdated',
+      'the action was made for older rules, and either no migrateAction converts it or its page had no view yet',
+    )
   return new ShareError(outcome, name)
 }
