@@ -38,13 +38,10 @@ async function rowsOf(entry: string): Promise<object[]> {
 it('has each error class that another entry exports, with its entry, code and fields', async () => {
   const exported = (await Promise.all(otherEntries().map(rowsOf))).flat()
   expect(exported).not.toEqual([])
-  const rows = tableOf(page, heading).map(([name, entry, code, fields]) => ({
-    name: codeIn(name)[0],
-    entry: codeIn(entry)[0],
-    code: codeIn(code)[0],
-    fields: codeIn(fields),
-  }))
-  expect(new Set(rows.filter(({ entry }) => entry !== undefined))).toEqual(new Set(exported))
+  const rows = tableOf(page, heading).flatMap(([name, entries, code, fields]) =>
+    codeIn(entries).map((entry) => ({ name: codeIn(name)[0], entry, code: codeIn(code)[0], fields: codeIn(fields) })),
+  )
+  expect(new Set(rows)).toEqual(new Set(exported))
 })
 
 it('has each error that a page of the manual names, also one that no entry exports', () => {
