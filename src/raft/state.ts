@@ -146,6 +146,8 @@ export interface RaftState {
   heir: PeerId | null
   /** The peer has already waited for the heir since it last heard a leader, and campaigns next. */
   hasWaitedForHeir: boolean
+  /** The voters for which this peer has given up a pre-vote in this term. */
+  yieldedTo: PeerId[]
   /**
    * Follower only: the last index that the leader of this term has reported as durable on its disk.
    */
@@ -204,6 +206,7 @@ export function createState(options: RaftOptions): RaftState {
     priority: 0,
     heir: null,
     hasWaitedForHeir: false,
+    yieldedTo: [],
     leaderStable: null,
     partial: null,
     votes: new Map(),

@@ -15,6 +15,19 @@ describe('elections', () => {
     }
   })
 
+  it.each([
+    ['dead', ['a'], 3],
+    ['deaf', [], 4],
+  ])('[M5] two voters whose timers fire together elect a leader, beside a %s third', (_, mute: string[], rounds) => {
+    const cluster = new Cluster({ voters: ['a', 'b', 'c'] })
+    cluster.filter = ({ from, to }) => to !== 'a' && !mute.includes(from)
+    for (let round = 0; round < rounds && cluster.leaders().length === 0; round++) {
+      for (const node of cluster.nodes.values()) node.raft.tick(10 * T)
+      cluster.stabilize()
+    }
+    expect(cluster.leaders()).toHaveLength(1)
+  })
+
   it('a higher term turns every role into a follower and clears the vote', () => {
     const follower = core('b', { hardState: { votedFor: 'a' } })
     const candidate = core('b')

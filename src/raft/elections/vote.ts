@@ -1,5 +1,5 @@
-import { votersOf } from '../configuration.js'
-import type { EntryId } from '../entry.js'
+import { isVoter, votersOf } from '../configuration.js'
+import type { EntryId, PeerId } from '../entry.js'
 import { configurationOf, lastId } from '../log/log.js'
 import type { MessageOf } from '../message.js'
 import { becomeFollower } from '../replication/follower.js'
@@ -64,4 +64,17 @@ export function onPreVote(state: RaftState, message: MessageOf<'preVote'>): void
   // candidate could win.
   const term = granted ? message.term : state.term
   sendAfterWrite(state, { type: 'preVoteReply', from: state.peerId, to: message.from, term, granted })
+  if (granted && ahead) yieldToRival(state, message.from)
+}
+
+/**
+ * M5: throttled timers fire together, whatever time-outs were drawn, so the vote would split in
+ * every term. After one election of its own, a pre-candidate therefore yields to a rival with a
+ * lower id. It does so once in a term for each rival, because the rival may hear no answers.
+ */
+function yieldToRival(state: RaftState, rival: PeerId): void {
+  if (state.role !== 'preCandidate' || state.votedFor !== state.peerId || rival > state.peerId) return
+  if (state.yieldedTo.includes(rival) || !isVoter(configurationOf(state.log), rival)) return
+  state.yieldedTo.push(rival)
+  becomeFollower(state, state.term, null)
 }

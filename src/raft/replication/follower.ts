@@ -37,6 +37,7 @@ export function becomeFollower(state: RaftState, term: number, leader: PeerId | 
 export function enterTerm(state: RaftState, term: number, votedFor: PeerId | null): void {
   state.term = term
   state.votedFor = votedFor
+  state.yieldedTo = []
   state.leaderStable = null
   failForwardedReads(state)
 }
