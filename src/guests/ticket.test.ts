@@ -33,18 +33,18 @@ it('[U2] reads what it has written, in any case, with outer space, and with appe
 })
 
 it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is damaged', () => {
+  // A digit right after `guest` looks like the number of a later release.
+  const withDigitFirst = writeTicket({ publicKey: new Uint8Array(32).fill(255), secret: new Uint8Array(16) })
   fc.assert(
     fc.property(ticket, fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz0123456789'), (text, letter) => {
       const wrong = [...text].flatMap((_, at) => {
         const [head, tail] = [text.slice(0, at), text.slice(at + 1)]
-        // Without its `1`, the ticket's next digit may look like the number of a later release.
-        const dropped = head === 'guest' ? [] : [head + tail]
-        return [head, tail, ...dropped, head + letter + tail, `${head}é${tail}`, head + text[at] + letter + tail]
+        return [head, tail, head + tail, head + letter + tail, `${head}é${tail}`, head + text[at] + letter + tail]
       })
 
       expect(wrong.filter((one) => one !== text && reasonOf(one) !== 'damaged')).toEqual([])
     }),
-    { numRuns: 5 },
+    { numRuns: 6, examples: [[withDigitFirst, '6']] },
   )
 })
 

@@ -11,6 +11,8 @@ import { type KeyPair, keyBytes, keyPairOf } from './noise.js'
 export const secretBytes = 16
 /** The length of a ticket's check, bytes: one mistyped ticket in four billion passes it. */
 const checkBytes = 4
+/** The length of a ticket after `guest1`, digits: key, secret and check, at five bits a digit. */
+const bodyDigits = 84
 /** Base 32 of RFC 4648, so that case does not count and no chat drops a sign. */
 const digits = 'abcdefghijklmnopqrstuvwxyz234567'
 
@@ -45,16 +47,21 @@ export function readTicket(given: unknown): TicketParts {
     throw new TypeError(`ticket: expected the text of guests.invite(), got ${typeOf(given)}`)
   const [text = ''] = /^[0-9a-z]*/.exec(given.trim().toLowerCase()) ?? []
   if (/^[0-9a-f]{40}$/.test(text)) throw new TicketError('secret')
-  const body = text.slice('guest1'.length, 100)
+  const parts = partsOf(text)
+  if (parts) return parts
+  // A ticket of this release with a mistyped number is a damaged one.
+  if (/^guest[2-9].{40}/.test(text) && !partsOf(`guest1${text.slice(-bodyDigits)}`))
+    throw new IncompatiblePeerError('a later release of Comity has made this ticket: reload this page')
+  throw new TicketError('damaged')
+}
+
+/** Null unless `writeTicket` gives exactly this text. */
+function partsOf(text: string): TicketParts | null {
+  const body = text.slice(-bodyDigits)
   const bits = Array.from(body, (digit) => (digits.indexOf(digit) & 31).toString(2).padStart(5, '0')).join('')
   const bytes = Uint8Array.from(bits.match(/.{8}/g) ?? [], (eight) => Number.parseInt(eight, 2))
   const parts = { publicKey: bytes.slice(0, keyBytes), secret: bytes.slice(keyBytes, keyBytes + secretBytes) }
-  const expected = writeTicket(parts)
-  if (parts.secret.length === secretBytes && expected === text) return parts
-  // A ticket of this release with a mistyped number is a damaged one.
-  if (/^guest[2-9].{40}/.test(text) && expected !== `guest1${body}`)
-    throw new IncompatiblePeerError('a later release of Comity has made this ticket: reload this page')
-  throw new TicketError('damaged')
+  return parts.secret.length === secretBytes && writeTicket(parts) === text ? parts : null
 }
 
 /** The name of a ticket in the store and in the lists: 32 hex digits, from which its text cannot be made. */
