@@ -28,6 +28,8 @@ interface Dispatch {
   readonly seen: readonly Row[]
   /** `now()` at the call. Null if the page had not loaded, was deleting the game, or is a guest, whose member stamps its actions. */
   readonly madeAt: number | null
+  /** The moments at which members took the action of a guest. */
+  readonly stamps: number[]
   /** True if it has waited for a deletion of its page, so that the browser had not saved it. */
   readonly isHeld: boolean
   /** True if a guest has made it before its first view. No mark proves its version, so no member converts it. */
@@ -104,6 +106,11 @@ export class GamesChecker {
     })
   }
 
+  /** A member takes a guest's action at this moment of the game's clock. */
+  stamped(action: Step, moment: number): void {
+    if (action.type !== 'online') this.#dispatches.find(({ move }) => move.id === action.id)?.stamps.push(moment)
+  }
+
   /** For `onError`. */
   reported(name: string, error: ComityError): void {
     const expected = this.#deploys === 'forgotten' ? 'diverged' : 'outdated'
@@ -116,7 +123,7 @@ export class GamesChecker {
     const deleting = [...this.#deleting].filter((call) => call.player.isAlive())
     const isHeld = deleting.some((call) => call.player === player)
     const one: Dispatch = {
-      ...{ move, player, isHeld, seen: confirmedOf(player).rows, answer: 'none' },
+      ...{ move, player, isHeld, seen: confirmedOf(player).rows, answer: 'none', stamps: [] },
       madeAt: isOfMember(game) && game.isLoaded && !isHeld ? game.now() : null,
       isBlind: !isOfMember(game) && !game.isLoaded,
       mayBeDeleted: [...this.#deleting].some((call) => call.player !== player),
@@ -220,10 +227,13 @@ export class GamesChecker {
     if (madeAt !== null && madeAt !== now[3]) convict('changed-moment', `was made at ${madeAt}, and has ${now[3]}`)
   }
 
-  #checkApplied({ move, row }: Dispatch, now: Row, hasMerged: boolean): void {
+  #checkApplied({ move, row, stamps }: Dispatch, now: Row, hasMerged: boolean): void {
     const convict = (rule: string, what: string): void => this.#world.convict(rule, `${move.type} ${move.id} ${what}`)
     if (!row) return
-    if (row[3] !== now[3]) convict('changed-moment', `was confirmed with ${row[3]}, and has ${now[3]}`)
+    // Members of two histories have each stamped a guest's action, and the merge can keep only one of the two.
+    const hasOtherStamp = hasMerged && stamps.includes(now[3])
+    if (row[3] !== now[3] && !hasOtherStamp)
+      convict('changed-moment', `was confirmed with ${row[3]}, and has ${now[3]}`)
     // Under one version, a merge cannot know which of two rules is the author's.
     const keepsPoints = this.#deploys !== 'forgotten' || !hasMerged
     if (row[2] !== now[2] || (keepsPoints && row[1] !== now[1])) convict('changed-result', `was ${row}, and is ${now}`)

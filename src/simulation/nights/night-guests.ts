@@ -117,7 +117,11 @@ export class NightGuests {
     if (page.isClosed || thread.isDead || (!this.#isOver && prng.chance(0.1))) return
     Object.assign(peer.platform, { guestPlatform: () => this.#doubles.platformOf({ browserId, thread }) })
     const guests = serveGuests(room, { onError: (error) => games.checker.reported(thread.name, error) })
-    guests.shareGame('match', game, { view: (state) => state, mayAct: () => true })
+    const mayAct = (_guest: unknown, action: Step): boolean => {
+      games.checker.stamped(action, game.now())
+      return true
+    }
+    guests.shareGame('match', game, { view: (state) => state, mayAct })
     guests.online.subscribe((online) =>
       this.#setup.world.note(`${thread.name} knows of guests ${online.map(({ user }) => user)}`),
     )
