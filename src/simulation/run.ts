@@ -32,6 +32,8 @@ export interface RunOptions {
   readonly users?: Partial<WorkloadOptions>
   /** True: the room has a keeper, whatever the seed says. */
   readonly keeper?: boolean
+  /** A key of `defects`. If the seed breaks some voters for ever, it breaks them in this way. */
+  readonly defect?: string
   readonly surgery?: Surgery
   /** How long faults strike, ms of virtual time. */
   readonly chaosMs?: number
@@ -146,7 +148,7 @@ async function story(sim: Simulation, workload: Workload, options: RunOptions, p
   // meet the others again.
   if (plan.schism && sim.registrar && !isEstranged) await playSchism(sim, plan.schism)
   // Without its only relay, a room would be split although all its peers are healthy.
-  else if (plan.breaksMinority && !isEstranged) await checkHealthyQuorum(sim, plan.prng)
+  else if (plan.breaksMinority && !isEstranged) await checkHealthyQuorum(sim, plan.prng, options.defect)
   for (const record of sim.hosts) sim.checkers.of(record).log.compareNow(record)
 }
 
@@ -233,9 +235,9 @@ function leftovers(machine: MachineState): string[] {
 }
 
 /** Breaks some voters for ever. All others have to get one lock after another. */
-async function checkHealthyQuorum(sim: Simulation, prng: Prng): Promise<void> {
+async function checkHealthyQuorum(sim: Simulation, prng: Prng, defect?: string): Promise<void> {
   const { world } = sim
-  const healthy = breakMinority(sim, prng)
+  const healthy = breakMinority(sim, prng, defect)
   if (!healthy) return
   for (const name of ['then', 'and then']) {
     const waiting = new Set<SimTab>(healthy)

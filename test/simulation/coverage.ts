@@ -6,7 +6,6 @@
 import { attentions } from '../../src/simulation/faults/attention.js'
 import { allFaults } from '../../src/simulation/faults/faults.js'
 import { keeperFaults } from '../../src/simulation/faults/keeper.js'
-import { defects } from '../../src/simulation/faults/minority.js'
 import { allRoomFaults } from '../../src/simulation/faults/room-faults.js'
 import { schisms } from '../../src/simulation/faults/schism.js'
 
@@ -14,7 +13,6 @@ export const faults: readonly string[] = [
   ...[allFaults, allRoomFaults].flatMap((weights) => Object.keys(weights).map((kind) => `fault ${kind}`)),
   ...attentions.map((name) => `attention ${name}`),
   ...keeperFaults.map((name) => `keeper ${name}`),
-  ...Object.keys(defects).map((name) => `for ever ${name}`),
   ...schisms.map((name) => `schism ${name}`),
   'schism recovered',
   'schism reset forked',

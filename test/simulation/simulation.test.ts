@@ -1,6 +1,8 @@
 import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { CoverageTable } from '../../src/simulation/doubles/coverage.js'
+import { defects } from '../../src/simulation/faults/minority.js'
+import { drawPlan } from '../../src/simulation/plan.js'
 import { runSeed } from '../../src/simulation/run.js'
 import { allPrimitives } from '../../src/simulation/users/workload.js'
 import { isThorough } from '../thorough.js'
@@ -28,6 +30,16 @@ describe('a run', () => {
     const { violation, coverage } = await runSeed(1, { keeper: true, chaosMs: 5_000 })
     expect(violation).toBeNull()
     expect(coverage.get('keeper leads')).toBeGreaterThan(0)
+  })
+
+  // Too few seeds break a voter for chance to pick each defect.
+  it.runIf(isThorough).each(Object.keys(defects))('goes on beside a voter that is for ever %s', async (defect) => {
+    for (const seed of seeds.filter((seed) => drawPlan(String(seed)).breaksMinority)) {
+      const { violation, coverage } = await runSeed(seed, { defect, chaosMs: 2_000 })
+      expect(violation, `seed ${seed}`).toBeNull()
+      if (coverage.has(`for ever ${defect}`)) return
+    }
+    expect.fail('no seed has a voter to spare')
   })
 
   it('differs from that of another seed', async () => {

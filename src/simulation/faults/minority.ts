@@ -45,9 +45,9 @@ export const defects: Readonly<Record<string, Defect>> = {
 
 /**
  * Breaks some voters, so few that a majority is left. Returns the healthy tabs, or null if no voter
- * can be spared.
+ * can be spared. `defect`: a key of `defects`, by default a random one for each voter.
  */
-export function breakMinority(sim: Simulation, prng: Prng): SimTab[] | null {
+export function breakMinority(sim: Simulation, prng: Prng, defect?: string): SimTab[] | null {
   const configuration = sim.leader?.host.status.configuration ?? emptyConfiguration
   // During a joint change, both halves need a majority.
   const voters = votersOf(configuration)
@@ -67,7 +67,7 @@ export function breakMinority(sim: Simulation, prng: Prng): SimTab[] | null {
   }
   if (broken.length === 0) return null
   for (const tab of broken) {
-    const name = prng.pick(Object.keys(defects))
+    const name = defect ?? prng.pick(Object.keys(defects))
     const peers = sim.hosts.filter(({ thread }) => tab.runs(thread)).map(({ self }) => self.peerId)
     sim.world.note(`${tab.name} (${peers}) is broken for ever: ${name}`)
     sim.world.coverage.hit(`for ever ${name}`)
