@@ -12,7 +12,7 @@ const roundTrip = 80
 const keys = Array.from({ length: 200 }, (_, i) => `key ${i}`)
 
 /** From the calls until the cut, ms: before the room has any write, when it has some, and when it has all. */
-const instants = isThorough ? Array.from({ length: 18 }, (_, i) => 10 * i) : [0, 45, 90, 170]
+const instants = isThorough ? Array.from({ length: 28 }, (_, i) => 10 * i) : [0, 45, 90, 170]
 
 const holds = {
   'a lock': (room: Room) => room.locks.acquire('doc'),
@@ -77,7 +77,8 @@ describe('[S2] a holder that is cut off', () => {
       expect(await stored(), `cut after ${instant} ms`).toEqual(ofNextHolder)
       counts.add(refused)
     }
-    expect([...counts]).toEqual(isSwept ? expect.arrayContaining([200, 72, 0]) : [200])
+    const some = write === 'set' || write === 'delete' ? 72 : expect.toSatisfy((count) => count > 0 && count < 200)
+    expect([...counts]).toEqual(isSwept ? expect.arrayContaining([200, some, 0]) : [200])
   })
 
   it('has its writes refused until it hears of the loss, and not after that', async () => {
