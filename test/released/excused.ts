@@ -14,6 +14,8 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
       'It allows no further field, and 0.5.0 has added `outcomeUnknown`.',
   },
   '0.5.0': {
+    'test/recipes/errors.test.ts: has each error class that another entry exports, with its entry, code and fields':
+      'It allows no further entry with errors, and `comity/guests` is one.',
     'test/recipes/reducer.test.ts: the state of a game that could not be merged is offered':
       'It deletes the game, and the actions of a deleted game now go into `dropped`.',
   },

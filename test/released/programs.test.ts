@@ -3,7 +3,7 @@
  * it runs only in `npm run test:all`: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
  */
 import { execFile } from 'node:child_process'
-import { cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { appendFile, cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -41,6 +41,9 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
   }
   // A test of the recipes imports this private module, from the place that it had in those releases.
   await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
+  // The stand-in for a browser has to keep all addresses from the answering side, as it does in today's test.
+  const noCandidates = 'CalmConnection.prototype.addIceCandidate = async () => {}\n'
+  await appendFile(join(tree, 'test/recipes/pairing.test.ts'), noCandidates)
   await symlink(join(root, 'node_modules'), join(tree, 'node_modules'), 'junction')
   return tree
 }
