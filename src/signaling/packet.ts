@@ -4,9 +4,9 @@
  */
 const lanes = ['control', 'bulk', 'goodbye'] as const
 const headBytes = 3
-const encoder = new TextEncoder()
-/** Strict, so that no id is read as another one: by default a BOM is dropped, and bad bytes are replaced. */
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+// Made at first use, so that this module loads in Jest's jsdom, which has neither.
+let encoder: InstanceType<typeof TextEncoder> | undefined
+let decoder: InstanceType<typeof TextDecoder> | undefined
 
 export interface Packet {
   /** The receiver on the way to the server, and the sender on the way from it. */
@@ -22,6 +22,7 @@ export interface RoutedPacket extends Packet {
 
 /** The frame of a packet. */
 export function writePacket({ peerId, lane, body }: Packet): Uint8Array<ArrayBuffer> {
+  encoder ??= new TextEncoder()
   const id = encoder.encode(peerId)
   const frame = new Uint8Array(headBytes + id.length + body.length)
   frame.set([lanes.indexOf(lane), id.length >> 8, id.length & 255])
@@ -36,6 +37,8 @@ export function readPacket(frame: Uint8Array): Packet | null {
   const lane = lanes[number]
   const bodyAt = headBytes + (high << 8) + low
   if (!lane || bodyAt === headBytes || bodyAt >= frame.length) return null
+  // Strict, so that no id is read as another one: by default a BOM is dropped, and bad bytes are replaced.
+  decoder ??= new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
   try {
     return { peerId: decoder.decode(frame.subarray(headBytes, bodyAt)), lane, body: frame.subarray(bodyAt) }
   } catch {

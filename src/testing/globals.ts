@@ -4,7 +4,7 @@ import { nodeModule } from '../simulation/doubles/macrotask.js'
 
 type Encoders = Pick<typeof globalThis, 'TextEncoder' | 'TextDecoder'>
 
-/** Adds Node's encoders and WebCrypto where they are missing. Replaces nothing that is there. */
+/** Adds Node's encoders, WebCrypto and `throwIfAborted` where they are missing. Replaces nothing that is there. */
 export function supplyGlobals(): void {
   const util = nodeModule<Encoders>('node:util')
   const webcrypto = nodeModule<{ webcrypto: Crypto }>('node:crypto')?.webcrypto
@@ -14,6 +14,9 @@ export function supplyGlobals(): void {
   supply(globalThis, 'crypto', webcrypto)
   supply(crypto, 'subtle', webcrypto.subtle)
   supply(crypto, 'randomUUID', () => webcrypto.randomUUID())
+  supply(AbortSignal.prototype, 'throwIfAborted', function (this: AbortSignal): void {
+    if (this.aborted) throw this.reason
+  })
 }
 
 /** Throws an `UnsupportedError` if something is missing that could not be supplied. */

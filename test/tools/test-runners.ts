@@ -4,6 +4,8 @@ import type { Tool } from './table.js'
 /** `runner` is `jest` or `vi`. */
 const tests = `
 import { createSecret, join } from 'comity'
+import { serveGuests } from 'comity/guests'
+import { replicate } from 'comity/reducer'
 import { createNetwork } from 'comity/testing'
 
 let network
@@ -33,11 +35,22 @@ test('a private room survives a partition, a crash and a restart', async () => {
   await a.import(await b.export())
 }, 120_000)
 
+test('a guest plays', async () => {
+  const room = await network.page().join('r', { secret: await createSecret('r') })
+  const reduce = ({ sum }, { add }, { random }) => ({ sum: sum + add, hidden: random() })
+  const game = replicate(room, 'sum', { initial: { sum: 0 }, reduce, dice: 'secret' })
+  const guests = serveGuests(room)
+  guests.shareGame('sum', game, { view: ({ sum }) => ({ sum }), mayAct: () => true })
+  const ofGuest = (await network.page().visit(await guests.invite())).game('sum')
+  await ofGuest.dispatch({ add: 2 })
+  expect(ofGuest.current).toEqual({ sum: 2 })
+}, 120_000)
+
 test('fake timers do not stop a room', async () => {
   runner.useFakeTimers()
   const [a, b] = await Promise.all([network.page().join('r'), network.page().join('r')])
   const seen = new Promise((resolve) => b.variable('v').subscribe((value) => value && resolve(value)))
-  await a.locks.request('x', () => a.variable('v').set('set'))
+  await a.locks.request('x', { signal: new AbortController().signal }, () => a.variable('v').set('set'))
   expect(await seen).toBe('set')
 }, 120_000)
 `
