@@ -76,6 +76,7 @@ export default defineConfig({
         test: {
           name: 'package',
           include: ['test/package/**/*.test.ts'],
+          globalSetup: 'test/package/setup.ts',
           testTimeout,
           hookTimeout: testTimeout,
           // Each file runs browsers. Vitest wants a group of its own for another number of workers.

@@ -10,11 +10,15 @@ export interface Packed {
   readonly files: readonly string[]
 }
 
-/** Packs the build into `folder`, as `npm publish` would. Builds before, unless `npm test` has just done so. */
-export async function pack(folder: string): Promise<Packed> {
+/** Builds `dist`, unless `npm test` has just done so. */
+export async function build(): Promise<void> {
   if (process.env['COMITY_BUILT'] === undefined || !existsSync(join(root, 'dist/index.js'))) {
     await succeed('npm', 'run', '--silent', 'build')
   }
+}
+
+/** Packs what `build` has made into `folder`, as `npm publish` would. */
+export async function pack(folder: string): Promise<Packed> {
   // Scripts would build once more.
   const reports = await succeed('npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', folder)
   const [report] = JSON.parse(reports) as { filename: string; files: { path: string }[] }[]

@@ -10,7 +10,7 @@ import { type Browser, chromium } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { commitWorkingTree } from './git.js'
 import { shareLock } from './main-job.js'
-import { pack } from './pack.js'
+import { build, pack } from './pack.js'
 import { Project } from './project.js'
 import { type Tool, tools } from './table.js'
 
@@ -31,6 +31,7 @@ async function main(names: readonly string[]): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'comity-tools-'))
   // Also when the run is interrupted.
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+  await build()
   const { tarball } = await pack(folder)
   const browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
   const chosen = Object.entries<Tool>(tools).filter(([name]) => names.length === 0 || names.includes(name))
