@@ -20,6 +20,7 @@ export type {
   Guests,
   InviteOptions,
   OnlineGuest,
+  RevokeOptions,
   ServeOptions,
   ShareOptions,
   Source,

@@ -31,6 +31,7 @@ import type {
   Guests,
   InviteOptions,
   OnlineGuest,
+  RevokeOptions,
   ServeOptions,
   SharedProvider,
   ShareOptions,
@@ -212,13 +213,13 @@ class RoomGuests implements Guests {
     return ticketIdOf(parts)
   }
 
-  async revoke(ticket: string, options?: { readonly keepGuests?: boolean | undefined }): Promise<void> {
+  async revoke(ticket: string, options?: RevokeOptions): Promise<void> {
     const id = this.idOf(ticket)
     const { keepGuests = false } = only(options, ['keepGuests'])
-    if (typeof keepGuests !== 'boolean') throw new TypeError('options.keepGuests: expected a boolean')
+    const kept = checkKept(keepGuests)
     this.#check()
     const users = this.#roster.guests.flatMap((guest) => (guest.ticket === id ? guest.user : []))
-    await this.#access.revoke(id, keepGuests ? users : null)
+    await this.#access.revoke(id, kept === true ? users : kept || null)
   }
 
   async remove(user: string): Promise<void> {
@@ -295,6 +296,16 @@ function checkUser(user: unknown, argument: string): string {
   if (checkText(user, argument, 'user', userMax) === '')
     throw new RangeError(`${argument}: expected at least one character`)
   return user as string
+}
+
+function checkKept(given: unknown): boolean | string[] {
+  if (typeof given === 'boolean') return given
+  if (!Array.isArray(given))
+    throw new TypeError(`options.keepGuests: expected a boolean or an array of users, got ${typeOf(given)}`)
+  const users = new Set(Array.from(given, (user, index) => checkUser(user, `options.keepGuests[${index}]`)))
+  if (users.size > usesMax)
+    throw new RangeError(`options.keepGuests: expected at most ${usesMax} users, got ${users.size}`)
+  return [...users]
 }
 
 function recordFrom(options: unknown, now: number): TicketRecord {

@@ -53,6 +53,14 @@ export interface InviteOptions {
   readonly uses?: number | undefined
 }
 
+export interface RevokeOptions {
+  /**
+   * The users that keep their access: a list of at most 1,000, such as the seats of a game, or `true` for those that
+   * are online now. A phone that sleeps or reloads is not online. A later call can only shorten the list.
+   */
+  readonly keepGuests?: boolean | readonly string[] | undefined
+}
+
 /** Any observable of Comity, or an object of your own, such as one that combines two of them. */
 export interface Source<T> {
   readonly current: T
@@ -126,11 +134,12 @@ export interface Guests extends Disposable {
   idOf(ticket: string): string
   /**
    * Ends a ticket, given as its text or its `id`, and with it its guests. They are cut off at once, at each member
-   * in reach. With `keepGuests`, the users that are online now keep their access, and no other user gets any.
+   * in reach. With `keepGuests`, some users keep their access, and no other user gets any.
    *
-   * Resolves when a majority has the end. Rejects with `TypeError`, `TicketError`, and as a write of the store does.
+   * Resolves when a majority has the end. Rejects with `TypeError`, `RangeError`, `TicketError`, and as a write of
+   * the store does.
    */
-  revoke(ticket: string, options?: { readonly keepGuests?: boolean | undefined }): Promise<void>
+  revoke(ticket: string, options?: RevokeOptions): Promise<void>
   /**
    * Ends this user's access by all present tickets, as `revoke` does. With another browser the person is a new user,
    * which an open ticket admits. Rejects with `TypeError`, and as a write of the store does.
