@@ -15,6 +15,13 @@ export interface Part {
   receive(message: PartMessage): boolean
   /** The visit is over. */
   end(error: ComityError): void
+  /** The page closes, and its link with it: this is the last moment to send. */
+  hurry?(): void
+  /**
+   * True while the part still sends its last edits after `end`. A visit that was left keeps its link for such a part,
+   * until the part calls `detach`. If there is no link, or that link ends, the part gets `unlinked`.
+   */
+  readonly isSending?: boolean
 }
 
 export interface PartPort {

@@ -35,6 +35,8 @@ export interface Share {
   move?(seat: Seat, move: Move): void
   /** True while this member cannot follow what it shares, and another member might. */
   readonly isStale?: boolean
+  /** What the app's `view` or `mayEdit` returns may have changed for any guest. */
+  refresh?(): void
   flush(): void
   close(): void
 }
@@ -123,6 +125,11 @@ export class Shares {
     wishes.set(message.name, wish)
     this.#serve(seat, wish, isShared ? message : request)
     return wishes.size <= namesMax
+  }
+
+  /** Has each share ask the app's functions again. */
+  refresh(): void {
+    for (const share of this.#shares.values()) share.refresh?.()
   }
 
   /** The guest's link has ended. */

@@ -18,10 +18,12 @@ export class ViewShare<T> implements Share {
     this.#context = context
     this.#source = source
     this.#view = view
-    this.close = source.subscribe(() => {
-      for (const seat of this.#viewers.keys()) this.#due.add(seat)
-      if (this.#due.size > 0) context.changed()
-    })
+    this.close = source.subscribe(() => this.refresh())
+  }
+
+  refresh(): void {
+    for (const seat of this.#viewers.keys()) this.#due.add(seat)
+    if (this.#due.size > 0) this.#context.changed()
   }
 
   add(seat: Seat): void {
