@@ -9,11 +9,17 @@ import type { GuestPlatform } from '../platform.js'
 import { Actions, type Caller, outdatedError } from './actions.js'
 import type { PartMessage, PartPort } from './part.js'
 import { idOf, Saved } from './saved.js'
-import type { GuestGame } from './types.js'
+import type { GuestGame, GuestWaiting } from './types.js'
 import { GuestView } from './view.js'
 
 /** Time that an app has to read `dropped` before `onError` hears of it, ms: enough for a render. */
 const reportAfter = 1_000
+
+const oldMember: GuestWaiting = {
+  reason: 'no-member',
+  cause: 'old-member',
+  message: "this guest's member does not run the present rules of the game: reload the members' pages",
+}
 
 type News = Extract<PartMessage, { type: 'game' }>
 
@@ -28,6 +34,8 @@ export interface GameSetup {
 
 export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   outdated = false
+  /** For the visit: why the present member sends no views. */
+  waiting: GuestWaiting | null = null
   readonly #setup: GameSetup
   readonly #actions: Actions
   #version: number | null
@@ -89,6 +97,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     this.#last ? Math.floor(this.#last.now + this.#setup.platform.now() - this.#last.at) : 0
 
   override linked(): void {
+    this.waiting = null
     this.#setup.port.send({ type: 'play', name: this.#setup.name, mark: this.#last?.mark ?? null })
   }
 
@@ -99,6 +108,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   override receive(message: PartMessage): boolean {
     if (message.type === 'game') return this.#take(message)
     if (message.type !== 'fault') return true
+    if (message.reason === 'old-member') this.waiting = oldMember
     // A game that this page has seen may come back, as when its member has just reloaded.
     if (message.reason === 'not-shared' && !this.#last) {
       this.#refusal = new ShareError(message.reason, this.#setup.name)
@@ -129,7 +139,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     const { name, platform } = this.#setup
     this.#version ??= version
     this.#refusal = null
-    if (version < this.#version) {
+    this.waiting = version < this.#version ? oldMember : null
+    if (this.waiting) {
       this.#line = 'closed'
       if (isFirst) this.fail(new ShareError('old-member', name))
       return true

@@ -10,12 +10,14 @@ import type { MeetingOptions } from '../places/ways.js'
 export interface GuestWaiting {
   /**
    * - `signaling`: no server or transport is reached, or the server has no seat at present.
-   * - `no-member`: no member that serves guests is online.
+   * - `no-member`: no member that serves guests is online, or the guest's member has older rules (see `cause`).
    * - `unreachable`: a member is there, and does not answer, or no link to it comes up.
    * - `full`: each member has as many guests or handshakes as it takes.
    * - `no-quorum`: too few of the room's voters are online.
    */
   readonly reason: 'signaling' | 'no-member' | 'unreachable' | 'full' | 'no-quorum'
+  /** Set with `no-member` if the guest's member runs older rules than this page or the game, and has to reload. */
+  readonly cause?: 'old-member'
   /** A sentence for the developer, with the remedy. */
   readonly message: string
 }
@@ -39,7 +41,8 @@ export interface VisitOptions extends MeetingOptions {
 /**
  * - `ready`: the guest has a member, and that has a majority.
  * - `no-quorum`: its member has none, so the store and the locks that it shows may be out of date.
- * - `waiting`: it has lost its member, keeps its last views, and looks for another.
+ * - `waiting`: it has lost its member, keeps its last views, and looks for another. Or its member has older
+ *   rules of a game, which then stands still.
  * - `left`, `failed`: the visit is over, by `leave()` or with `error`.
  */
 export type VisitStatus = 'ready' | 'no-quorum' | 'waiting' | 'left' | 'failed'
