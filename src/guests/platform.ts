@@ -19,6 +19,8 @@ export interface GuestPlatform extends ChannelPlatform {
   isHidden(): boolean
   /** Where a guest keeps the secret of its `user`, and its pending actions. May throw. */
   storage(): TextStorage | null
+  /** The Web Locks of a browser, by which its tabs agree on that secret. Absent outside a secure context. */
+  readonly locks?: LockManager | undefined
   /** Returns a function that ends the events. */
   listen(events: PageEvents): () => void
 }
@@ -41,6 +43,7 @@ export function browserPlatform(): GuestPlatform {
     createDirect: Connection ? (iceServers) => new RtcDirect(Connection, iceServers) : null,
     isHidden: () => document.visibilityState === 'hidden',
     storage: () => localStorage,
+    locks: globalThis.navigator?.locks,
     listen({ hide, wake }) {
       const listening = new AbortController()
       const options = { signal: listening.signal }
