@@ -186,16 +186,21 @@ class RoomGuests implements Guests {
     const port = (game as { [guestPortKey]?: GuestPort<S, A> } | null)?.[guestPortKey]
     if (port?.peer !== this.#context.peer)
       throw new TypeError('game: expected what replicate() of comity/reducer has returned for this room')
-    const { view, mayAct } = only(options, ['view', 'mayAct'])
+    const { view, ...guards } = only(options, ['view', 'mayAct', 'isGuestAction'])
     if (typeof view !== 'function')
       throw new TypeError('options.view: expected a function that returns what a guest may see of the state')
-    if (mayAct !== undefined && typeof mayAct !== 'function')
-      throw new TypeError(`options.mayAct: expected a function, got ${typeOf(mayAct)}`)
+    for (const [option, guard] of Object.entries(guards))
+      if (guard !== undefined && typeof guard !== 'function')
+        throw new TypeError(`options.${option}: expected a function, got ${typeOf(guard)}`)
     this.#check()
     port.signal.throwIfAborted()
     if (hasOpenDice(port)) throw new ShareError('dice', name)
     const setup = { member: this.#context, port, options: { ...options }, staleChanged: () => this.#watchStuck() }
     return this.#shares.add(name, (share) => new GameShare({ ...setup, share }))
+  }
+
+  refresh(): void {
+    this.#shares.refresh()
   }
 
   async invite(options?: InviteOptions): Promise<string> {

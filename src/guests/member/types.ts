@@ -86,6 +86,12 @@ export interface GameOptions<S, A> {
    * two arguments alone, and leave rules about the state to `reduce`. Default: guests only watch.
    */
   readonly mayAct?: ((guest: Guest, action: A) => boolean) | undefined
+  /**
+   * Says which actions are for guests at all. Only `true` lets one go on to `mayAct`, so return `false` for those of
+   * the option `online` and of the table. The action may be any data. Default: the member guesses the shape of the
+   * action of `online`, which can let a forged one through or refuse a proper move.
+   */
+  readonly isGuestAction?: ((action: A) => boolean) | undefined
 }
 
 /** A `ComityProvider` of `comity/yjs`. It is not named here, so that an app without Yjs needs none of its types. */
@@ -123,6 +129,11 @@ export interface Guests extends Disposable {
    * `dice: 'secret'` is not shown: that `ShareError` is thrown, or goes to `onError` if it is found later.
    */
   shareGame<S, A>(name: string, game: Replicated<S, A>, options: GameOptions<S, A>): Subscription
+  /**
+   * Asks each `view` and `mayEdit` of this member again, and tells the guests what has changed. Call it when these
+   * functions read something beside their arguments, and that has changed. Does nothing after `close()`.
+   */
+  refresh(): void
   /**
    * Makes a ticket: 90 letters and digits, for the fragment of a link. Resolves when a majority has it.
    *
