@@ -45,7 +45,7 @@ interface Listeners {
  * program of 0.3.0 can leave out a listener, and one of 0.4.0 can call it.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: with `undefined` the intersection would be `never`
-type Omissible<T> = { [Name in keyof Partial<T>]: T[Name] | (T[Name] & void) }
+export type Omissible<T> = { [Name in keyof Partial<T>]: T[Name] | (T[Name] & void) }
 
 /** The listener of each event. An object of this type may leave out `synced`. */
 export interface ProviderEvents extends Omit<Listeners, 'synced'>, Omissible<Pick<Listeners, 'synced'>> {}
