@@ -30,7 +30,7 @@ import type {
   VisitState,
   VisitStatus,
 } from './types.js'
-import { browserSecretOf } from './user.js'
+import { agreeOnSecret, browserSecretOf } from './user.js'
 import { GuestView } from './view.js'
 import { waits } from './waits.js'
 
@@ -42,7 +42,8 @@ const comeBackAfter = { least: 3_000, spread: 7_000 } as const
 const stableAfter = 1_000
 
 /**
- * Enters a room as a guest, with a ticket of `guests.invite()`. Resolves when a member has admitted this page.
+ * Enters a room as a guest, with a ticket of `guests.invite()` or a link that has one.
+ * Resolves when a member has admitted this page.
  * `options.onWaiting` says why that takes long. A guest has no worker, and stores only the secret of its `user`
  * and its pending actions.
  *
@@ -67,7 +68,10 @@ export async function visitOn(
       throw new TypeError(`options.${name}: expected a function`)
   const signal = checkSignal(options.signal, 'options.signal')
   signal?.throwIfAborted()
-  const stay = new Stay(typeof platform === 'function' ? platform() : platform, parts, options)
+  const page = typeof platform === 'function' ? platform() : platform
+  if (page.locks) await agreeOnSecret(page, addressOf(parts.publicKey))
+  signal?.throwIfAborted()
+  const stay = new Stay(page, parts, options)
   const stop = signal && whenAborted(signal, () => stay.abort(signal.reason))
   await stay.admitted.finally(stop)
   return stay
@@ -90,6 +94,8 @@ class Stay implements Visit {
   #servedSince: number | null = null
   #lost: string | null = null
   #failures = 0
+  /** What the member has said last. */
+  #hasQuorum = false
   #why: GuestWaiting = waits.connecting
   /** True once the present wait is long enough to be told. */
   #isTelling = false
@@ -116,7 +122,10 @@ class Stay implements Visit {
       this.#admission = { resolve, reject }
     })
     this.#unlisten = platform.listen({
-      hide: () => this.#hangUp(),
+      hide: () => {
+        for (const part of this.#parts.values()) part.hurry?.()
+        this.#hangUp()
+      },
       wake: () => (this.#line ? this.#line.kick() : this.#dial()),
     })
     endWithBlock(this, 'dispose', () => this.leave())
@@ -177,11 +186,16 @@ class Stay implements Visit {
     if (this.#parts.size >= namesMax)
       throw new LimitExceededError(`a guest asks for at most ${namesMax} names`, 'shareNames', namesMax)
     const isOwn = (): boolean => this.#parts.get(name) === part
-    const part = create({
+    const part: P = create({
       setTimer: this.#lineOptions.platform.setTimer,
-      send: (message) => isOwn() && this.#send(message),
+      send: (message) => isOwn() && (!this.#isOver || part.isSending) && this.#send(message),
       report: (error) => this.#report(error),
-      detach: () => isOwn() && this.#parts.delete(name) && this.#send({ type: 'close', name }),
+      detach: () => {
+        if (!isOwn()) return
+        this.#parts.delete(name)
+        this.#send({ type: 'close', name })
+        this.#release()
+      },
     })
     this.#parts.set(name, part)
     // In a microtask, so that the caller has the part before its first event.
@@ -204,6 +218,12 @@ class Stay implements Visit {
     return this.status === 'left' || this.status === 'failed'
   }
 
+  /** Why a game gets no news although the guest has a member. */
+  get #gameWait(): GuestWaiting | null {
+    for (const part of this.#parts.values()) if (part instanceof PlayedGame && part.waiting) return part.waiting
+    return null
+  }
+
   #dial(): void {
     this.#cancelPause()
     this.#line = new Line({ ...this.#lineOptions, lost: this.#lost })
@@ -215,6 +235,7 @@ class Stay implements Visit {
     this.#line?.close()
     this.#line = null
     this.#servedSince = null
+    if (this.#isOver) for (const part of [...this.#parts.values()]) if (part.isSending) part.unlinked?.()
     if (!wasServed || this.#isOver) return
     this.#why = waits.connecting
     this.#tellLater(tellAfter.later)
@@ -252,7 +273,11 @@ class Stay implements Visit {
     else if (message.type === 'candidate') this.#line?.link?.addCandidate(message.candidate)
     else if (message.type === 'status') this.#showQuorum(message.hasQuorum)
     else if (message.type !== 'welcome') {
-      if (this.#parts.get(message.name)?.receive(message) === false) this.#ended('protocol')
+      const part = this.#parts.get(message.name)
+      if (this.#isOver && !part?.isSending) return
+      const before = this.#gameWait
+      if (part?.receive(message) === false) this.#ended('protocol')
+      else if (this.#gameWait !== before) this.#showQuorum(this.#hasQuorum)
     } else {
       this.user = message.user
       this.role = message.role
@@ -271,9 +296,11 @@ class Stay implements Visit {
   #showQuorum(hasQuorum: boolean): void {
     if (this.#isOver) return
     this.#cancelTell()
-    this.#isTelling = !hasQuorum
-    if (hasQuorum) this.#state.set({ status: 'ready', waiting: null, error: null })
-    else this.#tell('no-quorum', waits.noQuorum)
+    const why = hasQuorum ? this.#gameWait : waits.noQuorum
+    this.#hasQuorum = hasQuorum
+    this.#isTelling = why !== null
+    if (why) this.#tell(hasQuorum ? 'waiting' : 'no-quorum', why)
+    else this.#state.set({ status: 'ready', waiting: null, error: null })
   }
 
   /** Null keeps a reason that still holds while the next line tries the same again. */
@@ -301,17 +328,25 @@ class Stay implements Visit {
   }
 
   #finish(status: 'left' | 'failed', error: ComityError | null): void {
-    if (this.#isOver) return
-    this.#servedSince = null
-    this.#hangUp()
+    if (this.#isOver) {
+      this.#release(error !== null)
+      return
+    }
     this.#cancelTell()
     this.#unlisten()
     this.#state.set({ status, waiting: null, error })
     this.#state.end()
     for (const part of [...this.#parts.values()]) part.end(error ?? leftError())
+    this.#release(error !== null)
     if (this.#admission) this.#admission.reject(error)
     else if (error) this.#report(error)
     this.#admission = null
+  }
+
+  /** A visit that is over keeps its link only while a part sends its last edits. */
+  #release(isFailed = false): void {
+    const isSending = this.#servedSince !== null && [...this.#parts.values()].some((part) => part.isSending)
+    if (this.#isOver && (isFailed || !isSending)) this.#hangUp()
   }
 
   #report(error: ComityError): void {
