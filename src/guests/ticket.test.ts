@@ -65,3 +65,19 @@ it('[U2] any other text gets a typed error', () => {
   expect(reasonOf(`guest1${'a'.repeat(100_000)}`)).toBe('damaged')
   for (const given of [undefined, null, 7, {}]) expect(() => readTicket(given)).toThrow(TypeError)
 })
+
+it.each([
+  '#TICKET',
+  'https://example.org/guest1/cards.html?table=2#TICKET',
+  'https://example.org/#/play?ticket=TICKET&name=eve',
+  'Come and play: <https://example.org/#TICKET>.',
+  'https://mail.example.org/?url=https%3A%2F%2Fexample.org%2F%23TICKET&from=ann',
+])('[U2] finds the ticket in %s, or names what stands in its place', (link) => {
+  const given = { publicKey: new Uint8Array(keyBytes).fill(7), secret: new Uint8Array(secretBytes) }
+  const linkWith = (text: string): string => link.replace('TICKET', text)
+
+  expect(readTicket(linkWith(writeTicket(given)))).toEqual(given)
+  expect(reasonOf(linkWith(writeTicket(given).slice(0, -1)))).toBe('damaged')
+  expect(reasonOf(linkWith('0123456789'.repeat(4)))).toBe('secret')
+  expect(reasonOf(linkWith(`guest2${'a'.repeat(84)}`))).toBeInstanceOf(IncompatiblePeerError)
+})

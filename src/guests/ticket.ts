@@ -39,18 +39,19 @@ export function writeTicket({ publicKey, secret }: TicketParts): string {
 }
 
 /**
- * Case and outer white space do not count. Nor does what mail and chat programs append to a link: any text that
- * begins with neither a letter nor a digit. Throws `TypeError`, `TicketError` and `IncompatiblePeerError`.
+ * Finds the ticket in a text, such as a whole link, its `#` part, or a link that a mail program has wrapped in its own.
+ * Case does not count. Throws `TypeError`, `TicketError` and `IncompatiblePeerError`.
  */
 export function readTicket(given: unknown): TicketParts {
   if (typeof given !== 'string')
     throw new TypeError(`ticket: expected the text of guests.invite(), got ${typeOf(given)}`)
-  const [text = ''] = /^[0-9a-z]*/.exec(given.trim().toLowerCase()) ?? []
-  if (/^[0-9a-f]{40}$/.test(text)) throw new TicketError('secret')
-  const parts = partsOf(text)
+  const words = given.toLowerCase().split(/%[0-9a-f]{2}|[^0-9a-z]/)
+  const texts = words.filter((word) => /^guest\d.{40}/.test(word))
+  const parts = texts.map(partsOf).find(Boolean)
   if (parts) return parts
+  if (texts.length === 0 && words.some((word) => /^[0-9a-f]{40}$/.test(word))) throw new TicketError('secret')
   // A ticket of this release with a mistyped number is a damaged one.
-  if (/^guest[2-9].{40}/.test(text) && !partsOf(`guest1${text.slice(-bodyDigits)}`))
+  if (texts.some((text) => /^guest[2-9]/.test(text) && !partsOf(`guest1${text.slice(-bodyDigits)}`)))
     throw new IncompatiblePeerError('a later release of Comity has made this ticket: reload this page')
   throw new TicketError('damaged')
 }
