@@ -23,7 +23,7 @@ const stableAfter = 5_000
 const keepAliveEvery = 25_000
 /**
  * The id that such a frame closes. No subscription has it, so the frame costs a relay nothing. A `REQ` would
- * count against the limit of the page's address, which newcomers need.
+ * count against the limit of the page's address, which newcomers need. So only a relay that objects gets one first.
  */
 const keepAliveId = 'keep-alive'
 
@@ -49,6 +49,8 @@ export class Relay {
   #failure = ''
   /** An unknown `NOTICE` since the last frame that was sent. It is a refusal if no other answer follows. */
   #notice: Refusal | null = null
+  /** True if the last frame that was sent closed no subscription. */
+  #hasClosedStray = false
 
   constructor(
     standing: Standing,
@@ -131,22 +133,24 @@ export class Relay {
   }
 
   /** With `limit: 0` some relays send no `EOSE`, and a wrong clock would make `since` hide live events. */
-  #request(): void {
-    this.#send(['REQ', 'comity', { kinds: [eventKind], '#t': [this.#topic], limit: 1 }])
+  #request(id = 'comity', topic = this.#topic): void {
+    this.#send(['REQ', id, { kinds: [eventKind], '#t': [topic], limit: 1 }])
   }
 
   #send(frame: readonly unknown[]): void {
     this.#notice = null
+    this.#hasClosedStray = false
     this.#socket?.send(JSON.stringify(frame))
   }
 
   #receive(data: unknown): void {
     const [type, first, second, third] = frameOf(data)
+    if (first === keepAliveId) return
     if (type === 'EVENT') this.#event(readEvent(second))
     else if (type === 'EOSE') this.#confirmed()
     else if (type === 'OK' && second === true) this.#taken(String(first))
     else if (type === 'OK') this.#outbox.refused(String(first), readRefusal(third))
-    else if (type === 'CLOSED' && first !== keepAliveId) this.#unsubscribed(readRefusal(second))
+    else if (type === 'CLOSED') this.#unsubscribed(readRefusal(second))
     else if (type === 'NOTICE') this.#noticed(readRefusal(first))
   }
 
@@ -185,12 +189,18 @@ export class Relay {
   #keepAlive(ms: number): void {
     this.#arm(ms, () => {
       this.#keepAlive(keepAliveEvery)
+      if (this.standing.mindsStrayClose && this.standing.wait > 0) return
+      if (this.standing.mindsStrayClose) this.#request(keepAliveId, keepAliveId)
+      else this.#hasClosedStray = true
       this.#socket?.send(JSON.stringify(['CLOSE', keepAliveId]))
     })
   }
 
   #noticed(notice: Refusal): void {
-    if (notice.kind === 'unknown') {
+    if (notice.kind === 'unknown' && this.#hasClosedStray) {
+      this.standing.mindsStrayClose = true
+      this.#hasClosedStray = false
+    } else if (notice.kind === 'unknown') {
       this.#notice = notice
       this.standing.tell(notice)
     } else if (this.state === 'up') this.#outbox.refused(null, notice)

@@ -18,6 +18,8 @@ export class Standing {
   readonly watchers: Set<() => void> = new Set()
   /** The last refusal since the relay took an event, as the end of a sentence. */
   refusal: string | null = null
+  /** True if the relay objects to the `CLOSE` of no subscription. The relay chorus bans an address for 20 of them. */
+  mindsStrayClose = false
   readonly #onRefusal: (text: string) => void
   #pause = 0
   #until = Number.NEGATIVE_INFINITY
