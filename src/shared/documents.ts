@@ -4,9 +4,20 @@ import type { StorageReason } from './storage-fault.js'
 /** Each keeper listens to this channel, so its streams show the keepers that store documents. */
 export const keeperChannel = 'yjs/keeper'
 
+/** The page waits for the keeper's stream of that document, or for a refusal on its channel. */
+export interface OpenRequest {
+  readonly type: 'open'
+  readonly name: string
+  readonly forFlush?: boolean
+  /** Of the page's document. Release 0.6.0 sends neither this nor `hash`. */
+  readonly stateVector?: Uint8Array
+  readonly hash?: Uint8Array
+  /** Unless 0, it asks for what the page lacks of the stored copy. A `served` message with this number follows that. */
+  readonly question?: number
+}
+
 export type KeeperRequest =
-  /** The page waits for the keeper's stream of that document, or for a `refused` message on its channel. */
-  | { readonly type: 'open'; readonly name: string; readonly forFlush?: boolean }
+  | OpenRequest
   /** `answerTo` names the channel for the answers. */
   | { readonly type: 'export'; readonly answerTo: string }
   | { readonly type: 'import'; readonly answerTo: string; readonly document: KeptContent }
@@ -24,8 +35,13 @@ export type Refusal =
   | { readonly code: 'storage'; readonly message: string; readonly reason: StorageReason }
   | { readonly code: 'invalid-export'; readonly message: string }
 
+/** Why a keeper does not store a document that it knows how to store. */
+export type Fault = Extract<Refusal, { code: 'limit-exceeded' | 'storage' }>
+
 /** An export is answered by one message for each document. The last answer to any request has no document. */
 export interface KeeperAnswer {
   readonly document?: KeptContent
+  /** For the console, if that document lacks edits: a sentence about the room, without its subject. */
+  readonly warning?: string
   readonly refusal?: Refusal
 }

@@ -19,13 +19,15 @@ const keeperWithin = 12_000
 export class DocumentKeepers {
   readonly #connection: RoomConnection
   readonly #members: () => readonly MemberRecord[]
+  readonly #warn: ((text: string) => void) | undefined
   /** Since when the surveys of a ready room lack a keeper, ms of monotonic time. */
   #lacksSince: number | null = null
   #requests = 0
 
-  constructor(connection: RoomConnection, members: () => readonly MemberRecord[]) {
+  constructor(connection: RoomConnection, members: () => readonly MemberRecord[], warn?: (text: string) => void) {
     this.#connection = connection
     this.#members = members
+    this.#warn = warn
   }
 
   /**
@@ -69,6 +71,7 @@ export class DocumentKeepers {
         stops.push(whenAborted(signal, () => reject(signal.reason)))
         const stop = channels.listen(answerTo, (value) => {
           const answer = value as KeeperAnswer
+          if (answer.warning) this.#warn?.(answer.warning)
           if (answer.document) documents.push(answer.document)
           else resolve(answer.refusal)
         })
