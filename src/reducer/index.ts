@@ -74,6 +74,13 @@ const closed = new WeakMap<object, Map<string, () => void>>()
 export function replicate<S, A>(
   room: ReducerRoom,
   name: string,
+  options: ReplicateOptions<S, A> | PlainOptions<S, A>,
+): Replicated<S, A>
+/** The same. `Parameters<typeof replicate>` reads this signature, which has all options. */
+export function replicate<S, A>(room: ReducerRoom, name: string, options: ReplicateOptions<S, A>): Replicated<S, A>
+export function replicate<S, A>(
+  room: ReducerRoom,
+  name: string,
   given: ReplicateOptions<S, A> | PlainOptions<S, A>,
 ): Replicated<S, A> {
   const options: ReplicateOptions<S, A> = given
@@ -92,8 +99,6 @@ export function replicate<S, A>(
     const got = typeof version === 'number' ? version : typeOf(version)
     throw new TypeError(`options.version: expected a whole number from 0, such as 1 or 2, got ${got}`)
   }
-  if (options.dice !== undefined && options.dice !== 'secret')
-    throw new TypeError("options.dice: expected 'secret' or undefined")
 
   const all = open.get(room) ?? new Set()
   open.set(room, all)

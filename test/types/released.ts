@@ -67,3 +67,22 @@ export function namesEachFaultOf040({ reason }: ReducerError): number {
   const ofReduce = { async: 1, mutation: 1, 'no-state': 1, random: 1, 'bad-state': 1 }
   return { ...ofReduce, diverged: 2, 'foreign-key': 3, unreadable: 3 }[reason]
 }
+
+interface RulesWithDiceOf050 extends Rules<number, Wide> {
+  readonly dice: number
+}
+
+export function hasOwnFieldsOf050(room: Room, rules: RulesWithDiceOf050) {
+  return replicate(room, 'game', rules)
+}
+
+export function readsDiceOf060({ dice }: Rules<number, Wide>): 'secret' | undefined {
+  return dice
+}
+
+export function readsOptionsOf050(options: Parameters<typeof replicate<number, Wide>>[2]): Wide | undefined {
+  const online: Parameters<typeof replicate>[2]['online'] = options.online
+  return online ? options.online?.([]) : options.migrateAction?.('old', 0)
+}
+
+export const wrapsReplicateOf060: typeof replicate = (room, name, options) => replicate(room, `app/${name}`, options)

@@ -72,7 +72,7 @@ export function isAccepted(outcome: Outcome): boolean {
   return outcome === 'same' || outcome === 'changed'
 }
 
-/** Release 0.5.0 takes this for a dismissal of nothing, so it can share the game. */
+/** Release 0.5.0 takes this for a dismissal of nothing, and would then judge with other dice. */
 export function spendsDice(action: Action): boolean {
   return action.kind === 'dismiss' && contentOf(action).value === null
 }

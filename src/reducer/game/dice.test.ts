@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type ReplicateOptions, replicate } from '../index.js'
-import { apart, Table } from '../test-pages.js'
+import { apart, type Player, Table } from '../test-pages.js'
 import { diceFrom, numbersOf } from './dice.js'
 
 const open: ReplicateOptions<number[], null> = { initial: [], reduce: (dice, _, { random }) => [...dice, random()] }
@@ -48,5 +48,62 @@ it('[U12] secret dice are predicted, and stay through a merge', async () => {
   const all = new Set([...ann.game.confirmed, ...ben.game.confirmed])
   await table.meet()
   expect([all.size, new Set(ben.game.confirmed), ann.errors, ben.errors]).toEqual([903, all, [], []])
-  expect(() => replicate(ann.room, 'other', { ...open, dice: true as never })).toThrow('options.dice')
+  expect(() => replicate(ann.room, 'other', { ...open, dice: 'secret-no-rerol' })).toThrow('options.dice')
+})
+
+it.each([5, 'd6', true, null, { sides: 6 }])('rules may have a field dice of their own: %j', async (dice) => {
+  const table = new Table()
+  const ann = await table.open('ann', { ...open, dice })
+  await table.play(ann, [null])
+  expect(ann.game.confirmed.map(isFine)).toEqual([false])
+})
+
+describe('a refusal after a draw', () => {
+  /** Refuses `false`, with the die as its message. */
+  const peeking: ReplicateOptions<number[], boolean> = {
+    initial: [],
+    reduce(dice, isKept, { random }) {
+      if (!isKept) throw new Error(`${random()}`)
+      return [...dice, random()]
+    },
+  }
+  const noReroll = { ...peeking, dice: 'secret-no-reroll' }
+  const peek = (table: Table, { game }: Player<number[], boolean>) =>
+    table.run(game.dispatch(false).catch(({ message }) => Number(message)))
+
+  it('leaves pending actions their predicted dice, and the game can still get secret ones', async () => {
+    const table = new Table()
+    const [ann] = await table.seat(['ann', 'ben'], peeking)
+    const calls = Promise.allSettled([true, false, true].map(ann.game.dispatch))
+    const predicted = ann.game.current
+    await table.run(calls)
+    expect(ann.game.confirmed).toEqual(predicted)
+    const cy = await table.open('cy', { ...peeking, dice: 'secret' })
+    await table.play(cy, [true])
+    expect(ann.game.confirmed.map(isFine)).toEqual([false, false, true])
+    expect([...ann.errors, ...cy.errors]).toEqual([])
+  })
+
+  it("[U12] gives no other dice with 'secret-no-reroll', also after a reload or in a page without it", async () => {
+    const table = new Table()
+    const [first, ben] = await table.seat(['ann', 'ben', 'cy'], noReroll)
+    const die = await peek(table, first)
+    expect(await peek(table, first)).toBe(die)
+    first.page.close()
+    await table.play(await table.open('ann', noReroll), [true])
+    const plain = await table.open('ann', peeking)
+    const next = await peek(table, plain)
+    await table.play(plain, [true])
+    expect(next).not.toBe(die)
+    expect(ben.game.confirmed).toEqual([die, next])
+    expect(ben.game.confirmed.map(isFine)).toEqual([true, true])
+    expect([...ben.errors, ...plain.errors]).toEqual([])
+  })
+
+  it('gives other dice again after a version without that option', async () => {
+    const table = new Table()
+    await table.play(await table.open('ann', noReroll), [true])
+    const ben = await table.open('ben', { ...peeking, dice: 'secret', version: 1 })
+    expect(await peek(table, ben)).not.toBe(await peek(table, ben))
+  })
 })

@@ -2,13 +2,14 @@
 import { type Action, contentOf, isAccepted, type Outcome, spendsDice } from './action.js'
 import { diceFrom } from './dice.js'
 import { mixText } from './hash.js'
+import { hasNoReroll, unmarked } from './seed.js'
 
 export interface Point<S> {
   readonly state: S
   readonly hash: number
   /** The time of the last accepted action, ms. */
   readonly time: number
-  /** Gives each game its own dice. Empty until a page has written the game in format 2, and secret in format 3. */
+  /** Gives each game its own dice. Empty until a page has written the game in format 2, and secret from format 3 on. */
   readonly seed: string
   /** By the hash of a user: how many of its actions have drawn. The user that drew last comes last. */
   readonly draws: ReadonlyMap<number, number>
@@ -27,7 +28,7 @@ export function firstPoint<S>(state: S, hash: number, time = 0): Point<S> {
 
 /** The seed of the next `random()` of this user. It is the same in each of the user's pages. */
 export function diceOf({ seed, draws }: Point<unknown>, user: string): number | string {
-  return diceFrom(seed, user, drawsOf(draws, mixText(0, user)))
+  return diceFrom(unmarked(seed), user, drawsOf(draws, mixText(0, user)))
 }
 
 /** True for an `online` action if another page has reported that change first. */
@@ -41,7 +42,7 @@ export function advance<S>(before: Point<S>, action: Action, outcome: Outcome, h
   const [known, seen] = before.online
   const point = users ? { ...before, online: [isAccepted(outcome) ? users : known, seen + 1] as const } : before
   if (spendsDice(action) || (hasDrawn && outcome === 'refused'))
-    return { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
+    return hasNoReroll(point.seed) ? point : { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
   if (!isAccepted(outcome) || action.kind === 'dismiss') return point
   const draws = hasDrawn ? drawn(point.draws, mixText(0, action.user)) : point.draws
   return { ...point, time: Math.max(point.time, action.time), draws }

@@ -2,10 +2,11 @@
 import { type ComityError, LimitExceededError } from '../../client/errors.js'
 import { type Action, contentOf, encodeContent, isOfGuest, type Played } from './action.js'
 import { freeze, isMutation } from './data.js'
-import { isSecret, numbersOf, secretOf } from './dice.js'
+import { numbersOf, secretOf } from './dice.js'
 import { ActionRefusedError, GameError, ReducerError } from './errors.js'
 import { nameOf } from './hash.js'
 import { advance, diceOf, firstPoint, isSuperseded, type Point } from './point.js'
+import { formatOf, hasNoReroll, noRerollMark, unmarked } from './seed.js'
 
 /** What `reduce` may depend on, besides the state and the action. It is the same on every page. */
 export interface ActionContext {
@@ -39,10 +40,16 @@ export interface Rules<S, A> {
    */
   readonly version?: number
   /**
-   * With `secret`, no number of `random()` can be worked out from the others. A game that draws needs this to be
+   * With `'secret'`, no number of `random()` can be worked out from the others. A game that draws needs this to be
    * shared with guests. A stored game keeps its past dice, and pages of Comity 0.5.0 can then no longer read it.
+   *
+   * With `'secret-no-reroll'` a refused action also spends no dice, so its user gets no others by trying again.
+   * Pages of Comity 0.6.0 cannot read such a game.
+   *
+   * Another text that begins with `secret` is a `TypeError`. Any other value is the app's own, and is ignored.
    */
-  readonly dice?: 'secret'
+  // biome-ignore lint/suspicious/noExplicitAny: programs for 0.5.0 put any type here, and those for 0.6.0 read `'secret'`
+  readonly dice?: any
   /**
    * Returns the state of this version for a frozen state of the version `from`. It has to be pure.
    * Default: the state stays as it is.
@@ -72,35 +79,45 @@ export class Engine<S, A> {
   readonly name: string
   readonly version: number
   readonly initial: Point<S>
-  /** The refusals of `reduce` that came after a call of `random()`. */
+  /** The refusals of `reduce` that came after a call of `random()`, and have to spend those dice. */
   readonly refusedDraws: WeakSet<object> = new WeakSet()
   readonly hasSecretDice: boolean
   /** True once the game was shared with guests. Like secret dice, their actions need format 3. */
   hasGuests = false
   readonly #rules: Rules<S, A>
+  readonly #hasNoReroll: boolean
 
-  /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it. */
+  /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it, and `TypeError` for a misspelt `dice`. */
   constructor(name: string, rules: Rules<S, A>) {
     this.name = name
     this.version = rules.version ?? 0
     this.initial = firstPoint(rules.initial, checkState(rules.initial, 'options.initial'))
-    this.hasSecretDice = rules.dice === 'secret'
+    this.#hasNoReroll = rules.dice === 'secret-no-reroll'
+    this.hasSecretDice = rules.dice === 'secret' || this.#hasNoReroll
+    if (!this.hasSecretDice && typeof rules.dice === 'string' && /^secret/i.test(rules.dice))
+      throw new TypeError(`options.dice: expected 'secret' or 'secret-no-reroll', got ${JSON.stringify(rules.dice)}`)
     this.#rules = rules
   }
 
   /** The lowest format in which this page writes. */
-  get format(): 2 | 3 {
+  get format(): 2 | 3 | 4 {
+    if (this.#hasNoReroll) return 4
     return this.hasSecretDice || this.hasGuests ? 3 : 2
   }
 
   /** False if a game with this seed needs a new one before this page acts in it. */
   takesSeed(seed: string): boolean {
-    return this.format === 3 ? isSecret(seed) : seed !== ''
+    return seed !== '' && formatOf(seed) >= this.format
   }
 
   /** `random` returns 64 random bits as text. */
   newSeed(random: () => string): string {
-    return this.format === 3 ? secretOf(random() + random() + random()) : nameOf(random())
+    return this.marked(this.format > 2 ? secretOf(random() + random() + random()) : nameOf(random()))
+  }
+
+  /** The seed as these rules use it. It has to be secret if they have secret dice. */
+  marked(seed: string): string {
+    return unmarked(seed) + (this.#hasNoReroll ? noRerollMark : '')
   }
 
   /** Applies an action in the place where its write has arrived. */
@@ -132,6 +149,7 @@ export class Engine<S, A> {
       const point = { ...advance(before, action, outcome, drawn !== null), state, hash }
       return { ...action, outcome, dice: drawn, point, refusal: null }
     } catch (error) {
+      if (hasNoReroll(before.seed)) drawn = null
       if (drawn !== null && error instanceof ActionRefusedError) this.refusedDraws.add(error)
       // A member's page spends the dice of its refusal by a further action. A guest could act before that one.
       const spent = isOfGuest(action) ? drawn : null
@@ -141,7 +159,8 @@ export class Engine<S, A> {
   }
 
   /** Throws a `GameError` with the reason `migrate`. */
-  migrate(before: Point<S>, from: number): Point<S> {
+  migrate(old: Point<S>, from: number): Point<S> {
+    const before = this.#hasNoReroll ? old : { ...old, seed: unmarked(old.seed) }
     const { migrate } = this.#rules
     if (!migrate) return before
     try {

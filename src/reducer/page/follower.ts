@@ -6,6 +6,7 @@ import type { Played } from '../game/action.js'
 import { type Fault, isFault, ReducerError } from '../game/errors.js'
 import { Game } from '../game/game.js'
 import type { Engine } from '../game/rules.js'
+import { formatOf } from '../game/seed.js'
 import { Copies } from '../merging/copies.js'
 import { type DeletedList, type Deletion, emptyList, newTo, readList, withList } from '../stored/deleted.js'
 import { headKey, partsWithin, prefixOf, readHead } from '../stored/format.js'
@@ -217,7 +218,7 @@ export class Follower<S, A> {
     if (mirror.fault) return { ...still, fault: mirror.fault }
     const { game } = mirror.history
     // A game of format 1 counts as version 0, and the mirror has migrated it.
-    const isOld = game.ids.length > 0 && ((mirror.head?.version ?? 0) < version || (mirror.head?.format ?? 2) < format)
+    const isOld = game.ids.length > 0 && ((mirror.head?.version ?? 0) < version || formatOf(game.point.seed) < format)
     if (!isOld && copies.isEmpty) return { ...still, game, fault: null }
     try {
       const settled = mirror.settled()

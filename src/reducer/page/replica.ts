@@ -22,10 +22,11 @@ import { nameOf } from '../game/hash.js'
 import { patchOf } from '../game/patch.js'
 import { isSamePoint, type Point } from '../game/point.js'
 import type { Engine, Result } from '../game/rules.js'
+import { formatOf } from '../game/seed.js'
 import type { ConfirmedAction, DroppedAction, Replicated } from '../replicated.js'
 import { hasAction, readList } from '../stored/deleted.js'
-import { batchKey, encodeBatch, type Head, prefixOf } from '../stored/format.js'
-import { deleteGame, setUnder } from '../stored/transactions.js'
+import { batchKey, encodeBatch, prefixOf } from '../stored/format.js'
+import { batchOf, deleteGame } from '../stored/transactions.js'
 import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
 import { Dropped } from './dropped.js'
@@ -84,7 +85,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   readonly #audiences = new Set<Audience>()
   /** Null without the option `online`, and while the game can have no guests. */
   #guestUsers: GuestUsers | null = null
-  #head: Head | null = null
+  /** The seed of the stored game. */
+  #seed = ''
   #batches = 0
   /** The highest position in a key of this page. A merge can lower that of the game. */
   #position = 0
@@ -439,10 +441,10 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     const { mirror, copies } = this.#follower
     const { game, fault } = view
     const before = this.#basis
-    if (mirror.head && (mirror.head.id !== this.#head?.id || mirror.head.format !== this.#head.format))
-      this.#saved.forgetSeed()
-    this.#head = mirror.head
-    if (this.#online && (engine.hasGuests || mirror.head?.format === 3))
+    const { seed } = mirror.history.game.point
+    if (mirror.head && seed !== this.#seed) this.#saved.forgetSeed()
+    this.#seed = seed
+    if (this.#online && (engine.hasGuests || formatOf(game.point.seed) > 2))
       this.#guestUsers ??= this.#watchGuests(this.#online)
     const expected = this.#outbox.settle(mirror.history.game).at(-1)?.predicted?.point ?? before
     if (isResync) this.#outbox.repeat()
@@ -536,8 +538,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     this.#position = Math.max(this.#position, position)
     const set = this.#prefix + batchKey(this.#position, this.#name, this.#batches++)
     try {
-      return (await room.store.transact(setUnder(this.#prefix, head, { set, value }), { whenNoQuorum: 'wait' }))
-        .succeeded
+      const transaction = batchOf(this.#prefix, head, { set, value }, actions)
+      return (await room.store.transact(transaction, { whenNoQuorum: 'wait' })).succeeded
     } catch (error) {
       if (!isStoreFull(error)) throw error
       return this.#writer.squeeze(actions.map(stampOf))

@@ -8,6 +8,7 @@ import { type Action, actionKinds, contentOf, idOf } from '../game/action.js'
 import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
 import type { Engine } from '../game/rules.js'
+import { unmarked } from '../game/seed.js'
 import { authorSchema, natural, prefixOf } from '../stored/format.js'
 import type { Pending } from './outbox.js'
 
@@ -96,14 +97,15 @@ export class Saved {
   }
 
   /** The seed with which this browser would begin the game, so that a reload gives its first action no other dice. */
-  seed(engine: Pick<Engine<never, never>, 'format' | 'newSeed'>, random: () => string): string {
-    const fits = (seed?: string | null): seed is string => !!seed && isSecret(seed) === (engine.format === 3)
-    if (fits(this.#seed)) return this.#seed
+  seed(engine: Pick<Engine<never, never>, 'format' | 'newSeed' | 'marked'>, random: () => string): string {
+    const fits = (seed?: string | null): seed is string => !!seed && isSecret(seed) === engine.format > 2
+    if (fits(this.#seed)) return engine.marked(this.#seed)
     const stored = this.#attempt((storage) => storage.getItem(this.#prefix))
-    const seed = fits(stored) ? stored : engine.newSeed(random)
+    // Earlier releases read this key too, and would take a marked seed for an open one.
+    const seed = fits(stored) ? stored : unmarked(engine.newSeed(random))
     this.#attempt((storage) => storage.setItem(this.#prefix, seed))
     this.#seed = seed
-    return seed
+    return engine.marked(seed)
   }
 
   /** The game has begun. The next one of this name gets another seed. */

@@ -11,11 +11,11 @@ import type { Transaction } from '../../client/store/transaction.js'
 import type { Clock, Timer } from '../../shared/instant.js'
 import type { Action } from '../game/action.js'
 import { freeze } from '../game/data.js'
-import { isSecret } from '../game/dice.js'
 import { isOutcomeUnknown, isStoreFull } from '../game/errors.js'
 import type { Game } from '../game/game.js'
-import { mixText, nameOf } from '../game/hash.js'
+import { mixText } from '../game/hash.js'
 import type { Engine } from '../game/rules.js'
+import { gameIdOf } from '../game/seed.js'
 import { withList } from '../stored/deleted.js'
 import { type Head, openGate, partsWithin, pastKeys, type StoredBatch } from '../stored/format.js'
 import type { Covered, History } from '../stored/history.js'
@@ -259,7 +259,7 @@ export class Writer<S, A> {
   #seeded(given: Game<S>): Game<S> {
     const game = given.clone()
     if (!this.#port.engine.takesSeed(game.point.seed)) game.point = { ...game.point, seed: this.#port.seed() }
-    if (game.ids.length === 0) game.ids = [isSecret(game.point.seed) ? nameOf(game.point.seed) : game.point.seed]
+    if (game.ids.length === 0) game.ids = [gameIdOf(game.point.seed)]
     return game
   }
 

@@ -1,5 +1,5 @@
 /**
- * A reducer's keys in the store, formats 2 and 3. Under its prefix:
+ * A reducer's keys in the store, formats 2 to 4. Under its prefix:
  *
  * - `state/head` has the game's id, version and gate. Each batch is written on the condition that it is unchanged.
  * - `log/POSITION-WRITER-NUMBER` is a batch of actions. Batches count in the order of their revisions,
@@ -7,6 +7,8 @@
  * - `state/0` to `state/3` and `past/0` to `past/2` are a checkpoint (`checkpoint.ts`).
  *
  * A game has format 3 if its seed is secret. Only then may a batch have dice as text, and the actions of guests.
+ * A head also names format 3 from the first batch that spends the dice of a refusal until the next replacement.
+ * Format 4 is format 3 with a marked seed, under which a refusal spends no dice.
  */
 import * as v from 'valibot'
 import type { Value } from '../../shared/value.js'
@@ -27,7 +29,7 @@ export const authorSchema = v.pipe(v.string(), v.maxLength(12))
 export const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
 
 const headSchema = v.object({
-  format: v.picklist([2, 3]),
+  format: v.picklist([2, 3, 4]),
   id: v.string(),
   version: natural,
   /** A closed gate is 12 random characters, and a digit for the number of earlier tries. */

@@ -1,11 +1,12 @@
 /** The transactions by which a page changes a reducer's keys. */
 import type { Store } from '../../client/store/store.js'
 import type { Operation, Transaction } from '../../client/store/transaction.js'
+import { type Action, spendsDice } from '../game/action.js'
 import { Authors } from '../game/authors.js'
-import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
 import type { Game } from '../game/game.js'
 import type { Engine } from '../game/rules.js'
+import { formatOf } from '../game/seed.js'
 import { encodeCheckpoint } from './checkpoint.js'
 import { deletionOf, readList, withList } from './deleted.js'
 import { type Head, headKey, openGate, pastKeys, prefixOf, type StoredBatch, stateKeys } from './format.js'
@@ -20,12 +21,21 @@ const replacedMax = 40
 type Keys = Pick<Mirror<unknown, unknown>, 'head' | 'parts' | 'batches'>
 
 export function headOf<S>({ ids, version, point }: Game<S>): Head {
-  return { format: isSecret(point.seed) ? 3 : 2, id: ids[0] ?? '', version, gate: openGate }
+  return { format: formatOf(point.seed), id: ids[0] ?? '', version, gate: openGate }
 }
 
-/** Sets one key, unless the game has another head. */
-export function setUnder(prefix: string, head: Head, set: Operation): Transaction {
-  return { compare: [{ key: prefix + headKey, value: head }], then: [set] }
+/** Sets keys, unless the game has another head. */
+function setUnder(prefix: string, head: Head, ...sets: Operation[]): Transaction {
+  return { compare: [{ key: prefix + headKey, value: head }], then: sets }
+}
+
+/**
+ * Sets the key of a batch with these actions. If one spends dice, the head gets format 3 in the same step. So a page
+ * of release 0.5.0, which would judge the following actions with other dice, reads and writes no further batch.
+ */
+export function batchOf(prefix: string, head: Head, set: Operation, actions: readonly Action[]): Transaction {
+  if (head.format > 2 || !actions.some(spendsDice)) return setUnder(prefix, head, set)
+  return setUnder(prefix, head, { set: prefix + headKey, value: { ...head, format: 3 } }, set)
 }
 
 export function gateOf(prefix: string, head: Head, gate: string): Transaction {
