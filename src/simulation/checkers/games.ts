@@ -251,6 +251,14 @@ export class GamesChecker {
     if (reason === 'unknown' && hasMerged && answer !== 'confirmed') return
     if (this.#hasDeletions && message.includes('deleted')) return
     if (reason === 'outdated' && isBlind) return
+    // A guest's member cannot tell whether another group has applied a repeated action under the older rules.
+    if (
+      reason === 'unknown' &&
+      message.includes('newer rules') &&
+      answer !== 'confirmed' &&
+      (isBlind || this.#deploys === 'version')
+    )
+      return
     if (reason && !this.#mayDrop(move, reason)) convict('needless-drop', `is dropped as ${reason}`)
   }
 
