@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { createParty } from './test-party.js'
 
 it('[U6] keepGuests keeps the listed users although they are away, and no other', async () => {
@@ -28,4 +29,75 @@ it.for([
   await expect(guests.revoke(ticket, { keepGuests: keepGuests as never })).rejects.toThrow(message)
 
   expect(guests.tickets.current).toMatchObject([{ isOpen: true }])
+})
+
+const instants = isThorough ? Array.from({ length: 30 }, (_, i) => 10 * i) : [0]
+
+it.for(instants.flatMap((ms) => [[ms, 'ready'] as const, [ms, 'local'] as const]))(
+  "[U6] keepGuests: true keeps another member's guest, %i ms after the caller has joined until %s",
+  async ([ms, until]) => {
+    const { member, guest, knock, soon, network } = await createParty({ latency: 40 })
+    const ticket = await soon((await member('ann')).guests.invite())
+    const eve = await guest(ticket, 'eve')
+    const bob = await member('bob', { until })
+    await network.advance(ms)
+
+    await soon(bob.guests.revoke(ticket, { keepGuests: true }))
+
+    await expect(soon(knock(ticket).visiting)).rejects.toMatchObject({ reason: 'revoked' })
+    await network.settle()
+    expect(eve.table.status).toBe('ready')
+  },
+)
+
+it('[U6] keepGuests: true keeps a crowd that has just come to two members', async () => {
+  const { member, knock, soon, network } = await createParty()
+  const [ann] = [await member('ann'), await member('bob')]
+  const ticket = await soon(ann.guests.invite())
+  await network.settle()
+  const tables = await soon(Promise.all(Array.from({ length: 8 }, () => knock(ticket).visiting)))
+
+  await soon(ann.guests.revoke(ticket, { keepGuests: true }))
+  await network.settle()
+
+  expect(tables.map(({ status }) => status)).toEqual(Array(8).fill('ready'))
+})
+
+it('[U6] keepGuests: true at a member that is cut off admits no newcomer, and keeps the guests of the majority', async () => {
+  const { member, join, guest, knock, soon, until, network } = await createParty()
+  const ticket = await soon((await member('ann')).guests.invite())
+  const eve = await guest(ticket, 'eve')
+  await join('cy')
+  const bob = await member('bob')
+  await network.settle()
+  network.page('joe')
+  network.partition(['bob', 'joe'])
+  await until(() => bob.room.status === 'no-quorum' && bob.guests.online.current.length === 0)
+
+  const closing = bob.guests.revoke(ticket, { keepGuests: true })
+  const joe = knock(ticket, 'joe')
+  await network.advance(3_000)
+  expect(bob.guests.online.current).toEqual([])
+  joe.page.close()
+  network.heal()
+  await soon(closing)
+  await network.settle()
+
+  expect(eve.table.status).toBe('ready')
+})
+
+it('[U6] keepGuests: true ends although a member has crashed, and keeps its guests', async () => {
+  const { member, join, guest, soon, network } = await createParty()
+  await join('cy')
+  const ann = await member('ann')
+  const ticket = await soon(ann.guests.invite())
+  const eve = await guest(ticket, 'eve')
+  const bob = await member('bob')
+  await network.settle()
+  ann.page.crash()
+
+  await soon(bob.guests.revoke(ticket, { keepGuests: true }))
+  await network.advance(15_000)
+
+  expect(eve.table.status).toBe('ready')
 })

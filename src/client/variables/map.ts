@@ -43,6 +43,9 @@ export function openVariableMap<T>(
   return handleOf(scope, name, options, () => new RoomVariableMap<T>(scope, page, prefix, options))
 }
 
+/** The prefix of the variables of `comity/guests`. A list with a shorter prefix is the app's, and leaves them out. */
+const ofGuests = 'comity:guests/'
+
 interface Item<T> {
   readonly variable: RoomVariable<T>
   readonly reading: Reading<T>
@@ -109,8 +112,9 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     this.#names = names
     const items = new Map<string, Item<T>>()
     const current = new Map<string, T>()
-    let isSame = names.length === this.#items.size && names.length === this.#current.size
-    for (const whole of names) {
+    const listed = names.filter((name) => this.prefix.startsWith(ofGuests) || !name.startsWith(ofGuests))
+    let isSame = listed.length === this.#items.size && listed.length === this.#current.size
+    for (const whole of listed) {
       const name = whole.slice(this.prefix.length)
       const variable = this.#open(name)
       const reading = variable.read()

@@ -1,16 +1,21 @@
 /** Which guests a room admits, as this member knows it: the store's tickets, and each end that it has ever heard of (U6). */
-import { type ComityError, LimitExceededError } from '../../client/errors.js'
+import type { ComityError } from '../../client/errors.js'
 import { LoadableValue } from '../../client/observable.js'
 import type { Timer } from '../../shared/instant.js'
 import { TicketError } from '../errors.js'
-import { ticketsMax } from '../limits.js'
 import type { TicketRefusal } from '../messages.js'
 import type { MemberContext } from './context.js'
-import { type End, endOf, joined, recordOf, type TicketRecord } from './ends.js'
-import type { Guest, Ticket } from './types.js'
+import { covers, type End, endOf, joined, recordOf, type TicketRecord, ticketsOf } from './ends.js'
+import { SavedEnds } from './saved-ends.js'
+import { endedMax, spareTickets } from './spare-tickets.js'
+import type { Guest, OnlineGuest, Ticket } from './types.js'
 
 /** An end that the store still lacks after this long is written again, ms. Its first write has arrived by then. */
 const mendAfter = 1_000
+/** An end that the store still lacks after this long is saved as a variable, ms. Its guests wait to hear of it. */
+const saveAfter = 500
+/** A member that makes no ticket deletes an expired one only after this long, ms. Its clock may be hours ahead. */
+const expiredFor = 86_400_000
 /** The longest wait for the next expiry, ms. A timer stands still while its device sleeps. */
 const expiryLookMax = 60_000
 
@@ -23,8 +28,6 @@ export interface AccessEvents {
 
 export class Access {
   readonly tickets = new LoadableValue<readonly Ticket[]>([])
-  /** True once this member has read the tickets from a majority. Before that it may have last night's. */
-  isCurrent = false
   readonly #context: MemberContext
   readonly #events: AccessEvents
   readonly #prefix: string
@@ -32,11 +35,18 @@ export class Access {
   #stored = new Map<string, { readonly value: unknown; readonly revision: number }>()
   /** Only grows, so no reset of the room brings a guest back. */
   readonly #ends = new Map<string, End>()
+  /** The part of `#ends` that outlives this page. A guest is told only of that. */
+  readonly #lasting = new Map<string, End>()
+  readonly #saved: SavedEnds
   /** The entries of `room.unmerged` that are among `#ends`. */
   #unmerged: string[] = []
-  #inviting = 0
+  /** The tickets that are being written, and those that are being deleted, by their ids. */
+  readonly #inviting = new Map<string, TicketRecord>()
+  readonly #deleting = new Set<string>()
+  #hasRead = false
   #isReading = false
   #mending: Timer | undefined
+  #saving: Timer | undefined
   #expiry: Timer | undefined
   #listed = ''
 
@@ -46,6 +56,10 @@ export class Access {
     this.#events = events
     // After an `import` into a room with another secret, the old tickets are under another prefix.
     this.#prefix = `comity:guests/${address.slice(0, 8)}/`
+    this.#saved = new SavedEnds(context, this.#prefix, (ends) => {
+      for (const [key, value] of ends) this.#note(key, value)
+      this.#review()
+    })
     room.store.observeAll(this.#prefix).subscribe((all) => this.#take(all), { signal })
     const stop = peer.unmerged.follow((list) => {
       const own = list.filter(({ key }) => key.startsWith(this.#prefix))
@@ -59,21 +73,27 @@ export class Access {
     signal.addEventListener('abort', () => {
       stop()
       this.#mending?.cancel()
+      this.#saving?.cancel()
       this.#expiry?.cancel()
       this.tickets.end()
     })
+  }
+
+  /** True once this member has its saved ends, and the tickets of a majority. Before that it may have last night's. */
+  get isCurrent(): boolean {
+    return this.#hasRead && this.#saved.isLoaded
   }
 
   /** Call this whenever the room has become ready. */
   catchUp(): void {
     const { room, signal } = this.#context
     this.#mendLater()
-    if (this.isCurrent || this.#isReading || signal.aborted) return
+    if (this.#isReading || signal.aborted) return
     this.#isReading = true
     room.store.entries(this.#prefix, { whenNoQuorum: 'reject' }).then(
       (entries) => {
         for (const { key, value } of entries) this.#note(key.slice(this.#prefix.length), value)
-        this.isCurrent = true
+        this.#hasRead = true
         this.#review()
       },
       () => {
@@ -83,15 +103,23 @@ export class Access {
     )
   }
 
-  /** The guest of this ticket, or why there is none. `own` is its user if the ticket names none. */
-  judge(id: string, own: string): Guest | TicketRefusal {
-    if (this.#ends.has(`ticket/${id}`)) return 'revoked'
+  /**
+   * The guest of this ticket, or why there is none. `own` is its user if the ticket names none.
+   * `ending`: its access has ended, but a reload of this page could still undo that.
+   */
+  judge(id: string, own: string): Guest | TicketRefusal | 'ending' {
+    const verdict = this.#judgeBy(this.#lasting, id, own)
+    return typeof verdict !== 'string' && typeof this.#judgeBy(this.#ends, id, own) === 'string' ? 'ending' : verdict
+  }
+
+  #judgeBy(ends: ReadonlyMap<string, End>, id: string, own: string): Guest | TicketRefusal {
+    if (ends.has(`ticket/${id}`)) return 'revoked'
     const ticket = this.#recordOf(id)
     if (!ticket) return 'unknown'
     const { role, user = own, uses = Number.POSITIVE_INFINITY } = ticket
     if (this.#hasExpired(ticket)) return 'expired'
-    if (this.#list(`removed/${user}`)?.includes(id)) return 'removed'
-    if (this.#list(`kept/${id}`)?.includes(user) === false) return 'revoked'
+    if (ends.get(`removed/${user}`)?.includes(id)) return 'removed'
+    if (ends.get(`kept/${id}`)?.includes(user) === false) return 'revoked'
     const users = this.#list(`users/${id}`) ?? []
     return users.length >= uses && !users.includes(user) ? 'used-up' : Object.freeze({ user, role })
   }
@@ -112,34 +140,48 @@ export class Access {
     const { value } = await this.#context.room.store.update<string[]>(this.#prefix + key, add, {
       whenNoQuorum: 'reject',
     })
-    this.learn(key, value)
+    this.#note(key, value)
+    this.#review()
     return value.includes(user)
   }
 
-  async invite(id: string, ticket: TicketRecord): Promise<void> {
+  async invite(id: string, ticket: TicketRecord, online: () => readonly OnlineGuest[]): Promise<void> {
     const { store } = this.#context.room
     await store.observeAll(this.#prefix).loaded
-    const deletions = this.#spareKeys().map((key) => store.delete(this.#prefix + key))
+    const ids = this.#ids().filter((id) => !this.#deleting.has(id) && !this.#inviting.has(id))
+    const spare = spareTickets({
+      ended: ids.filter((id) => !this.#describe(id)),
+      valid: ids.flatMap((id) => this.#describe(id) ?? []),
+      coming: [...this.#inviting.values(), ticket],
+      online: online(),
+    })
+    const deletions = [
+      ...spare.map((id) => this.#delete(id)),
+      ...this.#spareKeys().map((key) => store.delete(this.#prefix + key)),
+    ]
     const keys = { [`kept/${id}`]: null, ...(ticket.uses && { [`users/${id}`]: [] }), [`ticket/${id}`]: ticket }
-    this.#inviting += 1
+    this.#inviting.set(id, ticket)
     try {
       await Promise.all([
         ...deletions,
         ...Object.entries(keys).map(([key, value]) => store.set(this.#prefix + key, value)),
       ])
     } finally {
-      this.#inviting -= 1
+      this.#inviting.delete(id)
     }
   }
 
   /** `kept`: the users that keep their access, or null for none. */
   async revoke(id: string, kept: readonly string[] | null): Promise<void> {
-    const isKnown = (): boolean => this.#stored.has(`ticket/${id}`)
     const key = kept ? `kept/${id}` : `ticket/${id}`
     this.#end(key, kept ?? 'revoked')
-    if (!isKnown() && !(await this.#context.room.store.get(`${this.#prefix}ticket/${id}`)))
-      throw new TicketError('unknown')
+    if (!this.#stored.has(`ticket/${id}`)) await this.confirm(id)
     await this.#write(key)
+  }
+
+  /** Asks a majority for this ticket. Rejects with `TicketError` if the room lacks it, and as a read of the store does. */
+  async confirm(id: string): Promise<void> {
+    if (!(await this.#context.room.store.get(`${this.#prefix}ticket/${id}`))) throw new TicketError('unknown')
   }
 
   /** A ticket that is made later admits the user again. */
@@ -159,7 +201,7 @@ export class Access {
 
   /** Takes an end that another member has told. */
   learn(key: string, value: unknown): void {
-    if (this.#note(key, value)) this.#review()
+    if (this.#note(key, value, [this.#ends])) this.#review()
   }
 
   #end(key: string, end: End): void {
@@ -167,14 +209,45 @@ export class Access {
     this.#events.ended(key, end)
   }
 
-  #write(key: string, options?: { whenNoQuorum: 'reject' }): Promise<number> {
-    return this.#context.room.store.set(this.#prefix + key, this.#ends.get(key), options)
+  async #write(key: string, options?: { whenNoQuorum: 'reject' }): Promise<void> {
+    try {
+      await this.#context.room.store.set(this.#prefix + key, this.#ends.get(key), options)
+    } catch (error) {
+      await this.#save()
+      throw error
+    }
+  }
+
+  /** The ends that would be lost with this page. */
+  get #unsaved(): [string, End][] {
+    return [...this.#ends].filter(
+      ([key, end]) => this.#hasTicket(key, end) && !covers(key, this.#lasting.get(key), end),
+    )
+  }
+
+  async #save(): Promise<void> {
+    const { room, signal } = this.#context
+    if (!this.#saved.isLoaded || signal.aborted || room.status === 'left') return
+    await Promise.all(this.#unsaved.map(([key, end]) => this.#saved.save(key, end)))
+  }
+
+  #saveSoon(): void {
+    const { room, clock } = this.#context
+    if (this.#unsaved.length === 0) {
+      this.#saving?.cancel()
+      this.#saving = undefined
+    } else if (room.status !== 'ready') void this.#save()
+    else
+      this.#saving ??= clock.after(saveAfter, () => {
+        this.#saving = undefined
+        void this.#save()
+      })
   }
 
   /** False if the value is no end. */
-  #note(key: string, value: unknown): boolean {
+  #note(key: string, value: unknown, into = [this.#ends, this.#lasting]): boolean {
     const end = endOf(key, value)
-    if (end) this.#ends.set(key, joined(key, this.#ends.get(key), end))
+    if (end) for (const ends of into) ends.set(key, joined(key, ends.get(key), end))
     return end !== undefined
   }
 
@@ -189,8 +262,10 @@ export class Access {
     const { clock, signal } = this.#context
     if (signal.aborted) return
     this.#events.changed()
+    this.#saveSoon()
     this.#mendLater()
-    const tickets = this.#ids().flatMap((id) => this.#describe(id) ?? [])
+    const ids = this.#ids()
+    const tickets = ids.flatMap((id) => this.#describe(id) ?? [])
     const listed = JSON.stringify(tickets)
     if (isLoaded && listed !== this.#listed) {
       this.#listed = listed
@@ -198,7 +273,7 @@ export class Access {
     }
     const next = Math.min(...tickets.map(({ expires }) => expires ?? Number.POSITIVE_INFINITY))
     this.#expiry?.cancel()
-    if (Number.isFinite(next))
+    if (Number.isFinite(next) || ids.length - tickets.length > endedMax)
       this.#expiry = clock.after(Math.min(expiryLookMax, next - clock.now().wall + 1), () => this.#review())
   }
 
@@ -212,35 +287,55 @@ export class Access {
   /** Writes the ends that the store has lost: in a merge, in a race of two members, or with a page that has closed. */
   async #mend(): Promise<void> {
     const { room, signal } = this.#context
-    if (room.status !== 'ready' || !this.isCurrent || signal.aborted) return
+    if (room.status !== 'ready' || !this.isCurrent || !this.tickets.isLoaded || signal.aborted) return
     const unmerged = this.#unmerged
-    const lacking = [...this.#ends].filter(([key, end]) => {
-      const stored = endOf(key, this.#stored.get(key)?.value)
-      return this.#matters(key, end) && joined(key, stored, end) !== stored
-    })
-    await Promise.all(lacking.map(([key]) => this.#write(key, { whenNoQuorum: 'reject' })))
+    const lacking = [...this.#ends].filter(
+      ([key, end]) => this.#hasTicket(key, end) && !covers(key, endOf(key, this.#stored.get(key)?.value), end),
+    )
+    this.#saved.keepOnly((saved) => lacking.some(([key]) => key === saved))
+    const options = { whenNoQuorum: 'reject' } as const
+    await Promise.all([
+      ...this.#longEnded().map((id) => this.#delete(id, options)),
+      ...lacking.map(([key, end]) => this.#matters(key, end) && this.#write(key, options)),
+    ])
     if (unmerged.length > 0) await room.dismiss(unmerged)
   }
 
   /** False once the tickets of this end have left the store, or admit no guest anyway. */
   #matters(key: string, end: End): boolean {
-    const ids = key.startsWith('removed/') ? [...end] : [key.slice(key.indexOf('/') + 1)]
-    return ids.some((id) => (key.startsWith('ticket/') ? this.#recordOf(id) : this.#describe(id)))
+    return ticketsOf(key, end).some((id) => (key.startsWith('ticket/') ? this.#recordOf(id) : this.#describe(id)))
   }
 
-  /** The keys that a new ticket replaces. An ended ticket stays until its place is needed, so that its guests hear why. */
+  /** Whether the store has a ticket of this end that is not revoked. Unlike `#matters`, it asks no clock. */
+  #hasTicket(key: string, end: End): boolean {
+    return ticketsOf(key, end).some((id) => typeof this.#stored.get(`ticket/${id}`)?.value === 'object')
+  }
+
+  /** The ticket's own key goes first: without the others, it would admit more guests. */
+  async #delete(id: string, options?: { whenNoQuorum: 'reject' }): Promise<void> {
+    const keys = ['ticket', 'kept', 'users'].map((kind) => `${kind}/${id}`).filter((key) => this.#stored.has(key))
+    this.#deleting.add(id)
+    try {
+      await Promise.all(keys.map((key) => this.#context.room.store.delete(this.#prefix + key, options)))
+    } finally {
+      this.#deleting.delete(id)
+    }
+  }
+
+  /** The ended tickets that any member may delete. */
+  #longEnded(): string[] {
+    const before = this.#context.clock.now().wall - expiredFor
+    return this.#ids()
+      .filter((id) => !this.#describe(id) && !this.#deleting.has(id))
+      .slice(0, -endedMax)
+      .filter((id) => (this.#recordOf(id)?.expires ?? 0) <= before)
+  }
+
+  /** The keys of removed users whose tickets have all ended. */
   #spareKeys(): string[] {
-    const ids = this.#ids()
-    const spare = [...this.#stored].flatMap(([key, { value }]) =>
+    return [...this.#stored].flatMap(([key, { value }]) =>
       key.startsWith('removed/') && !this.#matters(key, endOf(key, value) ?? []) ? key : [],
     )
-    const ended = ids.filter((id) => !this.#describe(id))
-    if (ids.length - ended.length + this.#inviting >= ticketsMax) {
-      const message = `the room has ${ticketsMax} open tickets: revoke one, or let one ticket admit many guests`
-      throw new LimitExceededError(message, 'tickets', ticketsMax)
-    }
-    const oldest = ended.slice(0, Math.max(0, ids.length + this.#inviting + 1 - ticketsMax))
-    return [...spare, ...oldest.flatMap((id) => ['ticket', 'kept', 'users'].map((kind) => `${kind}/${id}`))]
   }
 
   /** Those of all stored tickets, by their last writes. */

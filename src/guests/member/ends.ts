@@ -32,6 +32,16 @@ export function endOf(key: string, value: unknown): End | undefined {
   return /^(kept|users|removed)\//.test(key) ? s.fitting(texts, value) : undefined
 }
 
+/** The ids of the tickets that an end is about. */
+export function ticketsOf(key: string, end: End): string[] {
+  return key.startsWith('removed/') ? [...end] : [key.slice(key.indexOf('/') + 1)]
+}
+
+/** Whether `known` says all that `end` says. */
+export function covers(key: string, known: End | undefined, end: End): boolean {
+  return joined(key, known, end) === known
+}
+
 /** `known` itself if `more` adds nothing to it. */
 export function joined(key: string, known: End | undefined, more: End): End {
   if (known === undefined || known === 'revoked' || more === 'revoked') return known ?? more

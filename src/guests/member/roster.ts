@@ -2,6 +2,7 @@
 import type { Channel, ChannelPeer } from '../../client/channels/channel.js'
 import { ObservableValue } from '../../client/observable.js'
 import type { Timer } from '../../shared/instant.js'
+import { randomText } from '../../shared/random-text.js'
 import * as s from '../../shared/shape.js'
 import type { Value } from '../../shared/value.js'
 import type { MemberContext } from './context.js'
@@ -10,9 +11,18 @@ import type { OnlineGuest } from './types.js'
 
 /** The least time between two lists of a member, ms. So a crowd that arrives costs a few messages. */
 const tellEvery = 100
+/** A member of 0.6.0 answers no question, but has sent its list after this long, ms. That covers a hidden page's slow timer. */
+const listedWithin = 3_000
+/** The most ends that a member tells a newcomer. A page may have 4,096 messages under way. */
+const endsMax = 500
 
 const news = s.variant('type', {
-  guests: { guests: s.list(s.object({ user: s.text(), role: s.text(), ticket: s.text() })) },
+  guests: {
+    guests: s.list(s.object({ user: s.text(), role: s.text(), ticket: s.text() })),
+    /** The ids of the questions that this list answers. */
+    answers: s.optional(s.list(s.text())),
+  },
+  question: { id: s.text() },
   end: { key: s.text(), end: s.where<unknown>(() => true) },
 })
 
@@ -25,6 +35,10 @@ export class Roster {
   readonly #others = new Map<string, readonly OnlineGuest[]>()
   /** This member's own ends. A member that was out of reach gets them later, also without a majority. */
   readonly #ends: Value[] = []
+  /** The ids of the questions of members to which this one has no stream yet, by their peer ids. */
+  readonly #owed = new Map<string, string[]>()
+  /** This member's open questions, by their ids. */
+  readonly #questions = new Map<string, { readonly answered: Set<string>; check(): void }>()
   #peers: readonly ChannelPeer[] = []
   #pause: Timer | null = null
   #isDue = false
@@ -37,14 +51,20 @@ export class Roster {
     const listener = (value: unknown, from: string): void => {
       const message = s.fitting(news, value)
       if (message?.type === 'end') ended(message.key, message.end)
+      if (message?.type === 'question') {
+        this.#owed.set(from, [...(this.#owed.get(from) ?? []), message.id])
+        this.#answer()
+      }
       if (message?.type !== 'guests') return
       this.#others.set(from, message.guests)
+      for (const id of message.answers ?? []) this.#questions.get(id)?.answered.add(from)
       this.#show()
     }
     this.#channel.listen(listener, { signal })
     this.#channel.peers.subscribe((peers) => this.#meet(peers), { signal })
     signal.addEventListener('abort', () => {
       this.#pause?.cancel()
+      for (const { check } of this.#questions.values()) check()
       this.online.set([])
       this.online.end()
     })
@@ -55,6 +75,33 @@ export class Roster {
     const all = [this.#own(), ...this.#others.values()].flat()
     const byName = new Map(all.map((guest) => [`${guest.user} ${guest.ticket}`, guest]))
     return [...byName].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, guest]) => guest)
+  }
+
+  /**
+   * Resolves when `guests` has the present guests of each member in reach, or when this member stops serving. A silent
+   * member delays it until its stream ends. Rejects as `send` of a channel does.
+   */
+  async ask(): Promise<void> {
+    const { peer, clock, signal } = this.#context
+    const id = randomText()
+    const question = { answered: new Set<string>(), check: (): void => {} }
+    this.#questions.set(id, question)
+    let timer: Timer | undefined
+    try {
+      // During a search, a message also goes to the members that this page has not met yet.
+      peer.connection.channels.search()
+      const { delivered } = await this.#channel.send({ type: 'question', id })
+      await new Promise<void>((resolve) => {
+        const isAwaited = ({ peerId }: ChannelPeer): boolean =>
+          delivered.includes(peerId) && !question.answered.has(peerId)
+        question.check = () => (signal.aborted || !this.#peers.some(isAwaited)) && resolve()
+        timer = clock.after(listedWithin, resolve)
+        question.check()
+      })
+    } finally {
+      timer?.cancel()
+      this.#questions.delete(id)
+    }
   }
 
   /** This member's own guests have changed. */
@@ -71,11 +118,11 @@ export class Roster {
 
   tellEnd(key: string, end: End): void {
     const message = { type: 'end', key, end }
-    this.#ends.push(message)
+    if (this.#ends.push(message) > endsMax) this.#ends.shift()
     this.#send(message)
   }
 
-  get #list(): Value {
+  get #list(): Record<string, Value> {
     return { type: 'guests', guests: this.#own().map((guest) => ({ ...guest })) }
   }
 
@@ -84,7 +131,16 @@ export class Roster {
     this.#peers = peers
     for (const from of this.#others.keys()) if (!peers.some(({ peerId }) => peerId === from)) this.#others.delete(from)
     if (to.length > 0) for (const message of [...this.#ends, this.#list]) this.#send(message, { to })
+    this.#answer()
     this.#show()
+  }
+
+  #answer(): void {
+    for (const { peerId } of this.#peers) {
+      const answers = this.#owed.get(peerId)
+      if (answers) this.#send({ ...this.#list, answers }, { to: [peerId] })
+      this.#owed.delete(peerId)
+    }
   }
 
   #send(message: Value, options?: { to: string[] }): void {
@@ -93,6 +149,7 @@ export class Roster {
   }
 
   #show(): void {
+    for (const { check } of this.#questions.values()) check()
     const { guests } = this
     const textOf = (list: readonly OnlineGuest[]): string => JSON.stringify(list, ['user', 'role', 'ticket'])
     if (textOf(guests) !== textOf(this.online.current)) this.online.set(guests)

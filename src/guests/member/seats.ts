@@ -1,18 +1,28 @@
 /** The guests of one member: it admits them, passes their messages to the shares, and cuts their links (U1, U6). */
+import type { Timer } from '../../shared/instant.js'
 import { guestsMax } from '../limits.js'
 import type { Link } from '../link.js'
-import { isTicketRefusal, type Refusal, readGuestMessage, writeMessage } from '../messages.js'
+import { type Refusal, readGuestMessage, writeMessage } from '../messages.js'
 import type { Access } from './access.js'
 import type { MemberContext } from './context.js'
 import type { Applicant, DoorEvents } from './door.js'
 import type { Seat, Shares } from './shares/shares.js'
-import type { OnlineGuest } from './types.js'
+import type { Guest, OnlineGuest } from './types.js'
+
+/** The most links of one browser on the relay: half of the 128 seats that a server has for the guests of a room. */
+const relayedMax = 64
+/** A link waits this long for its end to be saved, ms. Its guest then asks again, and is told that it waits. */
+const savedWithin = 2_000
 
 interface Entry {
   readonly applicant: Applicant
+  /** The guest's browser and user. One Node process may visit for many users. */
+  readonly holder: string
   /** Null while the guest takes one of its ticket's `uses`. */
   seat: Seat | null
 }
+
+const holderOf = (browser: string, { user }: Guest): string => `${browser} ${user}`
 
 export class Seats implements DoorEvents {
   readonly #context: MemberContext
@@ -20,6 +30,9 @@ export class Seats implements DoorEvents {
   readonly #shares: Shares
   readonly #changed: () => void
   readonly #entries = new Map<Link, Entry>()
+  /** The links that get nothing more but the reason of their end, once that is saved. */
+  readonly #ending = new Map<Link, { readonly applicant: Applicant; readonly timer: Timer }>()
+  readonly #paused = new Set<{ readonly ticket: string; readonly except: readonly string[] }>()
   #hasQuorum: boolean
 
   /** `changed` is called when a guest has come or gone. */
@@ -51,12 +64,15 @@ export class Seats implements DoorEvents {
 
   refusalOf({ ticket, browser }: Applicant, hasChoice: boolean): Refusal | null {
     const verdict = this.#access.judge(ticket, browser)
+    if (verdict === 'ending') return 'no-quorum'
     if (typeof verdict === 'string' && verdict !== 'unknown') return verdict
     // A member that is behind may lack a new ticket, and one that has never caught up may have a revoked one.
     const needsQuorum = verdict === 'unknown' || this.#access.needsUse(ticket, verdict.user)
     if (!this.#access.isCurrent || (needsQuorum && !this.#hasQuorum)) return 'no-quorum'
     if (verdict === 'unknown') return verdict
-    if (this.#entries.size >= guestsMax) return 'full'
+    if ([...this.#paused].some((pause) => pause.ticket === ticket && !pause.except.includes(verdict.user)))
+      return 'no-quorum'
+    if (this.#placeFor(holderOf(browser, verdict)) === 'none') return 'full'
     return hasChoice && (this.isStuck || this.#context.platform.isHidden()) ? 'hidden' : null
   }
 
@@ -64,7 +80,10 @@ export class Seats implements DoorEvents {
     const refusal = this.refusalOf(applicant, false)
     if (refusal) link.close(refusal)
     else {
-      this.#entries.set(link, { applicant, seat: null })
+      const holder = holderOf(applicant.browser, this.#access.judge(applicant.ticket, applicant.browser) as Guest)
+      const place = this.#placeFor(holder)
+      if (typeof place !== 'string') this.#cut(place, 'full')
+      this.#entries.set(link, { applicant, holder, seat: null })
       void this.#admit(link)
     }
     return {
@@ -78,10 +97,21 @@ export class Seats implements DoorEvents {
   review(): void {
     for (const [link, { applicant, seat }] of this.#entries) {
       const verdict = this.#access.judge(applicant.ticket, applicant.browser)
+      if (typeof verdict === 'string' && (seat || verdict !== 'used-up')) this.#end(link, applicant)
+    }
+    for (const [link, { applicant }] of this.#ending) {
+      const verdict = this.#access.judge(applicant.ticket, applicant.browser)
       // During a merge the store may lack a ticket for a moment. The guest asks again, and then hears the truth.
-      if (typeof verdict === 'string' && (seat || verdict !== 'used-up'))
+      if (typeof verdict === 'string' && verdict !== 'ending')
         this.#cut(link, verdict === 'unknown' ? 'closed' : verdict)
     }
+  }
+
+  /** Lets the newcomers of a ticket wait, except these users, until the result is called. */
+  pause(ticket: string, except: readonly string[]): () => void {
+    const pause = { ticket, except }
+    this.#paused.add(pause)
+    return () => this.#paused.delete(pause)
   }
 
   setQuorum(hasQuorum: boolean): void {
@@ -97,7 +127,21 @@ export class Seats implements DoorEvents {
   }
 
   closeAll(): void {
-    for (const link of this.#entries.keys()) this.#cut(link, 'closed')
+    for (const link of [...this.#entries.keys(), ...this.#ending.keys()]) this.#cut(link, 'closed')
+  }
+
+  /** At a full member, the holder with the most links gives up its latest one, unless the two would only swap roles. */
+  #placeFor(holder: string): 'free' | 'none' | Link {
+    const links = new Map<string, Link[]>()
+    for (const [link, entry] of this.#entries) {
+      if (!links.has(entry.holder)) links.set(entry.holder, [])
+      links.get(entry.holder)?.push(link)
+    }
+    const own = links.get(holder) ?? []
+    if (own.filter(({ isDirect }) => !isDirect).length >= relayedMax) return 'none'
+    if (this.#entries.size < guestsMax) return 'free'
+    const most = [...links.values()].reduce((a, b) => (b.length > a.length ? b : a))
+    return most.length > own.length + 1 ? (most.at(-1) as Link) : 'none'
   }
 
   async #admit(link: Link): Promise<void> {
@@ -109,13 +153,14 @@ export class Seats implements DoorEvents {
       verdict = isTaken === null ? 'no-quorum' : this.#access.judge(ticket, browser)
     }
     if (!this.#entries.has(link)) return
-    if (typeof verdict === 'string') return this.#cut(link, verdict)
+    if (typeof verdict === 'string') return this.#cut(link, verdict === 'ending' ? 'closed' : verdict)
     entry.seat = { guest: verdict, link }
     link.send(writeMessage({ type: 'welcome', ...verdict, hasQuorum: this.#hasQuorum }))
     this.#changed()
   }
 
   #receive(link: Link, bytes: Uint8Array): void {
+    if (this.#ending.has(link)) return
     const { applicant, seat } = this.#entries.get(link) ?? {}
     const message = readGuestMessage(bytes)
     if (message?.type === 'candidate') {
@@ -124,8 +169,14 @@ export class Seats implements DoorEvents {
     }
     // The timer of an expiry may be late.
     const verdict = applicant && this.#access.judge(applicant.ticket, applicant.browser)
-    if (typeof verdict === 'string' && isTicketRefusal(verdict)) this.review()
+    if (typeof verdict === 'string') this.review()
     else if (!message || !seat || !this.#shares.receive(seat, message)) this.#cut(link, 'protocol')
+  }
+
+  #end(link: Link, applicant: Applicant): void {
+    this.#drop(link)
+    const timer = this.#context.clock.after(savedWithin, () => this.#cut(link, 'no-quorum'))
+    this.#ending.set(link, { applicant, timer })
   }
 
   #cut(link: Link, reason: Refusal): void {
@@ -136,6 +187,8 @@ export class Seats implements DoorEvents {
   #drop(link: Link): void {
     const seat = this.#entries.get(link)?.seat
     this.#entries.delete(link)
+    this.#ending.get(link)?.timer.cancel()
+    this.#ending.delete(link)
     if (!seat) return
     this.#shares.delete(seat)
     this.#changed()

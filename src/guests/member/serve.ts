@@ -207,7 +207,7 @@ class RoomGuests implements Guests {
     const record = recordFrom(options, this.#context.clock.now().wall)
     this.#check()
     const ticket = { publicKey: this.#context.key.publicKey, secret: newSecret() }
-    await this.#access.invite(ticketIdOf(ticket), record)
+    await this.#access.invite(ticketIdOf(ticket), record, () => this.#roster.guests)
     return writeTicket(ticket)
   }
 
@@ -223,8 +223,7 @@ class RoomGuests implements Guests {
     const { keepGuests = false } = only(options, ['keepGuests'])
     const kept = checkKept(keepGuests)
     this.#check()
-    const users = this.#roster.guests.flatMap((guest) => (guest.ticket === id ? guest.user : []))
-    await this.#access.revoke(id, kept === true ? users : kept || null)
+    await (kept === true ? this.#keepOnline(id) : this.#access.revoke(id, kept || null))
   }
 
   async remove(user: string): Promise<void> {
@@ -237,6 +236,21 @@ class RoomGuests implements Guests {
     this.#closeDoor()
     this.#stuckTimer?.cancel()
     this.#closing.abort()
+  }
+
+  /** A list of kept users can never grow again, so it is made only when a majority is in reach and has been asked. */
+  async #keepOnline(id: string): Promise<void> {
+    const online = (): string[] => this.#roster.guests.flatMap((guest) => (guest.ticket === id ? guest.user : []))
+    const before = online()
+    const resume = this.#seats.pause(id, before)
+    try {
+      await this.#access.confirm(id)
+      await this.#roster.ask()
+      this.#check()
+      await this.#access.revoke(id, [...new Set([...before, ...online()])])
+    } finally {
+      resume()
+    }
   }
 
   #follow(): void {
