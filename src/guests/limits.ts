@@ -41,7 +41,9 @@ export const actionBytesMax: number = 8 * 1024
 export const pendingMax = 100
 /** The actions of one user that a member takes. One page is never faster, since each verdict comes with a view. */
 export const actionRate: Rate = { perSecond: 20, burst: 40 }
-/** The new authors of one user, of which each page load is one. A game remembers 400, and a guest must not push them out. */
+/** The new authors of one link. A page needs one when it loads, and one after each unknown outcome. */
 export const authorRate: Rate = { perSecond: 0.2, burst: 20 }
+/** The new authors of one user: all guests of a member may share a ticket's `user`. The burst is below the 400 that a game remembers. */
+export const userAuthorRate: Rate = { perSecond: 1, burst: guestsMax }
 /** The most dropped actions that a guest is shown, or dismisses, at once. Their ids fit into one flat message. */
 export const droppedMax = 50

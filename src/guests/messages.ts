@@ -102,8 +102,8 @@ const guestMessage = s.variant('type', {
   edit: { name, update: bytes(1, editBytesMax) },
   /** An author's awareness state as JSON. The member chooses the id under which others see it. */
   cursor: { name, state: s.text(cursorMax) },
-  /** Asks for the views of a shared game, none of them older than `mark`. */
-  play: { name, mark: s.nullable(mark) },
+  /** Asks for the views of a shared game, none of them older than `mark`. `version` is that of the page's rules, if it knows that. */
+  play: { name, mark: s.nullable(mark), version: s.optional(s.integer()) },
   /** `mark` is that of the view in which the action was made. `isRepeat`: a member may have got it before. */
   act: { name, ...actionId, action: bytes(1, actionBytesMax), version: s.integer(), mark, isRepeat: s.boolean },
   dismiss: { name, ids: s.list(s.text(32), droppedMax) },
