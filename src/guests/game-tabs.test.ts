@@ -1,5 +1,6 @@
 /** A guest's action that is sent more than once: by two tabs, or to two groups of a room that has split. */
 import { expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { createTable, log } from './test-table.js'
 
 const apart = { partition: 'continue', continueAfter: 2_000 } as const
@@ -74,4 +75,64 @@ it('[U10] the first action of a game does not count again in the next game', asy
   const { game } = await player(ann.ticket, 'ann')
   await network.advance(2_000)
   expect([laptop.game.confirmed, game.dropped]).toMatchObject([[], [{ action: 'a', reason: 'unknown' }]])
+})
+
+/** The tab that sends first, its member, and the option `partition` of the laptop after the deploy. */
+const orders = [
+  ['second', 'laptop', 'continue'],
+  ['second', 'tablet', 'pause'],
+  ['second', 'tablet', 'continue'],
+  ['first', 'laptop', 'continue'],
+  ['first', 'laptop', 'pause'],
+  ['first', 'tablet', 'continue'],
+  ['first', 'tablet', 'pause'],
+] as const
+
+it.each(isThorough ? orders : orders.slice(0, 2))(
+  '[U10] no tab calls an action outdated that counts, if the %s tab begins at the %s (%s)',
+  async (early, begins, partition) => {
+    const { network, dealer, guest, soon, until, laptop, tablet, ann } = await split()
+    const tabs = { first: ann, second: await guest(ann.ticket, 'ann') }
+    const ends = begins === 'laptop' ? 'tablet' : 'laptop'
+    await soon(Promise.all(['x', 'y', 'z'].map(tablet.game.dispatch)))
+    network.partition(['laptop'], ['tablet'], ['ann'])
+    await until(() => tabs.first.table.status === 'waiting' && tabs.second.table.status === 'waiting')
+    const result = ann.game.dispatch('b').catch(({ reason }) => reason)
+    const games = { first: ann.game, second: tabs.second.table.game('game') }
+    laptop.page.close()
+    const { game } = await dealer('laptop', { version: 1 }, { partition })
+    tabs[early === 'first' ? 'second' : 'first'].page.freeze(30_000)
+    network.partition([begins, 'ann'], [ends])
+    await until(() => games[early].pending === 0)
+    network.partition([ends, 'ann'], [begins])
+    await until(() => games.first.pending + games.second.pending === 0, 90_000)
+    const told = [await result, ...games.second.dropped.map(({ reason }) => reason)]
+    network.heal()
+    tablet.page.close()
+    await dealer('tablet', { version: 1 }, apart)
+    await until(() => game.confirmed.includes('b'))
+    expect(told).not.toContain('outdated')
+  },
+)
+
+it('[U10] an action is not called outdated if its first member may have gone on alone with it', async () => {
+  const { network, dealer, player, join, soon, until } = await createTable(log)
+  await join('b', apart)
+  await join('tablet', apart)
+  const laptop = await dealer('laptop', {}, apart)
+  const ann = await player(await laptop.invite('ann'), 'ann')
+  await ann.act('a')
+  await network.settle()
+  network.partition(['laptop', 'ann'], ['b', 'tablet'])
+  const result = ann.game.dispatch('b').catch((error) => error)
+  await until(() => laptop.game.current.includes('b'))
+  network.partition(['laptop'], ['b', 'tablet', 'ann'])
+  const tablet = await dealer('tablet', { version: 1 }, apart)
+  const error = await soon(result)
+  await until(() => laptop.game.confirmed.includes('b'))
+  network.heal()
+  laptop.page.close()
+  await dealer('laptop', { version: 1 }, apart)
+  await until(() => tablet.game.confirmed.includes('b'))
+  expect(error).toMatchObject({ code: 'outcome-unknown' })
 })

@@ -19,6 +19,8 @@ interface Pending {
   wasSent: boolean
   /** What its last message has said. */
   isRepeat?: boolean
+  /** True once another open tab is known to have it too. That tab may send it to another history. */
+  isShared?: boolean
   /** Absent for the action of another page. */
   readonly caller?: Caller
 }
@@ -27,6 +29,12 @@ interface Pending {
 const sentToSeveral = {
   outcome: 'unknown',
   message: 'it was on its way when the room split or the game was deleted',
+} as const
+
+/** Takes the place of `outdated`, which no log has and so no merge respects. */
+const sentByTwoTabs = {
+  outcome: 'unknown',
+  message: 'another tab has it too, and the game has newer rules now',
 } as const
 
 export class Actions {
@@ -93,9 +101,11 @@ export class Actions {
     if (!one || idOf(one.saved) !== idOf(verdict)) return false
     const isApplied = verdict.outcome === 'applied'
     // The member has judged it as sent only once. So it stays pending, and goes out again as a repeat.
-    if (!isApplied && !one.isRepeat && this.#saved.isTouched(one.saved)) return true
-    const { outcome, message } = isApplied || one.saved.epoch !== 'several' ? verdict : sentToSeveral
-    if (outcome !== 'applied' && outcome !== 'refused' && outcome !== 'rules') this.changeAuthor()
+    if (!isApplied && !one.isRepeat && this.#isShared(one)) return true
+    const told = verdict.outcome === 'outdated' && this.#isShared(one) ? sentByTwoTabs : verdict
+    const { outcome, message } = isApplied || one.saved.epoch !== 'several' ? told : sentToSeveral
+    const isUnwritten = !one.isRepeat && ['not-allowed', 'malformed', 'dice'].includes(outcome)
+    if (!isUnwritten && outcome !== 'applied' && outcome !== 'refused' && outcome !== 'rules') this.changeAuthor()
     if (outcome === 'gap') {
       for (const own of this.#pending.filter(({ caller }) => caller)) {
         this.#change(own, this.#next)
@@ -106,6 +116,7 @@ export class Actions {
     }
     this.#pending.shift()
     this.#saved.remove(one.saved)
+    if (isUnwritten) this.#moveUp(one.saved.author)
     if (outcome === 'applied') one.caller?.resolve()
     else {
       const error = errorOf(this.#name, outcome, message)
@@ -138,8 +149,20 @@ export class Actions {
     for (const { caller } of this.#pending.splice(0)) caller?.reject(errorOf(this.#name, 'unknown', error.message))
   }
 
-  #mayBeSent({ wasSent, saved }: Pending): boolean {
-    return wasSent || this.#saved.isTouched(saved)
+  #mayBeSent(one: Pending): boolean {
+    return this.#isShared(one) || one.wasSent
+  }
+
+  #isShared(one: Pending): boolean {
+    one.isShared ||= this.#saved.isTouched(one.saved)
+    return one.isShared
+  }
+
+  /** No log has this author's last action, so the next one takes its count. A member allows a page few new authors. */
+  #moveUp(author: string): void {
+    const later = this.#pending.filter(({ saved }) => saved.author === author)
+    for (const one of later) this.#change(one, { author, count: one.saved.count - 1 })
+    if (this.#next.author === author) this.#next.count -= 1
   }
 
   #keep(failed: SavedAction): void {

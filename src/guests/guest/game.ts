@@ -98,7 +98,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
 
   override linked(): void {
     this.waiting = null
-    this.#setup.port.send({ type: 'play', name: this.#setup.name, mark: this.#last?.mark ?? null })
+    const { name, port } = this.#setup
+    port.send({ type: 'play', name, mark: this.#last?.mark ?? null, version: this.#version ?? 0 })
   }
 
   unlinked(): void {

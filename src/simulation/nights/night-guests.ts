@@ -116,12 +116,15 @@ export class NightGuests {
     const { thread, peer, room } = page
     if (page.isClosed || thread.isDead || (!this.#isOver && prng.chance(0.1))) return
     Object.assign(peer.platform, { guestPlatform: () => this.#doubles.platformOf({ browserId, thread }) })
-    const guests = serveGuests(room, { onError: (error) => games.checker.reported(thread.name, error) })
+    const onError = (error: ComityError): void => {
+      if (!isOldMember(error)) games.checker.reported(thread.name, error)
+    }
+    const guests = serveGuests(room, { onError })
     const mayAct = (_guest: unknown, action: Step): boolean => {
       games.checker.stamped(action, game.now())
       return true
     }
-    guests.shareGame('match', game, { view: (state) => state, mayAct })
+    guests.shareGame('match', game, { view: (state) => state, mayAct, isGuestAction: ({ type }) => type !== 'online' })
     guests.online.subscribe((online) =>
       this.#setup.world.note(`${thread.name} knows of guests ${online.map(({ user }) => user)}`),
     )
@@ -141,8 +144,7 @@ export class NightGuests {
           this.#end(thread)
           this.#load(phone)
         })
-      } else if (!(error instanceof ShareError && error.reason === 'old-member'))
-        games.checker.reported(thread.name, error)
+      } else if (!isOldMember(error)) games.checker.reported(thread.name, error)
     }
     phone.pages.push(thread)
     world.note(`${thread.name} loads`)
@@ -219,6 +221,11 @@ export class NightGuests {
     const phone = this.#phones.find(({ user }) => user === id)
     return phone?.beside === null ? -1 : this.#setup.groupOf(phone?.beside ?? id)
   }
+}
+
+/** During a deploy, a guest and its member both hear that the member has older rules. */
+function isOldMember(error: ComityError): boolean {
+  return error instanceof ShareError && error.reason === 'old-member'
 }
 
 function openPagesOf({ pages }: Phone): Thread[] {

@@ -61,6 +61,8 @@ export class GameShare<S, A> implements Share {
   /** What the views were last made from. */
   #seen: readonly unknown[] = []
   #trouble: Trouble = null
+  /** True once the member's app has heard of a guest with newer rules. Any guest can claim them. */
+  #hasMetNewer = false
   #retryTimer: Timer | null = null
   #askTimer: Timer | null = null
 
@@ -69,7 +71,7 @@ export class GameShare<S, A> implements Share {
     this.#setup = setup
     this.#marks = new Marks(member, port.engine.name)
     this.#referee = new Referee({
-      ...{ member, port, name: share.name, marks: this.#marks, mayAct: options.mayAct },
+      ...{ member, port, name: share.name, marks: this.#marks, options },
       retry: () => this.#retry(),
     })
     this.#detach = port.attach({
@@ -77,6 +79,10 @@ export class GameShare<S, A> implements Share {
       changed: () => this.#look(),
     })
     port.signal.addEventListener('abort', share.end)
+    if (port.online && options.mayAct && !options.isGuestAction)
+      console.warn(
+        `comity: a guest of ${JSON.stringify(share.name)} may be able to send the action of online: give shareGame() the option isGuestAction`,
+      )
   }
 
   get isStale(): boolean {
@@ -84,6 +90,7 @@ export class GameShare<S, A> implements Share {
   }
 
   add(seat: Seat, request: Request): void {
+    if (request.type === 'play') this.#noteVersion(request.version ?? 0)
     const ahead = request.type === 'play' && request.mark !== null ? this.#marks.read(request.mark) : null
     this.#players.set(seat, {
       ...{ ahead, bytes: null, isFailing: false, epoch: null, droppedIds: '', trouble: null },
@@ -106,6 +113,10 @@ export class GameShare<S, A> implements Share {
     if (move.type === 'act') player.next = move
     else player.dismissed = move.ids
     this.#advance(seat, player)
+  }
+
+  refresh(): void {
+    for (const seat of this.#players.keys()) this.#tell(seat)
   }
 
   flush(): void {
@@ -143,6 +154,14 @@ export class GameShare<S, A> implements Share {
     port.signal.removeEventListener('abort', share.end)
   }
 
+  #noteVersion(ofGuest: number): void {
+    const { port, share } = this.#setup
+    // The game itself tells a page that is outdated.
+    if (ofGuest <= port.engine.version || this.#hasMetNewer || this.isStale) return
+    this.#hasMetNewer = true
+    queueMicrotask(() => share.fail(new ShareError('old-member', share.name)))
+  }
+
   /** Runs with each change of the game, since the next checkpoint takes the messages of its refusals away. */
   #look(): void {
     const { port, share, staleChanged } = this.#setup
@@ -170,10 +189,10 @@ export class GameShare<S, A> implements Share {
     if (player.dismissed.length > 0) {
       const listed = noticesOf(game, seat).map(({ action }) => idOf(action))
       player.dismissed = player.dismissed.filter((id) => listed.includes(id))
-      if (player.dismissed.length > 0) this.#referee.dismiss(seat.guest, player.dismissed)
+      if (player.dismissed.length > 0) this.#referee.dismiss(seat, player.dismissed)
     }
     if (player.next && !player.turn && !player.verdict) {
-      player.turn = this.#referee.begin(seat.guest, player.next)
+      player.turn = this.#referee.begin(seat, player.next)
       player.next = null
     }
     const { turn } = player

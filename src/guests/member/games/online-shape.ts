@@ -1,4 +1,4 @@
-/** Recognises the action of the option `online`, which a guest must not send (U10). Only the app knows its shape. */
+/** Guesses the action of the option `online`, for an app that gives no `isGuestAction`. The guess can err in both directions. */
 
 type Fields = Readonly<Record<string, unknown>>
 

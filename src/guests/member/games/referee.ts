@@ -16,14 +16,15 @@ import type { Game } from '../../../reducer/game/game.js'
 import type { Result } from '../../../reducer/game/rules.js'
 import type { GuestPort } from '../../../reducer/page/guest-port.js'
 import { decodeValue } from '../../../shared/value.js'
-import { TokenBucket } from '../../../signaling/bucket.js'
 import { ShareError } from '../../errors.js'
-import { actionRate, authorRate, guestsMax } from '../../limits.js'
+import { guestsMax } from '../../limits.js'
 import type { GuestMessage, Verdict } from '../../messages.js'
 import type { MemberContext } from '../context.js'
+import type { Seat } from '../shares/shares.js'
 import type { GameOptions, Guest } from '../types.js'
 import type { Mark, Marks } from './mark.js'
 import { looksLikeOnline } from './online-shape.js'
+import { Pace } from './pace.js'
 
 /** The most actions that wait for the log. Without a majority, guests that come and go could add ever more. */
 const writingMax = 2 * guestsMax
@@ -38,7 +39,7 @@ export type Ruling = Pick<Verdict, 'outcome' | 'message'> & {
 
 /** One action of a guest, from its arrival to its verdict. */
 export interface Turn {
-  readonly guest: Guest
+  readonly seat: Seat
   readonly act: Act
   readonly id: Pick<Action, 'author' | 'count'>
   readonly mark: Mark | null
@@ -59,7 +60,7 @@ export interface RefereeSetup<S, A> {
   readonly member: MemberContext
   readonly port: GuestPort<S, A>
   readonly marks: Marks
-  readonly mayAct: GameOptions<S, A>['mayAct']
+  readonly options: GameOptions<S, A>
   /** Asks for another call of `judge` in a moment. */
   retry(): void
 }
@@ -73,24 +74,24 @@ export class Referee<S, A> {
   readonly #setup: RefereeSetup<S, A>
   /** By the ids of their actions. A guest that has reloaded joins the write of its earlier page. */
   readonly #writing = new Map<string, Promise<void>>()
-  /** By user, so that further links give a guest no more. */
-  readonly #buckets = new Map<string, { readonly actions: TokenBucket; readonly authors: TokenBucket }>()
+  readonly #pace = new Pace()
   readonly #dismissing = new Set<string>()
 
   constructor(setup: RefereeSetup<S, A>) {
     this.#setup = setup
   }
 
-  begin(guest: Guest, act: Act): Turn {
+  begin(seat: Seat, act: Act): Turn {
     const { marks } = this.#setup
     const mark = marks.read(act.mark)
-    const author = guestMark + marks.digest(JSON.stringify([guest.user, act.author]))
+    const author = guestMark + marks.digest(JSON.stringify([seat.guest.user, act.author]))
     const history = act.isRepeat && mark ? mark.history : marks.history
-    return { guest, act, mark, history, mayBeDeleted: act.isRepeat, id: { author, count: act.count } }
+    return { seat, act, mark, history, mayBeDeleted: act.isRepeat, id: { author, count: act.count } }
   }
 
   /** Takes the turn one step further. Returns null until it has its verdict. */
   judge(game: Game<S>, turn: Turn): Ruling | null {
+    this.#pace.follow(game.ids[0])
     const found = game.authors.has(turn.id) ? this.#verdictIn(game, turn) : this.#offer(game, turn)
     const mayBeElsewhere = turn.history !== this.#setup.marks.history && (turn.act.isRepeat || found?.outcome !== 'gap')
     return found && found.outcome !== 'applied' && mayBeElsewhere
@@ -99,9 +100,10 @@ export class Referee<S, A> {
   }
 
   /** Takes these notices of the guest's user out of the game. The caller repeats this while the game has them. */
-  dismiss(guest: Guest, ids: readonly string[]): void {
+  dismiss(seat: Seat, ids: readonly string[]): void {
+    const { guest } = seat
     const { member, marks, port, retry } = this.#setup
-    if (this.#dismissing.has(guest.user) || !this.#takeToken(guest, true)) return
+    if (this.#dismissing.has(guest.user) || !this.#takeToken(seat, true)) return
     const id = { author: guestMark + marks.digest(member.peer.platform.randomAuthor()), count: 0 }
     const ended = (): void => {
       this.#dismissing.delete(guest.user)
@@ -112,7 +114,7 @@ export class Referee<S, A> {
   }
 
   #offer(game: Game<S>, turn: Turn): Ruling | null {
-    const { mark, act, guest } = turn
+    const { mark, act, seat } = turn
     if (!mark) return ruling('malformed', 'its saved copy is damaged')
     if (turn.failure) return turn.failure
     if (turn.isBusy || mark.version > game.version) return null
@@ -122,7 +124,7 @@ export class Referee<S, A> {
     turn.action = checked
     const fits = this.#obstacleIn(game, turn, mark) === null
     const writing = this.#writing.get(idOf(turn.id))
-    if (!writing && !this.#takeToken(guest, fits && act.count === 0)) return null
+    if (!writing && !this.#takeToken(seat, fits && act.count === 0)) return null
     const work = writing || fits ? this.#write(turn, checked, writing) : this.#confirmObstacle(turn, mark)
     return this.#await(turn, work)
   }
@@ -143,8 +145,9 @@ export class Referee<S, A> {
     return wasDeleted ? unknown('it was sent before, and the game was deleted') : null
   }
 
-  #check({ guest, act, id }: Turn, mark: Mark): Action | Ruling {
-    const { name, port, mayAct } = this.#setup
+  #check({ seat: { guest }, act, id }: Turn, mark: Mark): Action | Ruling {
+    const { name, member, port, options } = this.#setup
+    const { mayAct, isGuestAction } = options
     let sent: Action
     try {
       sent = { ...this.#stamp(guest, id, 'app', decodeValue(act.action)), version: act.version }
@@ -152,13 +155,16 @@ export class Referee<S, A> {
       return ruling('malformed', (error as Error).message)
     }
     const action = act.version === mark.version && port.engine.convert(sent)
+    // A group that has gone on alone may have applied it under the older rules, and a merge would keep that.
+    if (!action && member.peer.joining.partition === 'continue')
+      return doubted(act, ruling('outdated'), 'the game has newer rules now')
     if (!action) return ruling('outdated')
     const { value } = contentOf<A>(action)
     let refusal = ruling('not-allowed')
     try {
-      if (port.online && looksLikeOnline(port.online, value)) return refusal
+      if (!isGuestAction && port.online && looksLikeOnline(port.online, value)) return refusal
       if (hasOpenDice(port)) refusal = ruling('dice')
-      else if (mayAct?.(guest, value) === true) return action
+      else if ((!isGuestAction || isGuestAction(value) === true) && mayAct?.(guest, value) === true) return action
     } catch (cause) {
       refusal = { ...refusal, fault: new ShareError('view', name, { cause }) }
     }
@@ -221,17 +227,9 @@ export class Referee<S, A> {
   }
 
   /** False if the user is too fast, or too many actions wait. */
-  #takeToken({ user }: Guest, isNewAuthor: boolean): boolean {
-    const now = this.#setup.member.platform.now()
-    if (this.#buckets.size > writingMax)
-      for (const [other, { actions, authors }] of this.#buckets)
-        if (actions.isFull(now) && authors.isFull(now)) this.#buckets.delete(other)
-    const own = this.#buckets.get(user) ?? {
-      actions: new TokenBucket({ ...actionRate, now }),
-      authors: new TokenBucket({ ...authorRate, now }),
-    }
-    this.#buckets.set(user, own)
-    const mayGo = this.#writing.size < writingMax && own.actions.take(now) && (!isNewAuthor || own.authors.take(now))
+  #takeToken(seat: Seat, isNewAuthor: boolean): boolean {
+    const mayGo =
+      this.#writing.size < writingMax && this.#pace.take(seat, isNewAuthor, this.#setup.member.platform.now())
     if (!mayGo) this.#setup.retry()
     return mayGo
   }
