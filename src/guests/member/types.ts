@@ -135,7 +135,8 @@ export interface Guests extends Disposable {
    */
   refresh(): void
   /**
-   * Makes a ticket: 90 letters and digits, for the fragment of a link. Resolves when a majority has it.
+   * Makes a ticket: 90 letters and digits, for the fragment of a link. Resolves when a majority has it. In a room with
+   * 500 tickets it replaces the oldest without a guest online that is closed, or whose `user` has a later one.
    *
    * Rejects with `TypeError` or `RangeError` for a wrong option, with `LimitExceededError` if the room has 500 open
    * tickets, and as a write of the store does.
