@@ -2,7 +2,7 @@
 //   node scripts/run.mjs <file.ts> [arguments]
 // esbuild bundles the program's own files and leaves packages to Node. It then runs in this very process, so that
 // standard streams, signals and the exit code are its own. A program that needs a second process forks this script.
-import { rmSync } from 'node:fs'
+import { existsSync, unlinkSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import process from 'node:process'
@@ -57,7 +57,8 @@ try {
   await stop()
 }
 
-process.on('exit', () => rmSync(out, { force: true }))
+// Not rmSync: see src/command/trees.ts.
+process.on('exit', () => existsSync(out) && unlinkSync(out))
 process.setSourceMapsEnabled(true)
 process.argv.splice(1, 2, resolve(entry))
 await import(pathToFileURL(out).href)

@@ -1,8 +1,9 @@
 /** Makes a finished `dist/` small: shortens the worker's source map, and removes the files that no entry reaches. */
-import { readdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { decode, encode, type SourceMapSegment } from '@jridgewell/sourcemap-codec'
 import { build } from 'esbuild'
+import { removeTree } from '../src/command/trees.js'
 import { root } from './tree.js'
 
 interface Manifest {
@@ -26,7 +27,7 @@ export async function slim(dist: string): Promise<void> {
   // Backwards, so that a folder comes after its files.
   for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort().reverse()) {
     const path = join(dist, file)
-    if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) rmSync(path)
+    if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) removeTree(path)
     else if (statSync(path).isDirectory() && readdirSync(path).length === 0) rmdirSync(path)
   }
 }

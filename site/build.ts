@@ -1,10 +1,11 @@
 /** The steps of a build. This file imports none of the site's own packages, since its first step installs them. */
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
+import { copyFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { npmCommand } from '../scripts/processes.js'
 import { root } from '../scripts/tree.js'
+import { copyTree, removeTree } from '../src/command/trees.js'
 import { publicFolder, siteFolder, typesFolder, workFolder } from './folders.js'
 
 /** A step of the build has failed. The message has its output. */
@@ -15,8 +16,8 @@ export class SiteBuildError extends Error {
 /** Writes the site to `site/dist`, for a host that serves it at `base`, such as `/comity/`. Throws `SiteBuildError`. */
 export function buildDocs(base: string): void {
   installTools()
-  rmSync(workFolder, { recursive: true, force: true })
-  cpSync(join(siteFolder, 'public'), publicFolder, { recursive: true })
+  removeTree(workFolder)
+  copyTree(join(siteFolder, 'public'), publicFolder)
   const node = process.execPath
   const tsc = 'node_modules/typescript/bin/tsc'
   step('Compiling the types', node, [tsc, '-p', 'tsconfig.build.json', '--outDir', typesFolder])

@@ -1,5 +1,5 @@
 /** The commands `comity export ROOM FILE` and `comity import ROOM FILE`. */
-import { accessSync, constants, existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync, realpathSync, renameSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import process from 'node:process'
@@ -7,6 +7,7 @@ import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
 import { decodeBackup } from '../host/backup/format.js'
 import { readArguments, UsageError } from './mistake.js'
+import { removeTree } from './trees.js'
 import { visit, visitFlags, visitHelp } from './visit.js'
 
 const exportHelp = `comity export ROOM FILE --signaling URL [options]
@@ -110,6 +111,6 @@ async function replace(path: string, data: Uint8Array): Promise<void> {
       .finally(() => handle.close())
     renameSync(draft, path)
   } finally {
-    rmSync(draft, { force: true })
+    removeTree(draft)
   }
 }

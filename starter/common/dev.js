@@ -1,7 +1,7 @@
-// npm run dev: starts Vite. With --lan it builds the app on each change, and `comity serve` gives that build to phones,
+// npm run dev: starts Vite. npm run lan: builds the app on each change, and `comity serve` gives that build to phones,
 // which need https. Other arguments, such as --port, go to the program that serves.
 import { fork } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { build } from 'vite'
@@ -11,7 +11,7 @@ const args = process.argv.slice(2)
 if (args.includes('--lan')) {
   const outDir = 'dist-lan'
   // The folder is emptied only now, so that a page that loads during a later build still finds its files.
-  rmSync(outDir, { recursive: true, force: true })
+  await rm(outDir, { recursive: true, force: true })
   const watcher = await build({
     mode: 'development',
     logLevel: 'warn',

@@ -296,7 +296,7 @@ test.describe('under npm start', () => {
   test('the dialog leads with --lan, and shows a code for localhost only on demand', async ({ demo, device }) => {
     const page = await enter(await device(), demo)
     await invite(page)
-    await expect(page.getByTestId('pairing')).toContainText('npm start -- --lan', { useInnerText: true })
+    await expect(page.getByTestId('pairing')).toContainText('npm run lan', { useInnerText: true })
     await expect(page.getByTestId('pairing-code')).toBeHidden()
     await page.getByRole('button', { name: 'QR code' }).click()
     await expect(page.getByTestId('pairing-code')).toBeInViewport({ ratio: 1 })

@@ -3,12 +3,13 @@
  * it. The core's own tests, or those that the mutant names, have to see it: `*.test.ts` by Vitest, `*.spec.ts` by Playwright in a real browser.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { readOptions } from '../../scripts/command-line.js'
+import { copyTree } from '../../src/command/trees.js'
 import { mutants } from './mutants.js'
 import { roomMutants } from './room-mutants.js'
 import { findStale, type PlantedSnippet } from './stale.js'
@@ -153,7 +154,7 @@ async function main(): Promise<boolean> {
     return stale.length === 0
   }
   mkdirSync(copy, { recursive: true })
-  for (const path of copied) cpSync(join(root, path), join(copy, path), { recursive: true })
+  for (const path of copied) copyTree(join(root, path), join(copy, path))
   writeFileSync(join(copy, 'vitest.config.mjs'), vitestConfig)
   writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(tsconfig))
   return (await judgeAll(chosen)) && stale.length === 0
@@ -218,8 +219,7 @@ function layOutSite(): void {
   for (const name of readdirSync(join(root, 'node_modules')))
     if (name !== '.vite' && name !== '.cache') symlinkSync(join(root, 'node_modules', name), join(packages, name))
   const configs = ['package.json', 'tsconfig.json', 'playwright.config.ts', 'vite.config.ts']
-  for (const name of ['src', 'test', 'scripts', ...configs])
-    cpSync(join(root, name), join(site, name), { recursive: true })
+  for (const name of ['src', 'test', 'scripts', ...configs]) copyTree(join(root, name), join(site, name))
 }
 
 /** What the tests say of the copy as it stands. */

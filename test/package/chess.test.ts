@@ -1,7 +1,6 @@
 /** examples/chess as its README says: copied, installed with the tarball, served by `comity serve`, and played. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -9,6 +8,7 @@ import { type Browser, chromium, expect as eager, type Locator, type Page } from
 import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
+import { copyTree } from '../../src/command/trees.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
 
@@ -27,7 +27,7 @@ let browser: Browser
 let site = ''
 
 beforeAll(async () => {
-  cpSync(join(root, 'examples/chess'), project.folder, { recursive: true })
+  copyTree(join(root, 'examples/chess'), project.folder)
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'test')
   await project.run('npm', 'run', 'build')

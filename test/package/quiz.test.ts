@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -13,6 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest'
 import { questions } from '../../examples/quiz/src/questions.js'
 import { root } from '../../scripts/tree.js'
+import { copyTree } from '../../src/command/trees.js'
 import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -46,11 +47,11 @@ async function build(release: Release): Promise<void> {
 }
 
 function deploy(release: Release): void {
-  cpSync(join(project.folder, release), join(project.folder, 'dist'), { recursive: true })
+  copyTree(join(project.folder, release), join(project.folder, 'dist'))
 }
 
 beforeAll(async () => {
-  cpSync(join(root, 'examples/quiz'), project.folder, { recursive: true })
+  copyTree(join(root, 'examples/quiz'), project.folder)
   const logging = `onWaiting: ({ reason }) => console.debug(\`waits: \${reason}\`), debug: ${isTracing && 'console.debug'},`
   project.write('src/main.tsx', project.read('src/main.tsx').replace('  secret,\n', `  secret, ${logging}\n`))
   await project.install((await pack(project.folder)).tarball)

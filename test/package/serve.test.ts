@@ -1,4 +1,4 @@
-/** A laptop as the server: `comity serve` of the installed package, and `npm start -- --lan`, with Chromium over https. */
+/** A laptop as the server: `comity serve` of the installed package, and `npm run lan`, with Chromium over https. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'

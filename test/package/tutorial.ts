@@ -13,7 +13,7 @@ export async function followTutorial(app: Project): Promise<void> {
   expect([create, fromTarball, lan, test, build, more]).toEqual([
     'npm ci\nnpm run create -- ../my-app\ncd ../my-app\nnpm run dev',
     'npx --package ./comity-VERSION.tgz comity create my-app',
-    'npm run dev -- --lan',
+    'npm run lan',
     'npm test',
     'npm run build',
     [],
@@ -28,7 +28,7 @@ export async function followTutorial(app: Project): Promise<void> {
     await b.goto(a.url().slice(0, -5))
     await expect(b.locator('#status')).toContainText('This invite link is incomplete')
 
-    const { url, output } = await dev('--lan', '--port', '0')
+    const { url, output } = await desk.start('run', 'lan', '--', '--host', '127.0.0.1', '--port', '0')
     expect(url).toMatch(/^https:/)
     await expect.poll(output).toContain(encodeQR(url, 'ascii', { border: 4 }).trim())
     await share(desk, url)

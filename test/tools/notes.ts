@@ -1,15 +1,16 @@
 /** examples/notes as its README says: copied, installed with the tarball, tested, and used by two browsers. */
-import { cpSync } from 'node:fs'
+
 import { join } from 'node:path'
 import { chromium, expect } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
+import { copyTree } from '../../src/command/trees.js'
 import { logOutAndRestore, openPages, shows, writeTogether } from '../browser/notes.js'
 import type { Tool } from './table.js'
 
 export const notes: Tool = {
   packages: [],
-  prepare: ({ folder }) => cpSync(join(root, 'examples/notes'), folder, { recursive: true }),
+  prepare: ({ folder }) => copyTree(join(root, 'examples/notes'), folder),
   async check(project) {
     await project.run('npm', 'test')
     await project.run('npm', 'run', 'build')

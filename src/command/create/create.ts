@@ -1,8 +1,9 @@
 /** The command `comity create`: copies the starter into a new folder, and installs its packages. */
-import { cpSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
+import { copyTree } from '../trees.js'
 import { manifestOf, type Template } from './manifest.js'
 import { runNpm } from './npm.js'
 import { packageRoot, packInto } from './own-package.js'
@@ -25,7 +26,9 @@ export async function create(args: readonly string[]): Promise<void> {
   const given = readFolder(positionals)
   const folder = resolve(given)
   process.stdout.write(`Packing Comity for an app in ${folder}\n`)
-  writeApp(folder, values.react ? 'react' : 'plain')
+  // PowerShell drops the `--` of `npm run create -- FOLDER --react`. npm then passes the flag on as a setting.
+  const isReact = values.react || process.env['npm_config_react'] === 'true'
+  writeApp(folder, isReact ? 'react' : 'plain')
   process.stdout.write('Installing its packages\n')
   runNpm(['install', '--include=dev', '--no-audit', '--no-fund'], folder, 'The app is written: run npm install in it')
   process.stdout.write(`
@@ -34,7 +37,7 @@ The app is ready. Start it:
   cd ${quoted(given)}
   npm run dev
 
-For a phone in your Wi-Fi: npm run dev -- --lan
+For a phone in your Wi-Fi: npm run lan
 `)
 }
 
@@ -52,7 +55,7 @@ function writeApp(folder: string, template: Template): void {
   mkdirSync(folder, { recursive: true })
   // Packing comes first: if it fails, the folder is still empty, and the command can be repeated.
   const tarball = packInto(join(folder, 'vendor'))
-  for (const part of ['common', template]) cpSync(join(packageRoot, 'starter', part), folder, { recursive: true })
+  for (const part of ['common', template]) copyTree(join(packageRoot, 'starter', part), folder)
   for (const file of readdirSync(folder)) {
     if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
   }

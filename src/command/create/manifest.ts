@@ -19,7 +19,13 @@ export function manifestOf(folderName: string, template: Template, tarball: stri
         ?.join('-') ?? 'app',
     private: true,
     type: 'module',
-    scripts: { dev: 'node dev.js', test: 'vitest run', build: 'tsc && vite build', preview: 'vite preview' },
+    scripts: {
+      dev: 'node dev.js',
+      lan: 'node dev.js --lan',
+      test: 'vitest run',
+      build: 'tsc && vite build',
+      preview: 'vite preview',
+    },
     dependencies: { comity: `file:${tarball}`, ...ranges(['qr'], ['react', 'react-dom']) },
     devDependencies: ranges(
       ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vitest'],

@@ -1,8 +1,9 @@
 /** The copy of Comity that runs this command. An app needs its tarball, since `comity` in the npm registry is another project. */
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { copyTree, removeTree } from '../trees.js'
 import { runNpm } from './npm.js'
 
 interface OwnManifest {
@@ -27,14 +28,13 @@ export function packInto(folder: string): string {
   const tarball = `comity-${manifest.version}.tgz`
   const copy = mkdtempSync(join(tmpdir(), 'comity-create-'))
   try {
-    for (const path of [...manifest.files, 'LICENSE', 'README.md'])
-      cpSync(join(packageRoot, path), join(copy, path), { recursive: true })
+    for (const path of [...manifest.files, 'LICENSE', 'README.md']) copyTree(join(packageRoot, path), join(copy, path))
     // npm runs the script `prepare` before it packs, and an installed package lacks that script's files.
     writeFileSync(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }, null, 2))
     runNpm(['pack', '--pack-destination=.'], copy, 'No app was written')
-    cpSync(join(copy, tarball), join(folder, tarball))
+    copyTree(join(copy, tarball), join(folder, tarball))
     return tarball
   } finally {
-    rmSync(copy, { recursive: true, force: true })
+    removeTree(copy)
   }
 }

@@ -9,7 +9,7 @@ export const isLocal = !hasSignaling || ['localhost', '127.0.0.1', '[::1]'].incl
 /** Says where the invite link works. */
 export function inviteHint(): string {
   if (!hasSignaling) return 'This link works only in other tabs of this browser.'
-  if (isLocal) return 'Open this link in another browser. For a phone, run: npm run dev -- --lan'
+  if (isLocal) return 'Open this link in another browser. For a phone, run: npm run lan'
   return 'Scan the code or send the link. It gives full access to this room.'
 }
 
