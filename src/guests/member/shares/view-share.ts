@@ -3,6 +3,7 @@ import type { Loadable } from '../../../client/observable.js'
 import type { ShareOptions, Source } from '../types.js'
 import { Round, type Viewer } from './round.js'
 import type { Seat, Share, ShareContext } from './shares.js'
+import { withoutHiddenKeys } from './withheld.js'
 
 export class ViewShare<T> implements Share {
   readonly answers = 'observe'
@@ -40,7 +41,7 @@ export class ViewShare<T> implements Share {
   flush(): void {
     if (this.#due.size === 0 || (this.#source as Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>>).isLoaded === false)
       return
-    const round = new Round(this.#context.name, this.#source.current, this.#view)
+    const round = new Round(this.#context.name, withoutHiddenKeys(this.#source.current), this.#view)
     for (const seat of [...this.#due]) {
       const viewer = this.#viewers.get(seat)
       if (!viewer || !seat.link.isIdle) continue
