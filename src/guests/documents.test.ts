@@ -1,37 +1,9 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import * as Y from 'yjs'
 import type { ComityError } from '../index.js'
 import { ComityProvider, GuestProvider } from '../yjs/index.js'
 import type { Guest } from './index.js'
-import { createParty } from './test-party.js'
-
-async function createDesk(mayEdit = ({ role }: Guest): boolean => role === 'author') {
-  const party = await createParty()
-
-  async function editor(browser: string, serves = true) {
-    const member = await party.member(browser)
-    const provider = new ComityProvider(member.room, 'text', new Y.Doc())
-    onTestFinished(() => provider.destroy())
-    provider.awareness.setLocalState({ name: browser })
-    if (serves) member.guests.shareDocument('text', provider, { mayEdit })
-    else member.guests.close()
-    return { ...member, provider, text: provider.doc.getText() }
-  }
-
-  const ann = await editor('ann')
-  ann.text.insert(0, 'Minutes')
-
-  async function open(role: string, doc = new Y.Doc()) {
-    const guest = await party.guest(await party.soon(ann.guests.invite({ role })))
-    const provider = new GuestProvider(guest.table, 'text', doc)
-    onTestFinished(() => provider.destroy())
-    provider.awareness.setLocalState({ name: role })
-    await party.soon(provider.loaded)
-    return { ...guest, provider, text: doc.getText() }
-  }
-
-  return { ...party, ann, editor, open }
-}
+import { createDesk } from './test-desk.js'
 
 const namesAt = ({ provider }: { provider: ComityProvider | GuestProvider }) =>
   [...provider.awareness.getStates().values()].map((state) => state['name']).sort()
@@ -175,10 +147,10 @@ it('[U13] an edit or a cursor past its limit gets a named refusal, and the link 
   author.provider.on('error', (error) => errors.push(error))
 
   author.provider.awareness.setLocalState({ name: 'x'.repeat(5_000) })
-  author.text.insert(0, 'x'.repeat(2 ** 20))
+  author.text.insert(0, 'x'.repeat(2 ** 25))
   await network.settle()
   expect(errors).toMatchObject([{ limit: 'guestEditBytes' }, { limit: 'guestCursor' }])
-  author.text.delete(0, 2 ** 20)
+  author.text.delete(0, 2 ** 25)
   author.text.insert(0, 'The ')
   await network.settle()
 

@@ -1,6 +1,9 @@
 /**
  * All that a guest and a member say to each other (U1). Neither trusts the other's bytes. A member closes the link
  * of a guest that sends anything but a `GuestMessage`.
+ *
+ * Each release ignores a field that it does not know, and closes the link for a type or a choice that it does not know.
+ * So a new field is optional, and a new type goes only to an end that has announced it by such a field.
  */
 import { readCbor } from '../shared/cbor-reader.js'
 import { base64Url } from '../shared/random-text.js'
@@ -91,15 +94,27 @@ export const mark = s.text(256)
 /** Names an action among those of its user: a random text of the guest's page, and how many actions had that text before. */
 export const actionId = { author: s.text(32), count: s.integer() }
 
+/** True if this end knows `receipt`, `flush`, `flushed` and edits in pieces. Release 0.6.0 does not. */
+const receipts = s.optional(s.boolean)
+
 const guestMessage = s.variant('type', {
   /** A candidate that was found after the handshake. */
   candidate: { candidate },
   /** Asks for the views of a shared observable. */
   observe: { name },
   /** Asks for a shared document. `vector` is the Yjs state vector of the guest's copy. */
-  open: { name, vector: bytes(1, editBytesMax) },
+  open: { name, vector: bytes(1, editBytesMax), receipts },
   close: { name },
-  edit: { name, update: bytes(1, editBytesMax) },
+  /** The guest's edits up to `number`: the piece from byte `at` of a Yjs update with `total` bytes. Only the last piece is short. */
+  edit: {
+    name,
+    update: bytes(1, editBytesMax),
+    number: s.optional(s.integer()),
+    at: s.optional(s.integer(0, documentBytesMax)),
+    total: s.optional(s.integer(1, documentBytesMax)),
+  },
+  /** Asks for `flushed` once the room has the edits up to `number`. */
+  flush: { name, number: s.integer() },
   /** An author's awareness state as JSON. The member chooses the id under which others see it. */
   cursor: { name, state: s.text(cursorMax) },
   /** Asks for the views of a shared game, none of them older than `mark`. `version` is that of the page's rules, if it knows that. */
@@ -123,6 +138,10 @@ const verdict = s.object({ ...actionId, outcome, message: s.text() })
 export type Verdict = s.Of<typeof verdict>
 export const dropReason = oneOf('refused', 'outdated', 'diverged', 'unknown')
 
+/** Why a member has not applied an edit. `again`: it lacks what the edit builds on, or has no memory free for its pieces. */
+const editRefusal = oneOf('read-only', 'too-large', 'damaged', 'again')
+export type EditRefusal = s.Of<typeof editRefusal>
+
 const memberMessage = s.variant('type', {
   candidate: { candidate },
   /** The first message once the guest is admitted. */
@@ -132,7 +151,10 @@ const memberMessage = s.variant('type', {
   view: { name, value: anyBytes },
   patch: { name, patch: anyBytes },
   /** The answer to `open`: what the guest lacks, and the member's state vector. */
-  document: { name, update: anyBytes, vector: anyBytes, mayEdit: s.boolean },
+  document: { name, update: anyBytes, vector: anyBytes, mayEdit: s.boolean, receipts },
+  /** The guest's right, and the last edit that was judged, or 0. After a refusal the member takes none until the next `open`. */
+  receipt: { name, mayEdit: s.boolean, number: s.integer(), refusal: s.nullable(editRefusal) },
+  flushed: { name, number: s.integer(), isStored: s.boolean },
   update: { name, update: anyBytes },
   /** Awareness states as JSON. `null` removes one. */
   cursors: { name, states: s.list(s.object({ client: s.integer(), state: s.text() })) },

@@ -40,6 +40,7 @@ export const guestMessages: Cases<GuestMessage> = {
   open: message('open', { name, vector: data }),
   close: message('close', { name }),
   edit: message('edit', { name, update: data }),
+  flush: message('flush', { name, number: fc.nat() }),
   cursor: message('cursor', { name, state: text(cursorMax) }),
   play: message('play', { name, mark: fc.option(mark) }),
   act: message('act', { name, ...actionId, action: data, version: fc.nat(), mark, isRepeat: fc.boolean() }),
@@ -53,6 +54,13 @@ export const memberMessages: Cases<MemberMessage> = {
   view: message('view', { name, value: data }),
   patch: message('patch', { name, patch: data }),
   document: message('document', { name, update: data, vector: data, mayEdit: fc.boolean() }),
+  receipt: message('receipt', {
+    name,
+    mayEdit: fc.boolean(),
+    number: fc.nat(),
+    refusal: fc.constantFrom(null, 'again'),
+  }),
+  flushed: message('flushed', { name, number: fc.nat(), isStored: fc.boolean() }),
   update: message('update', { name, update: data }),
   cursors: message('cursors', { name, states: fc.array(fc.record({ client: fc.nat(), state: fc.json() }, plain)) }),
   game: message('game', {

@@ -21,3 +21,17 @@ export function cursorUpdateOf(
   }
   return toUint8Array(encoder)
 }
+
+/**
+ * Calls `run` while the Yjs document has none of the updates that wait for missing ones. Afterwards it has the same as
+ * before, so what `run` has left pending is dropped.
+ */
+export function withoutPending<T>(doc: { store: { pendingStructs: unknown; pendingDs: unknown } }, run: () => T): T {
+  const { pendingStructs, pendingDs } = doc.store
+  Object.assign(doc.store, { pendingStructs: null, pendingDs: null })
+  try {
+    return run()
+  } finally {
+    Object.assign(doc.store, { pendingStructs, pendingDs })
+  }
+}

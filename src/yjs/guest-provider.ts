@@ -1,30 +1,43 @@
-/** A guest's side of a shared Yjs document (U8). The member's side is `src/guests/member/document-share.ts`. */
+/** A guest's side of a shared Yjs document (U8). The member's side is `src/guests/member/shares/document-share.ts`. */
 import { ObservableV2 } from 'lib0/observable'
 import { Awareness, applyAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness'
-import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector, mergeUpdates } from 'yjs'
-import { checkMembers } from '../client/arguments.js'
-import { type ComityError, LimitExceededError } from '../client/errors.js'
+import { applyUpdate, Doc } from 'yjs'
+import { checkMembers, checkSignal } from '../client/arguments.js'
+import { ComityError, LimitExceededError } from '../client/errors.js'
 import { report } from '../client/observable.js'
 import { ShareError } from '../guests/errors.js'
 import { type Attaching, attachKey, type PartMessage, type PartPort } from '../guests/guest/part.js'
 import type { Visit } from '../guests/guest/types.js'
-import { cursorMax, editBytesMax } from '../guests/limits.js'
+import { cursorMax } from '../guests/limits.js'
 import { cursorUpdateOf } from '../shared/guest-documents.js'
+import { untilAborted } from './connection.js'
+import { GuestEdits } from './guest-edits.js'
+import { takeTurn } from './guest-part.js'
 import { catchUpLexical } from './lexical.js'
+import type { Omissible } from './provider.js'
 
 /** The least time between two messages of an author's edits, and of its cursor, ms: as between members. */
 const sendEvery = 50
+/** The time in which the last edits are still sent after the provider's or the visit's end, ms: as for a member. */
+const lastEditsWithin = 15_000
 
-export interface GuestProviderEvents {
+interface RightsListener {
+  /** `mayEdit` has changed. */
+  rights(event: { mayEdit: boolean }): void
+}
+
+/** The listener of each event. An object of this type may leave out `rights`. */
+export interface GuestProviderEvents extends Omissible<RightsListener> {
   /** `synced` has changed. */
   sync(synced: boolean): void
-  /** The same, in the form of `y-webrtc`. */
+  /** The same, in the form of `y-webrtc`. A listener that is added while the provider is synced hears that in a microtask. */
   synced(event: { synced: boolean }): void
   /** The guest has got or lost a member. */
   status(event: { status: 'connected' | 'disconnected' }): void
   /**
-   * A `ShareError`, such as `read-only` for a refused edit, or a `LimitExceededError` for an edit or a cursor that is too
-   * large to send. The provider goes on. Without a listener the visit's `onError` gets it.
+   * A `ShareError`, such as `read-only` for a refused edit, a `LimitExceededError` for an edit or a cursor that is too
+   * large, or the code `conflict` for a damaged edit. The provider goes on.
+   * Without a listener the visit's `onError` gets it.
    */
   error(error: ComityError): void
 }
@@ -39,16 +52,23 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
   readonly #ownsAwareness: boolean
   #port!: PartPort
   #settle!: { resolve(): void; reject(error: ComityError): void }
-  #isSynced = false
+  #edits!: GuestEdits
+  /** True while the guest has a member, and has got that member's content. */
+  #isConnected = false
+  /** True while that member is silent. Edits still go to its link. */
+  #isStalled = false
   #mayEdit = false
-  /** True once `doc` has content that did not come from a member. Only then does a new member get what it lacks. */
-  #hasEdits: boolean
-  /** True if the member lacks an edit that later ones build on. */
-  #hasGap = false
-  #edits: Uint8Array[] = []
+  readonly #shown = { isConnected: false, synced: false, mayEdit: false }
+  /** Why the present member does not serve the document. */
+  #fault: ShareError | null = null
   #isCursorDue = false
   #cancelPause: (() => void) | null = null
   #isDestroyed = false
+  /** Set by `destroy()` or the visit's end. From then on the provider only sends its last edits. */
+  #end: ComityError | null = null
+  /** Set while it does that. */
+  #cancelLastEdits: (() => void) | null = null
+  #isVisitOver = false
 
   /**
    * `name` is that of `shareDocument`. Throws `TypeError`, `LimitExceededError` for a name of more than 200 code
@@ -64,20 +84,34 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
       throw new TypeError('options.awareness: expected an Awareness of this document')
     this.doc = doc
     this.#name = name
-    this.#hasEdits = doc.store.clients.size > 0
     this.loaded = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject }
     })
     this.loaded.catch(() => {})
-    attaching[attachKey](name, (port) => {
+    takeTurn(attaching as Attaching, name, (port) => {
+      const isSending = (): boolean => this.#cancelLastEdits !== null
       this.#port = port
+      this.#edits = new GuestEdits(name, doc, port, (error) => this.#fail(error))
       return {
-        linked: () => this.#open(),
-        unlinked: () => this.#unlink(),
-        receive: (message) => this.#receive(message),
-        end: (error) => {
-          this.#settle.reject(error)
+        linked: () => this.#edits.linked(),
+        unlinked: () => {
+          this.#fault = null
           this.#unlink()
+          if (this.#isVisitOver) this.#stopSending()
+        },
+        stalled: (isStalled) => {
+          this.#isStalled = isStalled
+          this.#show()
+        },
+        receive: (message) => this.#receive(message),
+        hurry: () => this.#edits.send(),
+        end: (error) => {
+          this.#isVisitOver = true
+          this.#settle.reject(error)
+          this.#finish(error)
+        },
+        get isSending() {
+          return isSending()
         },
       }
     })
@@ -93,14 +127,43 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
     return 'GuestProvider'
   }
 
-  /** True while the guest has a member, and has got that member's content. */
+  /** True while the guest has a member, has got that member's content, and has no edit that is refused. */
   get synced(): boolean {
-    return this.#isSynced
+    return this.#isConnected && !this.#isStalled && this.#edits.refusal === null
   }
 
-  /** What the member's `mayEdit` said at the last sync. Make the editor read-only without it. */
+  /** What the member's `mayEdit` said last. Make the editor read-only without it, and follow the event `rights`. */
   get mayEdit(): boolean {
     return this.#mayEdit
+  }
+
+  /**
+   * Resolves when a member has applied this page's edits so far, and its own `flush()` has brought them to the other
+   * members and the keepers. It waits for a member that has a majority: the visit's `onWaiting` tells why. A member
+   * of 0.6.0 confirms only that it has applied them.
+   *
+   * Rejects with the error of a refused edit or share, with `StorageError` if the member's flush fails, with the code
+   * `conflict` after `destroy()`, with the reason of `signal`, and with the error of a visit that has ended.
+   */
+  async flush(options?: { signal?: AbortSignal }): Promise<void> {
+    const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
+    signal?.throwIfAborted()
+    if (this.#end && !this.#cancelLastEdits) throw this.#end
+    if (this.#fault) throw this.#fault
+    await untilAborted(this.#edits.flush(), signal)
+  }
+
+  /** Tiptap's UniqueID waits for `synced` without reading the property, also in an editor that is created later. */
+  override on<Name extends keyof GuestProviderEvents>(
+    name: Name,
+    listener: GuestProviderEvents[Name],
+  ): GuestProviderEvents[Name] {
+    const tell = (): void => {
+      if (this.synced && this._observers.get(name)?.has(listener))
+        (listener as GuestProviderEvents['synced'])({ synced: true })
+    }
+    if (name === 'synced' && this.#shown.synced) queueMicrotask(() => this.#tell(tell))
+    return super.on(name, listener)
   }
 
   /** For Lexical, which calls it: gives the editor the content that `doc` had before. A provider connects by itself. */
@@ -111,15 +174,16 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
   /** For Lexical, which calls it. Only `destroy()` ends the exchange. */
   disconnect(): void {}
 
-  /** Sends the last edits, and ends the exchange. Also happens when the document is destroyed. */
+  /**
+   * Ends the exchange. Also happens when the document is destroyed. The last edits are still sent for up to 15 s, also
+   * after `leave()`. If no member confirms them, the visit's `onError` gets the code `conflict`.
+   */
   override destroy(): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
-    this.#sendDue()
-    this.#cancelPause?.()
-    this.#port.detach()
-    this.#unlink()
-    this.doc.off('update', this.#updated)
+    this.#finish(
+      new ComityError('conflict', `the provider of the Yjs document ${JSON.stringify(this.#name)} is destroyed`),
+    )
     this.doc.off('destroy', this.#destroy)
     this.awareness.off('update', this.#moved)
     if (this.#ownsAwareness) this.awareness.destroy()
@@ -130,61 +194,109 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
 
   readonly #updated = (update: Uint8Array, origin: unknown): void => {
     if (origin === this) return
-    this.#hasEdits = true
-    if (!this.#isSynced) return
-    this.#edits.push(update)
+    this.#edits.add(update)
     this.#sendSoon()
   }
 
   readonly #moved = (changes: Readonly<Record<string, readonly number[]>>): void => {
-    if (!this.#isSynced || !this.#mayEdit || !Object.values(changes).flat().includes(this.awareness.clientID)) return
+    if (!this.#isConnected || !this.#mayEdit || !Object.values(changes).flat().includes(this.awareness.clientID)) return
     this.#isCursorDue = true
     this.#sendSoon()
   }
 
-  #open(): void {
-    this.#hasGap = false
-    this.#port.send({ type: 'open', name: this.#name, vector: encodeStateVector(this.doc) })
+  #finish(end: ComityError): void {
+    if (this.#end) return
+    this.#end = end
+    this.doc.off('update', this.#updated)
+    this.#cancelPause?.()
+    this.#cancelLastEdits = this.#port.setTimer(() => this.#stopSending(), lastEditsWithin)
+    if (this.#edits.isFlushed) this.#stopSending()
+    else {
+      this.#tell(() => this.#edits.freeze())
+      // In a microtask, so that a `flush()` may follow `destroy()`.
+      queueMicrotask(() => this.#stopIfSent())
+    }
+    this.#disconnect()
+  }
+
+  #stopIfSent(): void {
+    if (!this.#edits.isUnconfirmed && !this.#edits.isFlushing) this.#stopSending()
+  }
+
+  #stopSending(): void {
+    if (!this.#end || !this.#cancelLastEdits) return
+    this.#cancelLastEdits()
+    this.#cancelLastEdits = null
+    this.#edits.close(this.#end)
+    this.#port.detach()
+    if (!this.#edits.isUnconfirmed) return
+    const text = `no member has confirmed the last edits of ${JSON.stringify(this.#name)}: keep its Y.Doc for the next visit, or await flush() before the end`
+    this.#fail(new ComityError('conflict', text, { cause: this.#end }))
   }
 
   #unlink(): void {
-    this.#edits = []
+    this.#edits.unlinked()
+    if (!this.#end) this.#disconnect()
+  }
+
+  #disconnect(): void {
+    this.#isConnected = false
     this.#forgetCursors()
-    this.#show(false)
+    this.#show()
   }
 
   #receive(message: PartMessage): boolean {
+    const edits = this.#edits
+    if (!this.#end) this.#apply(message)
+    if (message.type === 'document') {
+      this.#fault = null
+      edits.opened(message)
+    } else if (message.type === 'receipt' || message.type === 'flushed') edits.hear(message)
+    else if (message.type === 'fault') {
+      if (message.reason === 'read-only') edits.refuse(message.reason)
+      else this.#takeFault(new ShareError(message.reason, this.#name))
+    }
+    // An update may bring the member what a reader's stored copy had before it.
+    if (edits.refusal === 'read-only' && (message.type === 'update' || (message.type === 'receipt' && message.mayEdit)))
+      edits.retry()
+    if (this.#end) this.#stopIfSent()
+    else this.#sendSoon()
+    this.#show()
+    return true
+  }
+
+  /** Takes the content, the cursors and the right that a message brings. */
+  #apply(message: PartMessage): void {
     const { doc, awareness } = this
     if (message.type === 'cursors') {
       const states = message.states.filter(({ client }) => client !== awareness.clientID)
       this.#tell(() => applyAwarenessUpdate(awareness, cursorUpdateOf(awareness.meta, states), this))
     } else if (message.type === 'update') this.#tell(() => applyUpdate(doc, message.update, this))
-    else if (message.type === 'fault') this.#fault(new ShareError(message.reason, this.#name))
     else if (message.type === 'document') {
       this.#forgetCursors()
       this.#tell(() => applyUpdate(doc, message.update, this))
-      this.#mayEdit = message.mayEdit
-      this.#edits = this.#hasEdits ? [encodeStateAsUpdate(doc, message.vector)] : []
-      this.#isCursorDue = message.mayEdit
-      this.#hasGap = false
-      this.#sendSoon()
+      this.#setRight(message.mayEdit)
+      // An observer of the document may have destroyed the provider.
+      this.#isConnected = !this.#end
       this.#settle.resolve()
-      this.#show(true)
-    }
-    return true
+    } else if (message.type === 'receipt' && message.mayEdit !== this.#mayEdit) this.#setRight(message.mayEdit)
   }
 
-  #fault(error: ShareError): void {
-    if (error.reason === 'read-only') this.#hasGap = true
-    else {
-      this.#settle.reject(error)
-      this.#unlink()
-    }
+  #setRight(mayEdit: boolean): void {
+    this.#mayEdit = mayEdit
+    this.#isCursorDue = mayEdit
+  }
+
+  #takeFault(error: ShareError): void {
+    this.#fault = error
+    this.#settle.reject(error)
+    this.#edits.reject(error)
+    this.#unlink()
     this.#fail(error)
   }
 
   #sendSoon(): void {
-    if (this.#cancelPause || (this.#edits.length === 0 && !this.#isCursorDue)) return
+    if (this.#cancelPause || (!this.#edits.hasUnsent && !this.#isCursorDue)) return
     this.#cancelPause = this.#port.setTimer(() => {
       this.#cancelPause = null
       this.#sendSoon()
@@ -194,10 +306,9 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
 
   #sendDue(): void {
     const name = this.#name
-    const edits = this.#edits.splice(0)
     const state = this.#isCursorDue ? JSON.stringify(this.awareness.getLocalState()) : null
     this.#isCursorDue = false
-    if (edits.length > 0) this.#sendEdit(mergeUpdates(edits))
+    this.#edits.send()
     if (state !== null && state.length <= cursorMax) this.#port.send({ type: 'cursor', name, state })
     else if (state !== null)
       this.#fail(
@@ -209,32 +320,32 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
       )
   }
 
-  #sendEdit(update: Uint8Array): void {
-    // The answer brings the member's state vector, and this provider then sends all that the member lacks.
-    if (this.#hasGap) this.#open()
-    else if (update.length <= editBytesMax) this.#port.send({ type: 'edit', name: this.#name, update })
-    else {
-      this.#hasGap = true
-      const message = `a guest sends at most ${editBytesMax} bytes of edits at once, got ${update.length}: no further edit leaves this page until that content is deleted`
-      this.#fail(new LimitExceededError(message, 'guestEditBytes', editBytesMax))
-    }
-  }
-
   #forgetCursors(): void {
     const { awareness } = this
     const others = [...awareness.getStates().keys()].filter((client) => client !== awareness.clientID)
     this.#tell(() => removeAwarenessStates(awareness, others, this))
   }
 
-  #show(isSynced: boolean): void {
-    if (isSynced === this.#isSynced) return
-    this.#isSynced = isSynced
-    this.#tell(() => this.emit('status', [{ status: isSynced ? 'connected' : 'disconnected' }]))
-    this.#tell(() => this.emit('sync', [isSynced]))
-    this.#tell(() => this.emit('synced', [{ synced: isSynced }]))
+  #show(): void {
+    const shown = this.#shown
+    if (shown.mayEdit !== this.#mayEdit) {
+      shown.mayEdit = this.#mayEdit
+      this.#tell(() => this.emit('rights', [{ mayEdit: shown.mayEdit }]))
+    }
+    const isConnected = this.#isConnected && !this.#isStalled
+    if (shown.isConnected !== isConnected) {
+      shown.isConnected = isConnected
+      this.#tell(() => this.emit('status', [{ status: shown.isConnected ? 'connected' : 'disconnected' }]))
+    }
+    const { synced } = this
+    if (synced === shown.synced) return
+    shown.synced = synced
+    this.#tell(() => this.emit('sync', [synced]))
+    this.#tell(() => this.emit('synced', [{ synced }]))
   }
 
   #fail(error: ComityError): void {
+    this.#show()
     if (this._observers.has('error')) this.#tell(() => this.emit('error', [error]))
     else this.#port.report(error)
   }

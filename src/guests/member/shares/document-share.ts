@@ -7,8 +7,10 @@ import type * as Y from 'yjs'
 import { cursorUpdateOf, guestOrigin } from '../../../shared/guest-documents.js'
 import { ShareError } from '../../errors.js'
 import { documentBytesMax } from '../../limits.js'
-import { writeMessage } from '../../messages.js'
+import { type EditRefusal, type MemberMessage, writeMessage } from '../../messages.js'
 import type { DocumentOptions } from '../types.js'
+import { type Edit, EditIntake } from './edit-intake.js'
+import { GuestFlushes } from './guest-flushes.js'
 import { type Input, type Request, type Seat, type Share, type ShareContext, sendFault } from './shares.js'
 
 /** A round answers no further guest after so many bytes of the document, so that a crowd does not block the page. */
@@ -19,6 +21,7 @@ export interface Provider {
   readonly doc: Y.Doc
   readonly awareness: Awareness
   readonly loaded: Promise<void>
+  flush(options: { signal: AbortSignal }): Promise<unknown>
 }
 
 /** What a provider has under `yjsKey`. */
@@ -32,11 +35,14 @@ export interface YjsForGuests
     | 'encodeStateVector'
     | 'mergeUpdates'
     | 'snapshot'
+    | 'transact'
   > {
   readonly applyAwarenessUpdate: typeof applyAwarenessUpdate
   /** The provider calls these at its end. */
   readonly whenDestroyed: Set<() => void>
 }
+
+type Notice = Extract<MemberMessage, { type: 'receipt' | 'flushed' | 'fault' }>
 
 interface Reader {
   /** Set while the guest lacks more than the last round: its state vector. So a slow guest costs no list of updates. */
@@ -46,8 +52,13 @@ interface Reader {
   needsAllCursors: boolean
   /** The ids of the cursors that it has. */
   readonly cursors: Set<number>
-  /** True if it has to be told of a refused edit. */
-  wasRefused: boolean
+  /** False for a guest of 0.6.0. It takes a further `document` instead, and answers with all that the member lacks. */
+  readonly takesReceipts: boolean
+  /** True from such a further `document` to the guest's next edit. */
+  owesAll: boolean
+  readonly receipt: { mayEdit: boolean; number: number; refusal: EditRefusal | null }
+  /** The latest message of each type that the guest has not got yet. */
+  readonly notices: Map<Notice['type'], Notice>
 }
 
 export class DocumentShare implements Share {
@@ -56,6 +67,8 @@ export class DocumentShare implements Share {
   readonly #provider: Provider
   readonly #yjs: YjsForGuests
   readonly #mayEdit: DocumentOptions['mayEdit']
+  readonly #intake: EditIntake
+  readonly #flushes: GuestFlushes
   readonly #readers = new Map<Seat, Reader>()
   /** The awareness id of each guest that has sent a cursor. It lasts as long as the link, since awareness forgets no id. */
   readonly #authors = new WeakMap<Seat, number>()
@@ -73,6 +86,8 @@ export class DocumentShare implements Share {
     this.#provider = provider
     this.#yjs = yjs
     this.#mayEdit = mayEdit
+    this.#intake = new EditIntake(context, provider.doc, yjs)
+    this.#flushes = new GuestFlushes(context, provider)
     this.#vector = yjs.encodeStateVector(provider.doc)
     provider.doc.on('update', this.#updated)
     provider.awareness.on('update', this.#moved)
@@ -90,12 +105,17 @@ export class DocumentShare implements Share {
       isAnswered: false,
       needsAllCursors: true,
       cursors: new Set(),
-      wasRefused: false,
+      takesReceipts: request.type === 'open' && request.receipts === true,
+      owesAll: false,
+      receipt: { mayEdit: false, number: 0, refusal: null },
+      notices: new Map(),
     })
     this.#context.changed()
   }
 
   delete(seat: Seat): void {
+    this.#intake.delete(seat)
+    this.#flushes.delete(seat)
     if (this.#readers.delete(seat)) this.#putCursor(seat, 'null')
     if (this.#readers.size === 0) this.#updates = []
   }
@@ -103,7 +123,16 @@ export class DocumentShare implements Share {
   receive(seat: Seat, input: Input): boolean {
     const reader = this.#readers.get(seat)
     if (!reader) return true
-    return input.type === 'edit' ? this.#takeEdit(seat, reader, input.update) : this.#takeCursor(seat, input.state)
+    if (input.type === 'cursor') return this.#takeCursor(seat, reader, input.state)
+    if (reader.receipt.refusal) return true
+    if (input.type === 'edit') return this.#takeEdit(seat, reader, input)
+    const { name, number } = input
+    this.#flushes.add(seat, (isStored) => this.#notify(reader, { type: 'flushed', name, number, isStored }))
+    return true
+  }
+
+  refresh(): void {
+    for (const [seat, reader] of this.#readers) this.#judge(seat, reader)
   }
 
   flush(): void {
@@ -124,16 +153,18 @@ export class DocumentShare implements Share {
         if (isIdle) this.#context.changed()
         continue
       }
+      // An author that leaves need not wait for the echo of its paste.
+      if (reader.isAnswered) this.#sendNotices(seat, reader)
       if (reader.vector) spent += reader.vector.length + this.#catchUp(seat, reader, reader.vector)
       else if (message) seat.link.send(message)
       if (this.#readers.has(seat)) this.#sendCursors(seat, reader, clients)
-      if (reader.wasRefused) sendFault(seat, name, 'read-only')
-      reader.wasRefused = false
+      this.#sendNotices(seat, reader)
     }
   }
 
   close(): void {
     for (const seat of this.#readers.keys()) this.delete(seat)
+    this.#flushes.close()
     this.#provider.doc.off('update', this.#updated)
     this.#provider.awareness.off('update', this.#moved)
     this.#yjs.whenDestroyed.delete(this.#context.end)
@@ -141,6 +172,7 @@ export class DocumentShare implements Share {
 
   readonly #updated = (update: Uint8Array): void => {
     this.#snapshot = null
+    this.#intake.count(update)
     if (this.#readers.size === 0) return
     this.#updates.push(update)
     this.#context.changed()
@@ -162,7 +194,7 @@ export class DocumentShare implements Share {
       fail(update)
       return documentBytesMax
     }
-    const answer = !reader.isAnswered && { vector: this.#vector, mayEdit: this.#allows(seat) }
+    const answer = !reader.isAnswered && { vector: this.#vector, mayEdit: this.#judge(seat, reader), receipts: true }
     reader.vector = null
     reader.isAnswered = true
     seat.link.send(
@@ -201,27 +233,51 @@ export class DocumentShare implements Share {
     if (states.length > 0) seat.link.send(writeMessage({ type: 'cursors', name: this.#context.name, states }))
   }
 
-  #takeEdit(seat: Seat, reader: Reader, update: Uint8Array): boolean {
-    const { doc } = this.#provider
-    const { name, fail, changed } = this.#context
-    const isAllowed = this.#allows(seat)
-    try {
-      // Reads the update and writes it again. With content that Yjs cannot write, no page could get the document.
-      if (isAllowed) this.#yjs.diffUpdate(update, Uint8Array.of(0))
-      else reader.wasRefused ||= this.#changes(update)
-    } catch {
-      return false
+  #notify(reader: Reader, notice: Notice): void {
+    reader.notices.set(notice.type, notice)
+    this.#context.changed()
+  }
+
+  #sendNotices({ link }: Seat, { notices }: Reader): void {
+    for (const notice of notices.values()) link.send(writeMessage(notice))
+    notices.clear()
+  }
+
+  /** Tells the guest its right, and how far its edits have come. */
+  #tellStanding(reader: Reader): void {
+    if (reader.takesReceipts) {
+      this.#notify(reader, { type: 'receipt', name: this.#context.name, ...reader.receipt })
+      return
     }
-    if (!isAllowed) {
-      if (reader.wasRefused) changed()
+    reader.isAnswered = false
+    reader.needsAllCursors = true
+    reader.vector ??= this.#vector
+    this.#context.changed()
+  }
+
+  #takeEdit(seat: Seat, reader: Reader, edit: Edit): boolean {
+    const outcome = this.#judge(seat, reader) ? this.#intake.take(seat, edit) : this.#outcomeForReader(edit)
+    if (outcome === 'unfinished') return true
+    if (reader.takesReceipts) {
+      reader.receipt.number = edit.number ?? 0
+      reader.receipt.refusal = outcome === 'applied' ? null : outcome
+      this.#tellStanding(reader)
       return true
     }
+    // If all that the guest has still leaves a gap, a further question would get the same answer.
+    reader.owesAll = outcome === 'again' && !reader.owesAll
+    if (reader.owesAll) this.#tellStanding(reader)
+    if (outcome === 'read-only' || outcome === 'too-large')
+      this.#notify(reader, { type: 'fault', name: edit.name, reason: outcome })
+    return outcome !== 'damaged'
+  }
+
+  #outcomeForReader({ update, total = update.length }: Edit): 'applied' | EditRefusal {
     try {
-      this.#yjs.applyUpdate(doc, update, guestOrigin)
-    } catch (cause) {
-      fail(new ShareError('view', name, { cause }))
+      return total > update.length || this.#changes(update) ? 'read-only' : 'applied'
+    } catch {
+      return 'damaged'
     }
-    return true
   }
 
   /** Whether the update has an item, or a deletion that the document lacks. Throws for a damaged one. */
@@ -234,14 +290,14 @@ export class DocumentShare implements Share {
     return [...ds.clients].some(([client, ranges]) => !covers(own.ds.clients.get(client) ?? [], ranges))
   }
 
-  #takeCursor(seat: Seat, state: string): boolean {
+  #takeCursor(seat: Seat, reader: Reader, state: string): boolean {
     try {
       const parsed: unknown = JSON.parse(state)
       if (typeof parsed !== 'object' || Array.isArray(parsed)) return false
     } catch {
       return false
     }
-    const isAllowed = this.#allows(seat)
+    const isAllowed = this.#judge(seat, reader)
     if (isAllowed && !this.#authors.has(seat)) this.#authors.set(seat, this.#unusedClient())
     this.#putCursor(seat, isAllowed ? state : 'null')
     return true
@@ -261,6 +317,19 @@ export class DocumentShare implements Share {
     } catch (cause) {
       this.#context.fail(new ShareError('view', this.#context.name, { cause }))
     }
+  }
+
+  /** Whether the guest may edit now. It hears of each change. */
+  #judge(seat: Seat, reader: Reader): boolean {
+    const mayEdit = this.#allows(seat)
+    if (mayEdit === reader.receipt.mayEdit) return mayEdit
+    reader.receipt.mayEdit = mayEdit
+    if (reader.isAnswered) this.#tellStanding(reader)
+    if (!mayEdit) {
+      this.#intake.delete(seat)
+      this.#putCursor(seat, 'null')
+    }
+    return mayEdit
   }
 
   #allows({ guest }: Seat): boolean {

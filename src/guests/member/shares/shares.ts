@@ -21,7 +21,7 @@ export interface Seat {
 }
 
 export type Request = Extract<GuestMessage, { type: 'observe' | 'open' | 'play' }>
-export type Input = Extract<GuestMessage, { type: 'edit' | 'cursor' }>
+export type Input = Extract<GuestMessage, { type: 'edit' | 'flush' | 'cursor' }>
 export type Move = Extract<GuestMessage, { type: 'act' | 'dismiss' }>
 
 /** An observable, a document or a game. It sends only in `flush`, and only on links that are idle. */
@@ -42,7 +42,7 @@ export interface Share {
 }
 
 /** What a share is given. */
-export interface ShareContext extends Pick<MemberContext, 'fail'> {
+export interface ShareContext extends Pick<MemberContext, 'fail' | 'room' | 'clock'> {
   readonly name: string
   /** Asks for a `flush`. */
   changed(): void
@@ -99,7 +99,8 @@ export class Shares {
       share.close()
       this.#serveAll(name)
     }
-    const share = create({ name, fail: this.#context.fail, changed: () => this.changed(), end })
+    const { fail, room, clock } = this.#context
+    const share = create({ name, fail, room, clock, changed: () => this.changed(), end })
     this.#shares.set(name, share)
     this.#serveAll(name)
     return disposable(end)
@@ -110,7 +111,8 @@ export class Shares {
     const wishes = this.#wishes.get(seat) ?? new Map<string, Wish>()
     this.#wishes.set(seat, wishes)
     const known = wishes.get(message.name)
-    if (message.type === 'edit' || message.type === 'cursor') return known?.share?.receive?.(seat, message) ?? true
+    if (message.type === 'edit' || message.type === 'flush' || message.type === 'cursor')
+      return known?.share?.receive?.(seat, message) ?? true
     if (message.type === 'act' || message.type === 'dismiss') {
       known?.share?.move?.(seat, message)
       return true
