@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import process from 'node:process'
 import { root } from '../../scripts/tree.js'
 import { run } from './project.js'
@@ -17,8 +17,22 @@ export async function build(): Promise<void> {
   }
 }
 
+/** Packs into `folder`, and lets the processes that start later copy that tarball in their `pack`. */
+export async function packForAll(folder: string): Promise<void> {
+  const report = join(folder, 'packed.json')
+  writeFileSync(report, JSON.stringify(await pack(folder)))
+  process.env['COMITY_PACKED'] = report
+}
+
 /** Packs what `build` has made into `folder`, as `npm publish` would. */
 export async function pack(folder: string): Promise<Packed> {
+  const shared = process.env['COMITY_PACKED']
+  if (shared) {
+    const { tarball, files } = JSON.parse(readFileSync(shared, 'utf8')) as Packed
+    const copy = join(folder, basename(tarball))
+    copyFileSync(tarball, copy)
+    return { tarball: copy, files }
+  }
   // Scripts would build once more.
   const reports = await succeed('npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', folder)
   const [report] = JSON.parse(reports) as { filename: string; files: { path: string }[] }[]
