@@ -11,6 +11,7 @@ import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import { writeCopies } from './copies.js'
 import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
+import { writeInlined } from './inlined.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
 import { writeModules } from './modules.js'
@@ -41,6 +42,7 @@ referToDisposables()
 writeBytesForOlderCompilers()
 const worker = await writeWorker()
 await writeSimplePeer(dist)
+await writeInlined(dist)
 await slim(dist)
 if (!process.argv.includes('--unchecked')) await checkSizes(worker)
 

@@ -1,7 +1,7 @@
 /** The numbers of `random()`: from a quick hash, or from SHA-256 in a game with a secret seed (U12). */
-import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
+
 import { mixText, randomOf } from './hash.js'
+import { bytesToHex, sha256, utf8ToBytes } from './sha256.js'
 
 /** True for the seed of a game of format 3, and for the dice of its actions. Those of format 1 have a slash. */
 export function isSecret(seed: number | string): boolean {

@@ -1,7 +1,8 @@
 /** The messages on a room's topic (N7). Those of a private room are sealed as a whole. */
-import { digest } from 'lib0/hash/sha256'
+
 import * as s from '../../shared/shape.js'
 import { idSchema } from '../protocol.js'
+import { digest } from './sha256.js'
 
 /** The longest message, characters. Public services take at least so many. */
 export const messageMax: number = 32 * 1024
