@@ -73,7 +73,7 @@ it('everyone who is here votes, from any tab, and a latecomer is offered the nex
     const seated = story.start<(points: number) => Promise<unknown>>(
       tab,
       blockOf(manual, "'estimate'"),
-      { showCards },
+      { showCards, showError: () => {} },
       'vote',
     )
     await story.pass(500)

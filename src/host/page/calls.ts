@@ -103,7 +103,11 @@ export class PageSide {
       user: options.user,
       tokenFloor: options.tokenFloor,
       opening: options.opening,
-      opened: () => this.#lease.sessionOpened(),
+      opened: () => {
+        this.#lease.sessionOpened()
+        this.#watches.sessionOpened()
+        this.#requests.sessionOpened()
+      },
       ended: (_session, isSeen) => {
         this.#lease.sessionEnded()
         this.#requests.sessionEnded(isSeen)
@@ -112,7 +116,7 @@ export class PageSide {
     const { merges, lineage } = options
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
-    this.#requests = new PageRequests(context, this.#session)
+    this.#requests = new PageRequests(context, this.#session, () => this.#watches.flushStore())
     this.#endedSessions.follow(context.machine)
     this.#inquiry = options.late.map(({ Inquiry }) => new Inquiry(context, this.#endedSessions))
     this.#writes = new PageWrites(context, {
@@ -233,7 +237,10 @@ export class PageSide {
     switch (notice.type) {
       case 'request':
         if ('lease' in notice.command) this.#lease.askFor(notice.command.lease)
-        this.#requests.ask(notice)
+        this.#requests.ask(
+          notice,
+          notice.command.type === 'barrier.wait' && this.#watches.showsBarrier(notice.command.name),
+        )
         break
       case 'about':
         this.#requests.askAbout(notice)
@@ -271,10 +278,10 @@ export class PageSide {
 
   applied(entry: Entry, applied: Applied): void {
     this.#endedSessions.happened(applied.events, this.#context.machine)
+    this.#watches.happened(applied)
     this.#requests.happened(applied.events)
     this.#session.applied(applied)
     this.#carrier?.applied()
-    this.#watches.happened(applied)
     this.#storeWatches.happened(entry.index, applied.events)
     this.#status.happened(entry, applied.events)
     this.#options.log.applied(applied.events)
@@ -283,9 +290,9 @@ export class PageSide {
   /** A snapshot has replaced the machine (S10). */
   reconcile(): void {
     this.#endedSessions.follow(this.#context.machine)
+    this.#watches.reconcile()
     this.#session.reconcile(findSessionOfPeer(this.#context.machine, this.#context.self.peerId))
     this.#requests.reconcile()
-    this.#watches.reconcile()
     this.#storeWatches.reconcile()
     this.#status.changed()
   }

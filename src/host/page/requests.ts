@@ -10,7 +10,8 @@ import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
 import { claimsOf, traitsOf } from '../../machine/registry.js'
 import type { Failure } from '../../shared/failure.js'
 import type { HostContext } from '../context.js'
-import { type OwnSession, unknownOutcome } from './session.js'
+import { Arrival } from './arrival.js'
+import { type OwnSession, type SubmitOptions, unknownOutcome } from './session.js'
 
 interface Request {
   readonly handle: LockHandle
@@ -22,13 +23,17 @@ interface Request {
   number: number | null
   /** The names that it asked for, less those that were released or lost one by one. */
   readonly names: Set<string>
-  state: 'asked' | 'queued' | 'held'
+  /** `parked`: an arrival waits for the next session, whose log shows whether its phase is still open. */
+  state: 'asked' | 'parked' | 'queued' | 'held'
+  /** Set for a wait at a barrier that has a value or counts users (S12). */
+  readonly arrival: Arrival | null
   readonly settle: (result: Outcome | Failure | null) => void
 }
 
 export class PageRequests {
   readonly #context: HostContext
   readonly #session: OwnSession
+  readonly #beforeAnswer: () => void
   readonly #requests = new Map<LockHandle, Request>()
   readonly #byNumber = new Map<number, Request>()
   /** The number of `lost` events so far. */
@@ -36,13 +41,16 @@ export class PageRequests {
   /** A page that has heard fewer `lost` events than this still relies on a hold that has expired. */
   lossesToHear = 0
 
-  constructor(context: HostContext, session: OwnSession) {
+  /** `beforeAnswer` is called before the page hears that a request has succeeded. */
+  constructor(context: HostContext, session: OwnSession, beforeAnswer: () => void = () => {}) {
+    this.#beforeAnswer = beforeAnswer
     this.#context = context
     this.#session = session
   }
 
-  ask({ handle, command }: Extract<Notice, { type: 'request' }>): void {
-    this.#begin(handle, command, null)
+  /** `isShown`: the page has a view of the barrier at which the command waits. */
+  ask({ handle, command }: Extract<Notice, { type: 'request' }>, isShown = false): void {
+    this.#begin(handle, command, null, isShown)
   }
 
   /**
@@ -109,6 +117,7 @@ export class PageRequests {
       const upgrade = event.type === 'answered' ? event.upgrade : undefined
       const request =
         upgrade === undefined ? this.#byNumber.get(event.request) : this.#upgradeOf(event.request, upgrade)
+      if (!request && event.type === 'lost') this.#partyLost(event)
       if (!request) continue
       if (event.type === 'lock.revoked') this.#recall(request, event)
       else if (event.type === 'answered' && request.state === 'queued') this.#answer(request, event.outcome)
@@ -125,11 +134,23 @@ export class PageRequests {
    */
   sessionEnded(isSeen: boolean): void {
     this.#byNumber.clear()
-    for (const request of this.#requests.values()) request.number = null
     for (const request of this.#remaining()) {
+      const isUnsent = request.number === null
+      request.number = null
       if (request.state === 'held') this.#lose(request, 'expired')
-      else if (request.state === 'queued') this.#askAgain(request, isSeen)
+      else if (request.state === 'queued' || request.arrival) this.#askAgain(request, isSeen || isUnsent)
     }
+  }
+
+  sessionOpened(): void {
+    for (const request of this.#remaining()) if (request.state === 'parked') this.#askAgain(request, true)
+  }
+
+  /** The party of an arrival ends before its session if the page has taken a longer lease since. */
+  #partyLost({ session, request: party }: Extract<MachineEvent, { type: 'lost' }>): void {
+    if (!this.#context.machine.sessions.has(session)) return
+    for (const request of this.#remaining())
+      if (request.state === 'queued' && request.arrival?.party === party) this.#askAgain(request, true)
   }
 
   /** Compares the requests with a snapshot, and tells the page the difference (S10). */
@@ -165,27 +186,35 @@ export class PageRequests {
     return this.#requests.get(request.handle) === request
   }
 
-  #begin(handle: LockHandle, command: Command, of: LockHandle | null): void {
+  #begin(handle: LockHandle, command: Command, of: LockHandle | null, isShown = false): void {
+    const hasPhase = command.type === 'barrier.wait' && (command.value || command.count)
     const request: Request = {
       ...{ handle, command, kind: traitsOf(command).kind, of, number: null, state: 'asked' },
       names: new Set('names' in command ? command.names : 'name' in command ? [command.name] : []),
+      arrival: hasPhase ? new Arrival(this.#context, this.#session, command) : null,
       settle: (result) => this.#settled(request, result),
     }
     this.#requests.set(handle, request)
-    this.#submit(request)
+    this.#submit(request, this.#session.id === null ? isShown : request.arrival?.isExpected(this.#byNumber))
   }
 
-  #submit(request: Request): void {
-    this.#session.submit(request.command, {
+  /** `isTied`: an arrival may count only for its own phase. */
+  #submit(request: Request, isTied = false): void {
+    const { arrival } = request
+    const options: SubmitOptions = {
       // The machine limits how many requests wait, and answers for itself.
       exempt: true,
       numbered: (number) => {
         request.number = number
         if (this.#isPresent(request)) this.#byNumber.set(number, request)
       },
-      wanted: () => this.#isPresent(request),
+      // `sessionEnded` sends an arrival again.
+      wanted: () => this.#isPresent(request) && !arrival,
       settle: request.settle,
-    })
+    }
+    if (!arrival || !isTied) this.#session.submit(request.command, options)
+    else if (this.#session.id === null) request.state = 'parked'
+    else arrival.submit(options)
   }
 
   /**
@@ -203,7 +232,9 @@ export class PageRequests {
     // before it is sent.
     if (request.number !== null) this.#byNumber.delete(request.number)
     request.number = null
-    this.#submit(request)
+    if (request.arrival) this.#session.withdraw(request.settle)
+    request.arrival?.leave()
+    this.#submit(request, true)
   }
 
   /**
@@ -216,11 +247,14 @@ export class PageRequests {
     else if (!result.type.endsWith('.queued')) this.#answer(request, result)
     else {
       request.state = 'queued'
+      request.arrival?.queued(request.number)
       this.#context.emit({ type: 'queued', handle: request.handle })
     }
   }
 
-  #answer(request: Request, outcome: Outcome): void {
+  #answer(request: Request, answer: Outcome): void {
+    const outcome = request.arrival?.answerFor(answer) ?? answer
+    if (outcome.type !== 'failed') this.#beforeAnswer()
     const isHeld = request.kind === 'hold' && outcome.type !== 'failed' && !outcome.type.endsWith('.unavailable')
     if (isHeld) request.state = 'held'
     else this.#forget(request)
@@ -248,8 +282,9 @@ export class PageRequests {
     )
   }
 
-  #forget({ handle, number }: Request): void {
+  #forget({ handle, number, arrival }: Request): void {
     this.#requests.delete(handle)
+    arrival?.leave()
     if (number !== null) this.#byNumber.delete(number)
     for (const about of this.#requests.values()) if (about.of === handle) this.#forget(about)
   }

@@ -30,7 +30,9 @@ export class Watches {
    */
   readonly #whenCurrent: (run: () => void) => void
   /** Watches that wait for `whenCurrent`. */
-  readonly #waiting = new Set<WatchId>()
+  readonly #waiting = new Map<WatchId, WatchTarget>()
+  /** Watches of which the page has had a value from this host. */
+  readonly #shown = new Set<WatchId>()
   #isReady = false
   /** How often `isReady` has changed. */
   #changes = 0
@@ -55,10 +57,29 @@ export class Watches {
       this.#begin(id, what)
       return
     }
-    this.#waiting.add(id)
+    this.#waiting.set(id, what)
     this.#whenCurrent(() => {
       if (this.#waiting.delete(id)) this.#begin(id, what)
     })
+  }
+
+  /**
+   * The entry that has opened the session is later than all that an earlier host has shown. So views of
+   * the store need not wait for their read, which a grant could overtake (S13).
+   */
+  sessionOpened(): void {
+    for (const [id, what] of this.#waiting) if (isOfStore(what) && this.#waiting.delete(id)) this.#begin(id, what)
+  }
+
+  /** Whether the page has a loaded view of that barrier, from this host or an earlier one. */
+  showsBarrier(name: string): boolean {
+    return [...this.#watches, ...this.#waiting].some(
+      ([id, what]) =>
+        what.type === 'part' &&
+        what.primitive === 'barrier' &&
+        what.name === name &&
+        (what.current || this.#shown.has(id)),
+    )
   }
 
   #begin(id: WatchId, what: WatchTarget): void {
@@ -71,6 +92,7 @@ export class Watches {
 
   unwatch(id: WatchId): void {
     this.#waiting.delete(id)
+    this.#shown.delete(id)
     this.#lockWatches.delete(id)
     this.#watches.delete(id)
     this.#dirty.delete(id)
@@ -124,6 +146,7 @@ export class Watches {
    * An absent key waits, since each reload begins without a leader.
    */
   flush(hasRoom = true): void {
+    if (hasRoom) this.flushStore()
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
@@ -132,11 +155,23 @@ export class Watches {
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
       if (!hasRoom && !hasKeys(machine, what)) continue
-      // The read of `follow` is on its way.
-      if (this.#isReady && !this.#isLive && wantsLive(what)) continue
-      this.#dirty.delete(id)
-      if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
+      // The read of `follow` is on its way. A barrier's view has to show the phase that a vote gets (S12).
+      const isUrgent = what?.type === 'part' && what.primitive === 'barrier' && this.#shown.has(id)
+      if (this.#isReady && !this.#isLive && wantsLive(what) && !isUrgent) continue
+      this.#send(id)
     }
+  }
+
+  /** Sends the views of the store that have changed. They go before all news that lets a page act on them (S13). */
+  flushStore(): void {
+    for (const id of this.#dirty) if (isOfStore(this.#watches.get(id))) this.#send(id)
+  }
+
+  #send(id: WatchId): void {
+    const what = this.#watches.get(id)
+    this.#dirty.delete(id)
+    this.#shown.add(id)
+    if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
   }
 
   #view(id: WatchId, what: StateTarget): Extract<HostEvent, { type: 'watched' }>['value'] {
@@ -153,6 +188,10 @@ export class Watches {
     const { holders, waiters } = observeLock(machine, what.name)
     return { type: 'lock', holders: holders.map(this.#record), waiters: waiters.map(this.#record), ...live }
   }
+}
+
+function isOfStore(what: WatchTarget | undefined): boolean {
+  return what?.type === 'store' || what?.type === 'entries'
 }
 
 function wantsLive(what: StateTarget | undefined): boolean {

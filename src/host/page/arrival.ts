@@ -1,0 +1,115 @@
+/**
+ * Ties a `wait()` at a barrier to its phase (S12). The command `barrier.wait` names no phase, and
+ * `barrier.arrive` does. So a wait that could land in a later phase is sent as a party that joins,
+ * arrives and is released after the verdict. The first two commands travel together.
+ */
+import type { BarrierCommand } from '../../machine/barrier/commands.js'
+import type { Barrier, Barriers } from '../../machine/barrier/state.js'
+import type { Outcome } from '../../machine/outcome.js'
+import { longestLease } from '../../machine/session/view.js'
+import { userOf } from '../../machine/state.js'
+import type { HostContext } from '../context.js'
+import type { OwnSession, SubmitOptions } from './session.js'
+
+type Wait = Extract<BarrierCommand, { type: 'barrier.wait' }>
+
+export class Arrival {
+  readonly #context: HostContext
+  readonly #session: OwnSession
+  readonly #wait: Wait
+  /** The phase for which the page has made the call. */
+  #phase: number
+  /** Hears the answer to `barrier.join`. Null while no such command stands for the wait. */
+  #joined: SubmitOptions['settle'] | null = null
+  /** The number of that command in the present session. */
+  party: number | null = null
+
+  constructor(context: HostContext, session: OwnSession, wait: Wait) {
+    this.#context = context
+    this.#session = session
+    this.#wait = wait
+    this.#phase = this.#openPhase
+  }
+
+  get #barrier(): Barrier | undefined {
+    return (this.#context.machine.parts.get('barrier') as Barriers).get(this.#wait.name)
+  }
+
+  get #openPhase(): number {
+    return this.#barrier?.phase ?? 1
+  }
+
+  /** The name of this page in a verdict. */
+  get #name(): string {
+    const { machine, self } = this.#context
+    return this.#wait.count ? userOf(machine, this.#session.id ?? 0) : self.peerId
+  }
+
+  /** Whether the user is a party of the open phase. `held` has the numbers that this page has not released. */
+  isExpected(held: ReadonlyMap<number, unknown>): boolean {
+    const name = this.#name
+    return (this.#barrier?.seats ?? []).some(({ user, once, kept, at, session, request }) => {
+      const isParty = user === name && !once && !kept && (at === 'due' || at === 'arrived')
+      return isParty && (session !== this.#session.id || held.has(request))
+    })
+  }
+
+  /** The room has queued the command with that number. Its seat says for which phase. */
+  queued(number: number | null): void {
+    const seat = this.#barrier?.seats.find(({ session, request }) => session === this.#session.id && request === number)
+    if (seat) this.#phase = this.#openPhase + Number(seat.at === 'next')
+  }
+
+  /** Submits commands that count for the phase of this wait, or not at all. Needs an open session. */
+  submit(options: SubmitOptions): void {
+    const stragglers = this.#barrier?.stragglers
+    // The room answers a straggler with the verdict that it has missed.
+    if (stragglers && ![...stragglers.verdict.arrived, ...stragglers.told].includes(this.#name))
+      this.#session.submit(this.#wait, options)
+    else if (this.#phase !== this.#openPhase) options.settle(this.#missed())
+    else this.#joinAndArrive(options)
+  }
+
+  /** Ends the party that `submit` has made, and its arrival with it. */
+  leave(): void {
+    const [request, joined] = [this.party, this.#joined]
+    this.party = null
+    this.#joined = null
+    if (joined) this.#session.withdraw(joined)
+    if (request !== null && this.#session.id !== null)
+      this.#session.submit({ type: 'barrier.release', request }, { exempt: true, settle: () => {} })
+  }
+
+  /** The answer for the page, given that of the room. */
+  answerFor(outcome: Outcome): Outcome {
+    if (!this.#joined) return outcome
+    // The phase was closed to new parties, so the party had no place in it.
+    if (outcome.type === 'failed' && outcome.failure.code === 'lock-lost') return this.#missed()
+    if (outcome.type !== 'barrier.passed' || !outcome.late) return outcome
+    const hasOtherTabArrived = this.#wait.count && outcome.phase === this.#phase && outcome.arrived.includes(this.#name)
+    return hasOtherTabArrived ? { ...outcome, late: false } : this.#missed()
+  }
+
+  #joinAndArrive(options: SubmitOptions): void {
+    const { value, ...barrier } = this.#wait
+    const arrive = { type: 'barrier.arrive' as const, request: 0, phase: this.#phase, ...(value && { value }) }
+    // A wait lasts as long as its session.
+    const lease = longestLease(this.#context.machine, this.#session.id ?? 0)
+    const numbered = (number: number): void => {
+      this.party = number
+      arrive.request = number
+    }
+    this.#joined = (result) => {
+      if (result && (!('type' in result) || result.type === 'failed')) options.settle(result)
+    }
+    this.#session.submit({ ...barrier, type: 'barrier.join', lease }, { ...options, numbered, settle: this.#joined })
+    this.#session.submit(arrive, options)
+  }
+
+  /** The code is the one that callers of `wait()` handle after any outage. */
+  #missed(): Outcome {
+    const name = JSON.stringify(this.#wait.name.slice(0, 100))
+    const message = `phase ${this.#phase} of the barrier ${name} went on without this arrival, which counts for no other phase`
+    return { type: 'failed', failure: { code: 'outcome-unknown', message } }
+  }
+}
