@@ -1,9 +1,10 @@
 /** `room.export()` and `room.import()`. The worker writes and checks the bytes (`host/backup`). */
+
 import type { ImportCommand, NamedValues } from '../contract/backup.js'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
-import { checkMembers } from './arguments.js'
 import type { PageDocuments } from './documents/documents.js'
 import { LimitExceededError } from './errors.js'
+import { optionsOf } from './ignored-options.js'
 import type { Scope } from './scope.js'
 import { checkConsistency } from './store/arguments.js'
 import type { VariableMap } from './variables/map.js'
@@ -25,7 +26,9 @@ export async function exportRoom(
   yjs: PageDocuments,
   options: unknown,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const consistency = checkConsistency(checkMembers(options, 'options')['consistency'] ?? 'linearizable')
+  const consistency = checkConsistency(
+    optionsOf(options, 'room.export()', 'consistency')['consistency'] ?? 'linearizable',
+  )
   const isLocal = consistency === 'local'
   const variables = await (isLocal ? valuesOf(all, all.loaded) : currentValues(scope, all))
   const documents = await yjs.export(isLocal)
@@ -48,7 +51,7 @@ export async function importRoom(
   if (!(data instanceof Uint8Array)) throw new TypeError('data: expected a Uint8Array or an ArrayBuffer')
   if (data.length > exportBytesMax)
     throw new LimitExceededError(`data: an export has at most ${exportBytesMax} bytes`, 'exportBytes', exportBytesMax)
-  const { overwrite = false } = checkMembers(options, 'options')
+  const { overwrite = false } = optionsOf(options, 'room.import()', 'overwrite')
   if (typeof overwrite !== 'boolean') throw new TypeError('options.overwrite: expected a boolean')
   await scope.ask({ type: 'import.check', consistency: 'local', data }, 'wait')
   const plan = await scope.ask({ type: 'import.plan', data, overwrite, variables: await currentValues(scope, all) })

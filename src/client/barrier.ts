@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import {
   barrierNameMax,
   barrierTimeMax,
@@ -10,11 +11,12 @@ import {
 import type { Verdict } from '../machine/barrier/state.js'
 import type { BarrierRecord } from '../machine/barrier/view.js'
 import { decodeValue, type Value } from '../shared/value.js'
-import { checkCount, checkDuration, checkEnd, checkInteger, checkMembers, checkText, typeOf } from './arguments.js'
+import { checkCount, checkDuration, checkEnd, checkInteger, checkText, typeOf } from './arguments.js'
 import { PartyLostError, type PermitLossReason } from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
 import { observePart } from './holds/observe.js'
 import { answerOf, type Loss } from './holds/request.js'
+import { optionsOf, waitOptions } from './ignored-options.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
@@ -221,7 +223,7 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
   constructor(scope: Scope, name: unknown, options: unknown, stages: readonly string[] = []) {
     this.#scope = scope
     this.name = checkText(name, 'name', 'barrierName', barrierNameMax)
-    const { parties, threshold, timeout, count } = checkMembers(options, 'options')
+    const { parties, threshold, timeout, count } = optionsOf(options, 'a barrier', 'parties, threshold, timeout, count')
     this.#options = {
       parties: checkInteger(parties, 'options.parties', 1, partiesMax),
       share: checkThreshold(threshold),
@@ -237,7 +239,7 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
 
   async join(options?: PartyOptions): Promise<Party<S, V>> {
     const { name } = this
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'barrier.join()', `lease, ${waitOptions}`)
     const { heartbeat, lease: usual } = this.#scope.defaults.timing()
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, barrierTimeMax) ?? usual)
     const command = { type: 'barrier.join', ...this.#asked(), lease } as const
@@ -247,7 +249,7 @@ export class RoomBarrier<S, V> implements Barrier<S, V> {
   }
 
   async wait(options?: ArriveOptions<V>): Promise<Revealed<S, V>> {
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'barrier.wait()', `value, ${waitOptions}`)
     const bounds = this.#scope.boundsOf(given)
     const command = { type: 'barrier.wait', ...this.#asked(), ...valueIn(given) } as const
     // If the first of two clicks passes the phase, the second would arrive at the next one.
@@ -322,7 +324,7 @@ class HeldParty<S, V> extends Hold implements Party<S, V> {
   }
 
   async #arrive(options?: ArriveOptions<V>): Promise<Passed<S, V>> {
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'party.arrive()', `value, ${waitOptions}`)
     const command = { type: 'barrier.arrive', phase: this.#phase, ...valueIn(given) } as const
     const { next, ...verdict } = await this.ask({ command, bounds: this.scope.boundsOf(given) })
     this.#phase = next.phase

@@ -8,8 +8,8 @@ import { checkFinite, checkInteger, checkMembers, checkObject } from './argument
 import type { Booking } from './calendar-slots.js'
 import { ComityError, ConflictError, IncompatiblePeerError } from './errors.js'
 import { unlessAborted } from './holds/loop.js'
+import { optionsOf, waitOptions } from './ignored-options.js'
 import type { Loadable } from './observable.js'
-import { warnOfFence } from './options.js'
 import type { Scope } from './scope.js'
 import { checkConsistency, checkKey, checkOptions, checkValue } from './store/arguments.js'
 import { checkPrefix, randomId } from './store/new-keys.js'
@@ -116,7 +116,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     options?: unknown,
     newId: () => string = randomId,
   ) {
-    const { capacity = 1 } = checkMembers(options, 'options')
+    const { capacity = 1 } = optionsOf(options, 'a calendar', 'capacity')
     this.prefix = checkPrefix(prefix)
     this.capacity = checkInteger(capacity, 'options.capacity', 1)
     this.#scope = scope
@@ -167,7 +167,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
 
   async list(range?: TimeRange, options: ReadOptions = {}): Promise<Booking<A>[]> {
     const slot = checkRange(range, 'range')
-    const given = checkOptions(options)
+    const given = checkOptions(options, 'a calendar', `consistency, ${waitOptions}`)
     const consistency = checkConsistency(given.consistency ?? 'linearizable')
     const { bookings } = await this.#read(slot, consistency, this.#scope.boundsOf({ ...given }))
     return bookings.map(bookingOf<A>).sort(byStart)
@@ -217,8 +217,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
    * of a page take turns, so that a booking finds the slot that an earlier move has freed.
    */
   #inTurn(options: unknown, attempt: (bounds: WaitBounds) => Promise<Booking<A> | null>): Promise<Booking<A>> {
-    warnOfFence(options, 'a calendar')
-    const bounds = this.#scope.boundsOf(checkMembers(options, 'options'))
+    const bounds = this.#scope.boundsOf(optionsOf(options, 'a calendar', waitOptions))
     const turns = this.#scope.once(`calendar ${this.prefix}`, (): { last?: Promise<unknown> } => ({}))
     const write = async () => {
       for (;;) {

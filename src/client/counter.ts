@@ -1,6 +1,6 @@
 import { counterNameMax } from '../machine/counter/limits.js'
-import { checkInteger, checkText } from './arguments.js'
-import { warnOfFence } from './options.js'
+import { checkInteger, checkText, typeOf } from './arguments.js'
+import { optionsOf } from './ignored-options.js'
 import type { Scope } from './scope.js'
 
 /**
@@ -40,7 +40,7 @@ export class RoomCounter implements Counter {
   }
 
   async add(n: number = 1, options?: unknown): Promise<number> {
-    warnOfFence(options, 'a counter')
+    warnOfOptions(options)
     const by = checkInteger(n, 'n')
     const { type, value } = await this.#scope.write({ type: 'counter.add', name: this.name, by })
     if (type === 'counter.added') return value
@@ -48,7 +48,7 @@ export class RoomCounter implements Counter {
   }
 
   async compareAndSet(expected: number, next: number, options?: unknown): Promise<boolean> {
-    warnOfFence(options, 'a counter')
+    warnOfOptions(options)
     const values = { expected: checkInteger(expected, 'expected'), next: checkInteger(next, 'next') }
     const { swapped } = await this.#scope.write({ type: 'counter.compareAndSet', name: this.name, ...values })
     return swapped
@@ -57,4 +57,9 @@ export class RoomCounter implements Counter {
   async get(): Promise<number> {
     return this.#scope.view('counter', this.name)
   }
+}
+
+/** A counter has no options. Other further arguments, such as the index of `map`, are no mistake. */
+function warnOfOptions(options: unknown): void {
+  if (typeOf(options) === 'object') optionsOf(options, 'a counter', '')
 }

@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import { candidateIdMax, electionNameMax } from '../machine/election/limits.js'
 import type { CandidateRecord, ElectionRecord } from '../machine/election/view.js'
 import type { Timer } from '../shared/instant.js'
@@ -10,6 +11,7 @@ import { Hold, type HoldEvents, type HoldState, holdOf } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, unlessAborted } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
+import { optionsOf, waitOptions } from './ignored-options.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
@@ -163,7 +165,7 @@ export class RoomElection implements Election {
   constructor(scope: Scope, name: unknown, options: unknown) {
     this.#scope = scope
     this.name = checkText(name, 'name', 'electionName', electionNameMax)
-    const { stability = 0 } = checkMembers(options, 'options')
+    const { stability = 0 } = optionsOf(options, 'an election', 'stability')
     // The log has no infinite numbers.
     const finite = stability === Number.POSITIVE_INFINITY ? Number.MAX_VALUE : stability
     this.#stability = checkFinite(finite, 'options.stability', 0)
@@ -175,7 +177,7 @@ export class RoomElection implements Election {
 
   async stand(options?: unknown): Promise<HeldLeadership> {
     const { name } = this
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'a candidate', `score, attributes, lease, ${waitOptions}`)
     const { score = 0 } = given
     const { heartbeat, lease: usual, reelection } = this.#scope.defaults.timing()
     const lease = checkDuration(given['lease'], 'options.lease', 3 * heartbeat, reelection)
@@ -197,7 +199,7 @@ export class RoomElection implements Election {
 
   async lead<A>(callback: (leadership: Leadership) => unknown, options?: LeadOptions<A>): Promise<void> {
     checkFunction(callback, 'callback')
-    const given = { ...checkMembers(options, 'options') }
+    const { onError: _, ...given } = checkMembers(options, 'options')
     const onError = checkOnError(options?.onError)
     const { signal } = this.#scope.boundsOf(given)
     const { clock } = this.#scope.connection

@@ -300,12 +300,6 @@ function warnOfLookalike(room: string): void {
   )
 }
 
-/** For a write that takes no fence, so that a caller cannot believe that it was guarded. */
-export function warnOfFence(options: unknown, call: string): void {
-  if ((options as { fence?: unknown } | undefined)?.fence)
-    warnOnce(`${call} ignores options.fence. For a fence, use room.store`)
-}
-
 export function warnOnce(message: string): void {
   if (!warned.has(message)) console.warn(`comity: ${message}`)
   warned.add(message)

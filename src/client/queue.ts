@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import type { AnswerTo } from '../machine/answers.js'
 import { queueWaitsMax, retryDelay, triesMax } from '../machine/queue/limits.js'
 import type { RetryTerms } from '../machine/queue/state.js'
@@ -11,6 +12,7 @@ import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from '
 import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
 import type { Loss } from './holds/request.js'
+import { optionsOf, waitOptions } from './ignored-options.js'
 import type { Liveness } from './liveness.js'
 import type { Loadable } from './observable.js'
 import type { Scope } from './scope.js'
@@ -183,7 +185,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
   }
 
   async take(options?: TakeOptions): Promise<HeldTask<T>> {
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'a queue', `lease, tries, delay, ${waitOptions}`)
     const { heartbeat, lease: usual } = this.#scope.defaults.timing()
     const lease = Math.floor(checkDuration(given['lease'], 'options.lease', 3 * heartbeat, durationMax) ?? usual)
     const command = { type: 'queue.take', prefix: this.prefix, lease } as const
@@ -218,7 +220,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
 
   async work(handler: (task: Task<T>) => unknown, options?: WorkOptions<T>): Promise<void> {
     checkFunction(handler, 'handler')
-    const { concurrency = 1, ...given } = checkMembers(options, 'options')
+    const { concurrency = 1, onError: _, ...given } = checkMembers(options, 'options')
     const count = checkInteger(concurrency, 'options.concurrency', 1, queueWaitsMax)
     const onError = checkOnError(options?.onError)
     await repeat(this.#scope, this.#scope.boundsOf(given).signal, count, async (signal) => {
@@ -239,7 +241,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
 
   async drained(options?: Pick<TakeOptions, 'signal' | 'whenNoQuorum'>): Promise<Pick<QueueView, 'resting'>> {
     const scope = this.#scope
-    const bounds = scope.boundsOf(checkMembers(options, 'options'))
+    const bounds = scope.boundsOf(optionsOf(options, 'queue.drained()', waitOptions))
     const isDrained = ({ waiting, taken }: QueueView) => waiting + taken.length === 0
     return whileInRoom(scope, bounds.signal, (stop) => {
       const fail = (error: unknown) => stop.abort(error)
@@ -302,7 +304,7 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
   }
 
   override async release(options?: { after?: number }): Promise<void> {
-    const after = checkDuration(checkMembers(options, 'options')['after'], 'options.after', 0, durationMax)
+    const after = checkDuration(optionsOf(options, 'task.release()', 'after')['after'], 'options.after', 0, durationMax)
     const command = { type: 'queue.fail', after: after === undefined ? null : Math.ceil(after) } as const
     // Refused if the task has ended, and below machine version 4, where the release counts the try.
     this.ask({ command, bounds: {} }).catch(() => {})

@@ -325,7 +325,6 @@ export async function storing({ store }: Room, lock: Lock): Promise<void> {
   await store.compareAndSet('key', { value: () => {} }, 1)
   // @ts-expect-error what is set is missing
   await store.compareAndSet('key', { revision: 1 })
-  // @ts-expect-error there are no options
   await store.compareAndSet('key', { revision: 1 }, 1, { ephemeral: true })
   // @ts-expect-error there may be no value
   ;(await store.get('key')).value

@@ -1,8 +1,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import { ballotTimeMax, respondersMax } from '../../machine/ballot/limits.js'
 import type { Storable, Value } from '../../shared/value.js'
-import { checkCount, checkEnd, checkInteger, checkMembers, typeOf } from '../arguments.js'
+import { checkCount, checkEnd, checkInteger, typeOf } from '../arguments.js'
 import { answerOf } from '../holds/request.js'
+import { optionsOf, waitOptions } from '../ignored-options.js'
 import type { Scope } from '../scope.js'
 import { checkFence, checkKey, checkValue } from '../store/arguments.js'
 import type { Fence } from '../store/store.js'
@@ -83,7 +85,7 @@ export class RoomBallots implements Ballots {
   }
 
   async propose(key: string, value: unknown, options?: ProposeOptions): Promise<Verdict> {
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(options, 'ballots.propose()', `accept, parties, count, timeout, fence, ${waitOptions}`)
     const { parties = 1, timeout = this.#scope.defaults.timing().ballot } = given
     const command = {
       type: 'ballot.propose',

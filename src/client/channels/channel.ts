@@ -2,7 +2,8 @@ import type { MemberRecord } from '../../contract/messages.js'
 import { channelNameMax } from '../../shared/channel.js'
 import { encodeValue, type Storable, type Value } from '../../shared/value.js'
 import { whenAborted } from '../aborted.js'
-import { checkMembers, checkSignal, checkText } from '../arguments.js'
+import { checkSignal, checkText } from '../arguments.js'
+import { optionsOf } from '../ignored-options.js'
 import { disposable, type Observable, ObservableValue, type Unsubscribe } from '../observable.js'
 import { warnOnce } from '../options.js'
 import type { Scope } from '../scope.js'
@@ -80,7 +81,7 @@ function createChannel<T>(scope: Scope, name: string, roster: Roster): Channel<T
     peers,
     listen(listener, options) {
       if (typeof listener !== 'function') throw new TypeError('listener: expected a function')
-      const signal = signalOf(options)
+      const signal = signalOf(options, 'signal')
       scope.check()
       if (signal?.aborted) return disposable(() => {})
       const end = () => {
@@ -96,7 +97,7 @@ function createChannel<T>(scope: Scope, name: string, roster: Roster): Channel<T
     },
     send: (value, options) =>
       new Promise((resolve, reject) => {
-        const signal = signalOf(options)
+        const signal = signalOf(options, 'to, signal')
         const given = options?.to === undefined ? peers.current.map(({ peerId }) => peerId) : [options.to].flat()
         if (given.some((peerId) => typeof peerId !== 'string'))
           throw new TypeError('options.to: expected a peer id or an array of them')
@@ -124,6 +125,6 @@ function createChannel<T>(scope: Scope, name: string, roster: Roster): Channel<T
   }
 }
 
-function signalOf(options: unknown): AbortSignal | undefined {
-  return checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
+function signalOf(options: unknown, known: string): AbortSignal | undefined {
+  return checkSignal(optionsOf(options, 'a channel', known)['signal'], 'options.signal')
 }

@@ -1,4 +1,5 @@
 /** The options of lock calls: their types, and the checks before anything is sent. */
+
 import { type LockCommand, type LockMode, lockNameMax } from '../../machine/lock/command.js'
 import { lockHoldMax, lockLeaseMax, lockNamesMax } from '../../machine/lock/limits.js'
 import type { Value } from '../../shared/value.js'
@@ -10,8 +11,10 @@ import {
   checkTimeout,
   checkWhenNoQuorum,
   encodeAttributes,
+  typeOf,
 } from '../arguments.js'
 import { LimitExceededError } from '../errors.js'
+import { optionsOf, waitOptions } from '../ignored-options.js'
 
 /** The command that a lock request sends to the room. */
 export type LockRequestCommand = Extract<LockCommand, { type: 'lock.request' | 'lock.acquire' }>
@@ -139,7 +142,11 @@ function isIterable(value: object): value is Iterable<unknown> {
  * the names. The options that Web Locks do not have are read last.
  */
 export function checkOptions(options: unknown): LockOptions {
-  const given = dictionary(options)
+  const given = dictionary(
+    options,
+    'a lock',
+    `mode, steal, scope, maxHold, lockDelay, attributes, ifAvailable, timeout, lease, owner, priority, ${waitOptions}`,
+  )
   const ifAvailable = Boolean(given['ifAvailable'])
   const mode = modeOf(given['mode'])
   const signal = checkSignal(given['signal'], 'options.signal')
@@ -161,11 +168,12 @@ export function checkOptions(options: unknown): LockOptions {
   }
 }
 
-function dictionary(options: unknown): Record<string, unknown> {
+function dictionary(options: unknown, call: string, known: string): Record<string, unknown> {
   if (options === undefined || options === null) return {}
   if (typeof options !== 'object' && typeof options !== 'function') {
     throw new TypeError(`options: expected an object, got ${typeof options}`)
   }
+  if (typeOf(options) === 'object') optionsOf(options, call, known)
   return options as Record<string, unknown>
 }
 
@@ -188,7 +196,7 @@ function extensionOptions(given: Record<string, unknown>): LockOptions {
 }
 
 export function checkWait(options: unknown): WaitOptions {
-  const given = dictionary(options)
+  const given = dictionary(options, 'lock.upgrade()', 'signal, timeout')
   const signal = checkSignal(given['signal'], 'options.signal')
   const timeout = checkTimeout(given['timeout'])
   return { ...(signal !== undefined && { signal }), ...(timeout !== undefined && { timeout }) }
@@ -198,7 +206,7 @@ export function checkRevoke(options: unknown): RevokeOptions {
   if (options === null || typeof options !== 'object') {
     throw new TypeError('options: expected an object with `grace`')
   }
-  const given = options as Record<string, unknown>
+  const given = dictionary(options, 'locks.revoke()', 'grace, whenNoQuorum')
   const grace = checkDuration(given['grace'], 'options.grace', 0, lockHoldMax)
   if (grace === undefined) throw new TypeError('options.grace: expected a number of ms, got undefined')
   const whenNoQuorum = checkWhenNoQuorum(given['whenNoQuorum'])

@@ -2,7 +2,6 @@ import { permitLeaseMax, permitsMax, semaphoreNameMax } from '../../machine/sema
 import {
   checkDuration,
   checkInteger,
-  checkMembers,
   checkOwner,
   checkPriority,
   checkSignal,
@@ -12,6 +11,7 @@ import {
 } from '../arguments.js'
 import { ComityError, PermitTimeoutError } from '../errors.js'
 import { holdOf } from '../holds/hold.js'
+import { optionsOf, waitOptions } from '../ignored-options.js'
 import type { Scope } from '../scope.js'
 import { HeldPermit, type Permit } from './permit.js'
 
@@ -96,7 +96,7 @@ export class RoomSemaphore implements Semaphore {
   constructor(scope: Scope, name: unknown, options: unknown) {
     this.#scope = scope
     this.name = checkText(name, 'name', 'semaphoreName', semaphoreNameMax)
-    const { permits } = checkMembers(options, 'options')
+    const { permits } = optionsOf(options, 'a semaphore', 'permits')
     this.#permits = checkInteger(permits, 'options.permits', 1, permitsMax)
   }
 
@@ -142,7 +142,11 @@ export class RoomSemaphore implements Semaphore {
 
   /** The options of the command, and the limits of its wait. */
   #check(options: unknown) {
-    const given = checkMembers(options, 'options')
+    const given = optionsOf(
+      options,
+      'semaphore.acquire()',
+      `ifAvailable, timeout, lease, owner, priority, ${waitOptions}`,
+    )
     const { defaults } = this.#scope
     const whenNoQuorum = checkWhenNoQuorum(given['whenNoQuorum']) ?? defaults.whenNoQuorum
     const signal = checkSignal(given['signal'], 'options.signal')

@@ -1,9 +1,11 @@
 /** The checks of store arguments. Each throws before anything is sent, and names the argument. */
+
 import type { Expected, FenceCheck } from '../../machine/store/command.js'
 import { storeKeyMax } from '../../machine/store/command.js'
 import { encodeValue, valueBytesMax } from '../../shared/value.js'
-import { checkObject, checkText, typeOf } from '../arguments.js'
+import { checkText, typeOf } from '../arguments.js'
 import { LimitExceededError } from '../errors.js'
+import { optionsOf } from '../ignored-options.js'
 
 export function checkKey(key: unknown, name = 'key'): string {
   return checkText(key, name, 'storeKey', storeKeyMax)
@@ -39,8 +41,8 @@ export function checkRevision(revision: unknown, name: string): number {
   throw new RangeError(`${name}: expected a revision, or 0 for a key that is not there, got ${revision}`)
 }
 
-export function checkOptions<T extends object>(options: T): T {
-  checkObject(options, 'options')
+export function checkOptions<T extends object>(options: T, call: string, known: string): T {
+  optionsOf(options, call, known)
   return options
 }
 

@@ -124,7 +124,7 @@ export interface Store {
   delete(key: string, options?: WriteOptions): Promise<boolean>
   /**
    * Writes `next` only if the key is as expected at that moment, in one step. Resolves with whether
-   * it was written.
+   * it was written. Takes the options of `set`, and rejects with `StaleFenceError` for a lost `fence`.
    *
    * - `{ revision }`: the last write of the key had this revision; 0 if the key does not exist.
    * - `{ value }`: the key exists, and its value has the same encoding. Objects are compared by
@@ -136,9 +136,14 @@ export interface Store {
    * anything is sent. Also rejects with `LimitExceededError` if the store is full, and with
    * `OutcomeUnknownError` as `set` does: then read the key before you try again.
    */
-  compareAndSet(key: string, expected: Expectation, next: Value): Promise<boolean>
+  compareAndSet(key: string, expected: Expectation, next: Value, options?: SetOptions): Promise<boolean>
   /** The same for values of your own types, interfaces included. */
-  compareAndSet<E, N>(key: string, expected: Expectation<E & Storable<E>>, next: N & Storable<N>): Promise<boolean>
+  compareAndSet<E, N>(
+    key: string,
+    expected: Expectation<E & Storable<E>>,
+    next: N & Storable<N>,
+    options?: SetOptions,
+  ): Promise<boolean>
   /**
    * Compares keys, and then runs one of two lists of operations, all in one step (like etcd's Txn).
    * Resolves with the list that ran and the results of its operations.
@@ -187,6 +192,9 @@ export interface Store {
   observeAll<T = Value>(prefix: string): Loadable<ReadonlyMap<string, Revised<T>>>
 }
 
+const writeOptions = 'fence, whenNoQuorum'
+const setOptions = `ephemeral, ${writeOptions}`
+
 export class RoomStore implements Store {
   readonly #scope: Scope
 
@@ -207,7 +215,7 @@ export class RoomStore implements Store {
   async set(key: string, value: unknown, options: SetOptions = {}): Promise<number> {
     const bytes = checkValue(value, 'value')
     const storeKey = checkKey(key)
-    const { ephemeral, fence: given, whenNoQuorum } = checkOptions(options)
+    const { ephemeral, fence: given, whenNoQuorum } = checkOptions(options, 'store.set()', setOptions)
     const fence = checkFence(given)
     const { revision } = await this.#scope.write(
       { type: 'store.set', key: storeKey, value: bytes, fence, ephemeral: Boolean(ephemeral) },
@@ -219,7 +227,7 @@ export class RoomStore implements Store {
   async update<T>(key: string, change: unknown, options: UpdateOptions = {}): Promise<Revised<T>> {
     if (typeof change !== 'function') throw new TypeError(`change: expected a function, got ${typeOf(change)}`)
     const scope = this.#scope
-    const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(options)
+    const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(options, 'store.update()', `${setOptions}, signal`)
     const update: Update = {
       key: checkKey(key),
       change: change as Update['change'],
@@ -231,26 +239,46 @@ export class RoomStore implements Store {
   }
 
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
-    const { fence: given, whenNoQuorum } = checkOptions(options)
+    const { fence: given, whenNoQuorum } = checkOptions(options, 'store.delete()', writeOptions)
     const call = { type: 'store.delete', fence: checkFence(given), key: checkKey(key) } as const
     const { existed } = await this.#scope.write(call, checkWhenNoQuorum(whenNoQuorum))
     return existed
   }
 
-  async compareAndSet(key: string, expected: Expectation<unknown>, next: unknown): Promise<boolean> {
+  async compareAndSet(
+    key: string,
+    expected: Expectation<unknown>,
+    next: unknown,
+    options: SetOptions = {},
+  ): Promise<boolean> {
     const call = {
       type: 'store.compareAndSet',
       key: checkKey(key),
       expected: checkExpected(expected),
       next: checkValue(next, 'next'),
     } as const
-    const { swapped } = await this.#scope.write(call)
-    return swapped
+    const given = checkOptions(options, 'store.compareAndSet()', setOptions)
+    const fence = checkFence(given.fence)
+    const ephemeral = Boolean(given.ephemeral)
+    const whenNoQuorum = checkWhenNoQuorum(given.whenNoQuorum)
+    if (!fence && !ephemeral) return (await this.#scope.write(call, whenNoQuorum)).swapped
+    // That command has neither field, and a transaction has both.
+    const { succeeded } = await this.#scope.write(
+      {
+        type: 'store.transact',
+        compare: [{ key, is: '=', ...call.expected }],
+        success: [{ type: 'set', key, value: call.next, fence: null, ephemeral }],
+        failure: [],
+        fence,
+      },
+      whenNoQuorum,
+    )
+    return succeeded
   }
 
   async transact(ops: Transaction, options: WriteOptions = {}): Promise<TransactionOutcome> {
     const checked = checkTransaction(ops)
-    const { fence: given, whenNoQuorum } = checkOptions(options)
+    const { fence: given, whenNoQuorum } = checkOptions(options, 'store.transact()', writeOptions)
     const call = { type: 'store.transact', ...checked, fence: checkFence(given) } as const
     return outcomeOf(checked, await this.#scope.write(call, checkWhenNoQuorum(whenNoQuorum)))
   }
@@ -265,7 +293,7 @@ export class RoomStore implements Store {
   }
 
   watch<T = Value>(prefix = '', options: WatchOptions = {}): AsyncIterableIterator<Change<T>, undefined> {
-    const { from, signal } = checkOptions(options)
+    const { from, signal } = checkOptions(options, 'store.watch()', 'from, signal')
     const checked = {
       prefix: checkKey(prefix, 'prefix'),
       from: checkFrom(from),
@@ -285,7 +313,7 @@ export class RoomStore implements Store {
   }
 
   #checkRead(options: ReadOptions): Required<ReadOptions> {
-    const given = checkOptions(options)
+    const given = checkOptions(options, 'a read of the store', 'consistency, whenNoQuorum')
     const consistency = checkConsistency(given.consistency ?? 'linearizable')
     const whenNoQuorum = checkWhenNoQuorum(given.whenNoQuorum) ?? this.#scope.defaults.whenNoQuorum
     // A local read needs no quorum.

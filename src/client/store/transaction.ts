@@ -1,10 +1,12 @@
 /** `store.transact()`: its types, and the checks of its arguments. */
+
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Comparison, TransactionOperation } from '../../machine/store/command.js'
 import { itemSize, transactionBytesMax, transactionOpsMax } from '../../machine/store/limits.js'
 import { decodeValue, type Value } from '../../shared/value.js'
 import { checkObject, typeOf } from '../arguments.js'
 import { LimitExceededError } from '../errors.js'
+import { optionsOf } from '../ignored-options.js'
 import { checkFence, checkKey, checkRevision, checkValue } from './arguments.js'
 import type { Revised, SetOptions, WriteOptions } from './store.js'
 
@@ -90,7 +92,7 @@ export interface Checked {
 }
 
 export function checkTransaction(ops: unknown): Checked {
-  const given = checkObject(ops, 'ops')
+  const given = optionsOf(checkObject(ops, 'ops'), 'store.transact()', 'compare, then, else', 'ops')
   const { compare, success, failure } = {
     compare: listOf(given['compare'], 'ops.compare'),
     success: listOf(given['then'], 'ops.then'),
@@ -120,6 +122,7 @@ function checkCompare(given: Given, at: string): Comparison {
     const got = kinds.length === 0 ? 'none of them' : kinds.join(' and ')
     throw new TypeError(`${at}: expected one of revision, value and exists, got ${got}`)
   }
+  optionsOf(given, 'store.transact()', `key, is, ${kind}`, 'comparison')
   const { is = '=' } = given
   // Read once, since it may be an accessor.
   const what = given[kind]
@@ -162,6 +165,8 @@ function checkOperation(given: Given, at: string): TransactionOperation {
     throw new TypeError(`${at}: expected one of set, delete and get, got ${got}`)
   }
   const key = checkKey(given[kind], `${at}.${kind}`)
+  const known = kind === 'set' ? 'set, value, fence, ephemeral' : kind === 'delete' ? 'delete, fence' : kind
+  optionsOf(given, 'store.transact()', known, 'operation')
   if (kind === 'get') return { type: 'get', key }
   const fence = checkFence(given['fence'], `${at}.fence`)
   if (kind === 'delete') return { type: 'delete', key, fence }

@@ -1,5 +1,5 @@
 /** One object for a variable or list with equal options, so that a render function can ask again. */
-import { checkMembers } from '../arguments.js'
+import { optionsOf } from '../ignored-options.js'
 import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { checkStrategy } from './conflict.js'
@@ -15,7 +15,11 @@ let lastId = 0
  * options with an inline function are new at each render. Throws for wrong options.
  */
 export function handleOf<H extends object>(scope: Scope, name: string, options: unknown, make: () => H): H {
-  const { initial, conflict } = checkMembers(options, 'options')
+  const { initial, conflict } = optionsOf(
+    options,
+    'a variable',
+    name.startsWith('*') ? 'conflict' : 'initial, conflict',
+  )
   const { identity, resolve, isRejecting } = checkStrategy(conflict)
   if (identity && !ids.has(identity)) ids.set(identity, ++lastId)
   const bytes = initial === undefined ? '' : checkValue(initial, 'options.initial')
