@@ -200,6 +200,8 @@ export class PeerRelayNetwork implements CarriedNetwork {
     remote.missingSince ??= now
     if (remote.opening && now - remote.opening.at >= this.#medium.openWithinMs) remote.opening = null
     if (remote.opening || remote.unproven || now - remote.missingSince < this.#patience) return
+    // The peer counts as linked only after its greeting, which follows a round trip after the link has come up.
+    if (remote.current && now - remote.current.since < this.#medium.openWithinMs) return
     const via = nextRoute(carrier.routesTo(remote.peerId), remote.lastVia)
     if (via === null || !this.#needCode()) return
     const nonce = this.#identity.newNonce()
