@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { protocol } from '../../src/host/wire/versions.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { describeGoodbye, type Goodbye, goesOn, instants } from '../simulation/goodbyes.js'
+import { describeGoodbye, type Goodbye, goesOn, instantsOf, latencies } from '../simulation/goodbyes.js'
 import { Story } from './story.js'
 
 async function gather(seed: string, browsers: number[], options: Partial<SimulationOptions> = {}) {
@@ -15,7 +15,8 @@ async function gather(seed: string, browsers: number[], options: Partial<Simulat
 
 const write = (story: Story, tab: SimTab, within = 1_000) => story.settle(tab.page.room.store.set('key', 1), within)
 
-const stories: Goodbye[] = [
+const [latency] = latencies
+const stories: Omit<Goodbye, 'latency'>[] = [
   { browsers: 2, keeper: false, who: 'leader', how: 'leave', during: 'join' },
   { browsers: 2, keeper: false, who: 'leader', how: 'close', during: 'join' },
   { browsers: 2, keeper: false, who: 'leader', how: 'close', during: 'transfer' },
@@ -30,7 +31,8 @@ it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
   '[M2, M8] %s: the room goes on',
   async (_name, goodbye) => {
     const stuck = []
-    for (const at of instants.filter((_, i) => i % 11 === 1)) if (!(await goesOn(goodbye, at))) stuck.push(at)
+    for (const at of instantsOf(latency).filter((_, i) => i % 11 === 1))
+      if (!(await goesOn({ ...goodbye, latency }, at))) stuck.push(at)
     expect(stuck).toEqual([])
   },
 )

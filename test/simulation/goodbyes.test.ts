@@ -1,15 +1,18 @@
-/** A sample of the sweeps: each story at a few instants. `npm run sweep` runs each one at each 10 ms. */
-import { expect, it } from 'vitest'
+/** A sample of the sweeps: each story at a few instants. `npm run sweep` runs each one at all instants. */
+import { describe, expect, it } from 'vitest'
 import { isThorough } from '../thorough.js'
-import { allGoodbyes, describeGoodbye, goesOn, instants, mayStop } from './goodbyes.js'
+import { allGoodbyes, describeGoodbye, goesOn, instantsOf, latencies, mayStop } from './goodbyes.js'
 
-/** A prime, so that the stories take turns through all instants. */
-const every = isThorough ? 31 : instants.length
+describe.each(isThorough ? latencies : [latencies[0]])('%i ms apart', (latency) => {
+  const instants = instantsOf(latency)
+  /** A prime, so that the stories take turns through all instants. */
+  const every = isThorough && latency === latencies[0] ? 31 : instants.length
 
-it.each(allGoodbyes().map((goodbye, number) => [describeGoodbye(goodbye), goodbye, number] as const))(
-  '[M1, M2, M8] %s',
-  async (_name, goodbye, number) => {
-    for (const at of instants.filter((_, i) => (i + 37 * number) % every === 0))
-      expect((await goesOn(goodbye, at)) || mayStop(goodbye, at), `the room goes on at ${at} ms`).toBe(true)
-  },
-)
+  it.each(allGoodbyes(latency).map((goodbye, number) => [describeGoodbye(goodbye), goodbye, number] as const))(
+    '[M1, M2, M8] %s',
+    async (_name, goodbye, number) => {
+      for (const at of instants.filter((_, i) => (i + 37 * number) % every === 0))
+        expect((await goesOn(goodbye, at)) || mayStop(goodbye, at), `the room goes on at ${at} ms`).toBe(true)
+    },
+  )
+})

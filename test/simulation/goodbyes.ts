@@ -10,9 +10,13 @@ import type { SimTab } from '../../src/simulation/tab.js'
 import { Story, type Watched } from '../scenario/story.js'
 
 export interface Goodbye {
-  /** The browsers in the room before the busy time, each with one tab. */
+  /** The browsers in the room before the busy time. */
   readonly browsers: number
   readonly keeper: boolean
+  /** Each browser has a second tab, which stays open and can carry on the log of the first one (L4). */
+  readonly secondTabs?: boolean
+  /** The delay between two browsers in one direction, ms. */
+  readonly latency: number
   /** Beside a keeper, the keeper is the leader, and `all` does not include it. */
   readonly who: 'leader' | 'follower' | 'newcomer' | 'all but one' | 'all'
   readonly how: 'leave' | 'close' | 'reload'
@@ -20,24 +24,30 @@ export interface Goodbye {
   readonly during: 'join' | 'election' | 'leave' | 'close' | 'crash' | 'transfer' | 'its own leave'
 }
 
-/** The delay between two browsers in one direction, ms: a line across a continent. */
-export const latency = 40
-/** The instants of a sweep, ms: each 10 ms until a join at that latency has ended. */
-export const instants: readonly number[] = Array.from({ length: 121 }, (_, i) => 10 * i)
-/** The room has to work again within this time, ms. It is half a lease, so no lease may have to end first. */
-const worksWithin = 5_000
-/** The rate of a browser's line during a transfer, kbit/s: 1 MiB takes as long as the sweep. */
+/** The delays that sweeps use, ms in one direction: across a continent, across an ocean, and around half the world. */
+export const latencies = [40, 80, 160] as const
+/** The instants of a sweep, ms: four for each delay, until a join at that latency has ended. */
+export const instantsOf = (latency: number): number[] => Array.from({ length: 121 }, (_, i) => (i * latency) / 4)
+/** The room has to work again within this time, ms. At the `latencies` it is less than a lease, so no lease may have to end first. */
+const worksWithin = (latency: number): number => Math.max(5_000, 60 * latency)
+/** The rate of a browser's line during a transfer, kbit/s: 1 MiB takes as long as a sweep at 40 ms. */
 const transferKbit = 7_000
 
 /** All stories in which the peers that stay can have a quorum. */
-export function allGoodbyes(): Goodbye[] {
+export function allGoodbyes(latency: number): Goodbye[] {
   const all: Goodbye[] = []
   for (const browsers of [1, 2, 3, 4, 5])
     for (const keeper of [false, true])
       for (const during of ['join', 'election', 'leave', 'close', 'crash', 'transfer', 'its own leave'] as const)
         for (const who of ['leader', 'follower', 'newcomer', 'all but one', 'all'] as const)
-          for (const how of ['leave', 'close', 'reload'] as const) all.push({ browsers, keeper, who, how, during })
-  return all.filter(isPossible)
+          for (const how of ['leave', 'close', 'reload'] as const)
+            all.push({ browsers, keeper, latency, who, how, during })
+  const possible = all.filter(isPossible)
+  for (const browsers of [2, 3])
+    for (const during of ['join', 'election', 'crash'] as const)
+      for (const who of ['leader', 'all'] as const)
+        possible.push({ browsers, keeper: false, secondTabs: true, latency, who, how: 'close', during })
+  return possible
 }
 
 function isPossible({ browsers, keeper, who, how, during }: Goodbye): boolean {
@@ -51,13 +61,15 @@ function isPossible({ browsers, keeper, who, how, during }: Goodbye): boolean {
   return during !== 'crash' || how === 'leave'
 }
 
-export function describeGoodbye({ browsers, keeper, who, how, during }: Goodbye): string {
-  return `${browsers} browsers${keeper ? ' and a keeper' : ''}, ${who}: ${how} during ${during}`
+export function describeGoodbye({ browsers, keeper, secondTabs, who, how, during }: Omit<Goodbye, 'latency'>): string {
+  return `${browsers} browsers${secondTabs ? ' with second tabs' : ''}${keeper ? ' and a keeper' : ''}, ${who}: ${how} during ${during}`
 }
 
 class Farewell extends Story {
   /** The tabs that have not begun to leave, the keeper included. */
   present: SimTab[] = []
+  /** They only stand by, and are not among `present`. */
+  readonly secondTabs: SimTab[] = []
   readonly acknowledged: string[] = []
   /** The calls of `leave()` in open pages. A page ends as soon as its call has resolved, as a process may. */
   readonly leaves = new Map<SimTab, Watched<void>>()
@@ -83,7 +95,7 @@ class Farewell extends Story {
   }
 
   /** Opens the room, and waits until it has all its voters and its lasting leader. */
-  async gather({ browsers, keeper }: Goodbye): Promise<void> {
+  async gather({ browsers, keeper, secondTabs, latency }: Goodbye): Promise<void> {
     const founder = this.arrive()
     await this.until(() => founder.page.room.status === 'ready')
     while (this.present.length < browsers) this.arrive()
@@ -95,6 +107,10 @@ class Farewell extends Story {
         (tab) => tab.page.room.status === 'ready' && tab.page.room.leader === this.peerOf(this.keeper ?? founder),
       )
     await this.until(isCalm, 20_000, 'the room')
+    if (secondTabs) {
+      this.secondTabs.push(...this.present.map(({ browser }) => this.sim.openTab(browser)))
+      await this.until(() => this.secondTabs.every(({ page }) => page.room.status === 'ready'))
+    }
     await this.pass(10 * latency)
   }
 
@@ -132,11 +148,11 @@ class Farewell extends Story {
     await Promise.all([page.room.channel('bulk').send(new Uint8Array(512 * 1024)), ...Array.from({ length: 8 }, write)])
   }
 
-  /** Resolves with the keys that the tab reads after a write, or with null if it cannot write in time. */
-  async keysAfterWrite(tab: SimTab): Promise<string[] | null> {
+  /** Resolves with the keys that the tab reads after a write, or with null if it cannot write `within` so many ms. */
+  async keysAfterWrite(tab: SimTab, within: number): Promise<string[] | null> {
     const { store } = tab.page.room
     const read = this.watch(store.set(`after/${tab.name}`, true).then(() => store.entries('')))
-    await this.sim.world.run(worksWithin, () => read.at !== null)
+    await this.sim.world.run(within, () => read.at !== null)
     return read.value?.map(({ key }) => key) ?? null
   }
 }
@@ -146,16 +162,16 @@ class Farewell extends Story {
  * checker finds a fault, if an acknowledged write is lost, or if `leave()` does not end.
  */
 export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string) => void): Promise<boolean> {
-  const { browsers, who, how, during } = goodbye
+  const { browsers, secondTabs, latency, who, how, during } = goodbye
   const weather = { ...fairWeather, remoteDelay: latency }
   const story = new Farewell(`${describeGoodbye(goodbye)} at ${at}`, { registrar: true, weather }, print)
-  const turn = Math.floor(at / 20)
+  const turn = Math.floor(at / (latency / 2))
   await story.gather(goodbye)
   for (const tab of story.pages) tab.page.room.channel('bulk').listen(() => {})
   // A channel has its streams after a round trip.
   if (during === 'transfer') await story.pass(5 * latency)
   // Work speeds up the leader's rounds, so each second instant is without it.
-  if (at % 20 === 0) for (const tab of story.pages) story.work(tab).catch(() => {})
+  if (at % (latency / 2) === 0) for (const tab of story.pages) story.work(tab).catch(() => {})
 
   const choose = () => (who === 'follower' ? story.follower(turn) : story.leader)
   let chosen: SimTab | null = null
@@ -186,16 +202,16 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
   )
 
   if (who === 'all' && story.keeper) story.arrive()
-  else if (who === 'all') {
+  else if (who === 'all' && !secondTabs) {
     const voters = story.sim.log.configuration?.voters ?? []
     const last = everyone.find((tab) => voters.includes(tab.page.peerId))
     if (!last) return false
     last.reload()
     story.present.push(last)
   }
-  for (const tab of story.pages) {
+  for (const tab of [...story.pages, ...story.secondTabs]) {
     const acknowledged = [...story.acknowledged]
-    const keys = await story.keysAfterWrite(tab)
+    const keys = await story.keysAfterWrite(tab, worksWithin(latency))
     if (keys === null) for (const { host } of story.sim.hosts) print?.(JSON.stringify(host.status))
     if (keys === null) return hasMissedRoom && (how === 'close' || tab.page.members.length === 0)
     const lost = acknowledged.filter((key) => !keys.includes(key))
@@ -205,11 +221,13 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
 }
 
 /** How long after an election or another goodbye a page that closes may still take the quorum along, ms: ten round trips. */
-const unsafeFor = 20 * latency
+const unsafeFor = (latency: number): number => 20 * latency
 
 /** True for what `docs/reference/failures.md` admits: a close before the room has a promised vote or a third voter. */
-export function mayStop({ browsers, how, during }: Goodbye, at: number): boolean {
-  if (how !== 'close') return false
+export function mayStop({ browsers, secondTabs, latency, how, during }: Goodbye, at: number): boolean {
+  if (how !== 'close' || secondTabs) return false
   if (browsers === 1) return true
-  return at < unsafeFor && (during === 'leave' || during === 'close' || (during === 'election' && browsers === 2))
+  return (
+    at < unsafeFor(latency) && (during === 'leave' || during === 'close' || (during === 'election' && browsers === 2))
+  )
 }

@@ -1,23 +1,30 @@
 /** `npm run sweep`: each story of `goodbyes.ts` at each instant, and the instants at which the room is stuck. */
 import process from 'node:process'
 import { readOptions } from '../../scripts/command-line.js'
-import { allGoodbyes, describeGoodbye, goesOn, instants, mayStop } from './goodbyes.js'
+import { allGoodbyes, describeGoodbye, goesOn, instantsOf, latencies, mayStop } from './goodbyes.js'
 
 const usage = `npm run sweep                                      all stories at each 10 ms
 npm run sweep -- --only 'close during join'        the stories whose names match this regular expression
+npm run sweep -- --latency 80                      browsers 80 ms apart instead of 40, at each 20 ms
 npm run sweep -- --every 7                         each seventh instant
 npm run sweep -- --only '^2 browsers, leader: close during join' --at 250    one run, with everything that happens in it`
 
 const { values } = readOptions({
   usage,
-  options: { only: { type: 'string', default: '' }, every: { type: 'string', default: '1' }, at: { type: 'string' } },
-  numbers: ['every', 'at'],
+  options: {
+    only: { type: 'string', default: '' },
+    every: { type: 'string', default: '1' },
+    at: { type: 'string' },
+    latency: { type: 'string', default: String(latencies[0]) },
+  },
+  numbers: ['every', 'at', 'latency'],
 })
 const totals = new Map<string, { runs: number; stuck: number }>()
-const stories = allGoodbyes().filter((goodbye) => new RegExp(values.only).test(describeGoodbye(goodbye)))
+const latency = Number(values.latency)
+const stories = allGoodbyes(latency).filter((goodbye) => new RegExp(values.only).test(describeGoodbye(goodbye)))
 for (const [number, goodbye] of stories.entries()) {
   const name = describeGoodbye(goodbye)
-  const sample = instants.filter((_, i) => (i + number) % Number(values.every) === 0)
+  const sample = instantsOf(latency).filter((_, i) => (i + number) % Number(values.every) === 0)
   const tried = values.at === undefined ? sample : [Number(values.at)]
   const stuck: number[] = []
   for (const at of tried) {
