@@ -14,9 +14,9 @@ import type { VariablesNews, VariablesNotice } from './variables.js'
 
 /**
  * The version of this protocol. Page and worker can come from different deployments if a file is
- * cached.
+ * cached. It rises once in each release in which a message changes its form or its meaning.
  */
-export const bridgeVersion = 11
+export const bridgeVersion = 12
 
 /** A message of one life, in either direction. The page numbers the lives in a worker. */
 export interface Envelope {
@@ -35,6 +35,8 @@ export type WorkerNews =
   | { readonly comity: 'late' }
   /** The worker holds the Web Lock of this name for as long as it runs. */
   | { readonly comity: 'running'; readonly lock: string }
+  /** The browser has told the worker that it has deleted the site's databases. `cause` has its words. */
+  | { readonly comity: 'data-loss'; readonly cause: string }
 
 /** The text of the second script, for a worker that has started without it. */
 export interface LateScript {
