@@ -5,6 +5,7 @@ import type { Failure } from '../shared/failure.js'
 import { completeWorkers, whenLateSource } from './late-script.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { WorkerPort } from './port.js'
+import { noteStorageLoss } from './storage-loss.js'
 
 /**
  * How long a worker stays after a host in it has lost its identity, ms. The host's last transaction
@@ -42,6 +43,7 @@ export class PageWorker {
       if ('life' in data) this.#lives.get(data.life)?.deliver(data.message)
       else if (data.comity === 'running') this.#watch(locks, data.lock)
       else if (data.comity === 'late') void completeWorkers()
+      else if (data.comity === 'data-loss') noteStorageLoss(data.cause)
     }
     worker.addEventListener('message', receive)
     this.#retired.signal.addEventListener('abort', () => worker.removeEventListener('message', receive))

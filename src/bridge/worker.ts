@@ -5,6 +5,7 @@
 
 import { bridgeVersion, type Envelope, type LateScript, type WorkerNews } from '../contract/protocol.js'
 import { randomText } from '../storage/identities.js'
+import { whenDataLost } from '../storage/open.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { runScript } from './worker-code.js'
 import { runLife } from './worker-life.js'
@@ -37,6 +38,7 @@ function giveUp(error: unknown): void {
   self.close()
 }
 
+whenDataLost((cause) => tell({ comity: 'data-loss', cause }))
 self.addEventListener('message', ({ data }: MessageEvent<Partial<Envelope & LateScript> | null>) => {
   if (typeof data?.lateSource === 'string') runScript(data.lateSource).catch(giveUp)
   if (typeof data?.life !== 'number') return

@@ -42,6 +42,7 @@ export interface SharedRoom extends RolePeer {
   readonly user: string
   /** True if the browser has promised to keep the storage. */
   readonly isPersisted: boolean
+  readonly storageLostAt?: Settings['storageLostAt']
   /** True while the page is frozen or in the back/forward cache. */
   readonly suspended: boolean
   readonly connection: RoomConnection
@@ -171,8 +172,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   get settings(): Settings {
     const { durability, timing, limits } = this.#shared.settings
-    const { partition, storage, isPersisted: persisted, hasSecret } = this.#shared
-    return this.#settings({ durability, partition, timing, limits, storage, persisted, hasSecret })
+    const { partition, storage, isPersisted: persisted, storageLostAt = null, hasSecret } = this.#shared
+    return this.#settings({ durability, partition, timing, limits, storage, persisted, storageLostAt, hasSecret })
   }
 
   get leader(): string | null {

@@ -79,6 +79,12 @@ export interface Settings {
    * storage in memory and in browsers without such a promise.
    */
   readonly persisted: boolean
+  /**
+   * When the browser last reported that it had deleted this site's damaged databases, in ms since
+   * 1970, or null. This browser lost its copies of all rooms then. Only Chromium reports that. The
+   * value is known when `join` resolves, and stays for later pages.
+   */
+  readonly storageLostAt: number | null
   /** True in a private room, which this page has joined with a `secret`. */
   readonly hasSecret: boolean
 }

@@ -3,6 +3,7 @@
  * ever, above all a frozen one.
  */
 import { type DBSchema, deleteDB, type IDBPDatabase, type OpenDBCallbacks, openDB } from 'idb'
+import { checkDataLoss } from '../shared/data-loss.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 
 /**
@@ -15,6 +16,13 @@ const blockedFor = 5_000
  * disk. After this time the user should know.
  */
 const slowFor = 20_000
+
+let tellDataLoss: (cause: string) => void = () => {}
+
+/** Sets the one listener that hears if the browser reports, as a database opens, that it has deleted the site's databases. */
+export function whenDataLost(listener: (cause: string) => void): void {
+  tellDataLoss = listener
+}
 
 /**
  * Rejects with a `StorageFault`: `blocked`, `slow`, `newer-schema`, `quota`, or `unavailable` for
@@ -41,7 +49,10 @@ export async function openDatabase<S extends DBSchema>(
   // Some browsers throw instead of rejecting.
   const opening = Promise.resolve().then(() =>
     openDB<S>(name, version, {
-      upgrade,
+      upgrade(database, oldVersion, newVersion, transaction, event) {
+        checkDataLoss(event, tellDataLoss)
+        return upgrade(database, oldVersion, newVersion, transaction, event)
+      },
       blocked: (current) => {
         const tab = `another tab has version ${current} of it open, and must be closed or reloaded`
         limit(blockedFor, new StorageFault('blocked', `the database ${name} does not open: ${tab}`))

@@ -7,6 +7,8 @@ import { createSignalingServer, type SignalingServer } from '../../src/signaling
 import { test as base, openTab, type Tab } from './kit.js'
 
 export interface Profile {
+  /** The folder in which the browser stores everything. */
+  readonly path: string
   /** Opens a tab, and starts the browser if it does not run. */
   open(): Promise<Tab>
   quit(): Promise<void>
@@ -20,6 +22,7 @@ export const test = base.extend<{ profile: () => Profile; server: SignalingServe
       const path = join(folder, String(profiles.length))
       let context: BrowserContext | null = null
       const profile = {
+        path,
         async open() {
           context ??= await playwright.chromium.launchPersistentContext(path, {
             ...launchOptions,

@@ -1,4 +1,6 @@
 /** Reads and adds to the databases in which `y-indexeddb` keeps the documents of a room, without loading that library. */
+import { noteStorageLoss } from '../../bridge/storage-loss.js'
+import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
@@ -26,7 +28,8 @@ export function storedCopies(room: string): DocumentCopies {
 async function transact<T>(name: string, mode: IDBTransactionMode, use: (updates: IDBObjectStore) => T): Promise<T> {
   const database = await new Promise<IDBDatabase>((resolve, reject) => {
     const opening = indexedDB.open(name)
-    opening.onupgradeneeded = () => {
+    opening.onupgradeneeded = (event) => {
+      checkDataLoss(event, noteStorageLoss)
       opening.result.createObjectStore('updates', { autoIncrement: true })
       opening.result.createObjectStore('custom')
     }

@@ -2,6 +2,7 @@
 
 import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
+import { storageLostAt } from '../../bridge/storage-loss.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
@@ -39,6 +40,7 @@ export const browserPlatform: PagePlatform = {
   clock: systemClock,
   timelines: pageTimelines,
   siteStorage,
+  storageLostAt,
   randomAuthor,
   recallIdentity,
   rememberIdentity,

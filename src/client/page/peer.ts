@@ -89,7 +89,11 @@ export class PagePeer implements SharedRoom {
     this.variables = new PageVariables(() => Math.floor(platform.clock.now().wall), platform.randomAuthor)
     this.documents = new PageDocuments(
       () => (this.hasDatabases && platform.documentCopies?.(this.localName)) || null,
-      new DocumentKeepers(this.connection, () => this.members),
+      new DocumentKeepers(
+        this.connection,
+        () => this.members,
+        (text) => this.warn(text),
+      ),
     )
     this.#handles = new Handles(platform.clock, () => this.#leaveOnce())
     this.platform = platform
@@ -178,6 +182,10 @@ export class PagePeer implements SharedRoom {
 
   get isPersisted(): boolean {
     return this.storage === 'indexeddb' && this.platform.siteStorage.isPersisted
+  }
+
+  get storageLostAt(): number | null {
+    return this.platform.storageLostAt?.() ?? null
   }
 
   get partition(): Joining['partition'] {

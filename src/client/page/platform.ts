@@ -45,6 +45,8 @@ export interface PagePlatform {
   readonly timelines: Timelines | null
   /** Whether the browser has promised to keep the storage. `check` finds out, `persist` asks. */
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }
+  /** When the browser last reported that it had deleted the site's databases, ms since 1970, or null. */
+  storageLostAt?(): number | null
   /** Never returns the same text twice, on any page. */
   readonly randomAuthor: () => string
   /** Rejects with a `ComityError`. `ended` is aborted when the life ends. */

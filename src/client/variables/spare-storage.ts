@@ -3,6 +3,9 @@
  * drops a write that still waits for another transaction when its page is gone, so the database of
  * the variables would not do.
  */
+import { noteStorageLoss } from '../../bridge/storage-loss.js'
+import { checkDataLoss } from '../../shared/data-loss.js'
+
 const name = 'comity-leftovers'
 /** Longest delay of a `join` by this database, ms. Opening it takes a few. */
 const readWithin = 2_000
@@ -20,7 +23,10 @@ function open(): Promise<void> {
       opening = undefined
       resolve()
     }
-    request.onupgradeneeded = () => request.result.createObjectStore(name)
+    request.onupgradeneeded = (event) => {
+      checkDataLoss(event, noteStorageLoss)
+      request.result.createObjectStore(name)
+    }
     request.onerror = close
     request.onsuccess = () => {
       database = request.result

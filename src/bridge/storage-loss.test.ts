@@ -1,0 +1,25 @@
+import { afterEach, expect, it, vi } from 'vitest'
+
+afterEach(() => {
+  vi.unstubAllGlobals()
+  vi.restoreAllMocks()
+})
+
+function refuse(): never {
+  throw new DOMException('no space', 'QuotaExceededError')
+}
+
+it.each([
+  ['is null', null, null],
+  ['is full, and has an earlier loss', { getItem: () => '5', setItem: refuse }, 5],
+  ['is full, and has other text under the key', { getItem: () => 'text', setItem: refuse }, null],
+])('the page that was told knows of the loss if localStorage %s', async (_title, storage, before) => {
+  vi.resetModules()
+  const { noteStorageLoss, storageLostAt } = await import('./storage-loss.js')
+  vi.stubGlobal('localStorage', storage)
+  vi.spyOn(console, 'warn').mockImplementation(() => {})
+  vi.spyOn(Date, 'now').mockReturnValue(7)
+  expect(storageLostAt()).toBe(before)
+  noteStorageLoss('checksum mismatch')
+  expect(storageLostAt()).toBe(7)
+})
