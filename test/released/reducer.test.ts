@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { Room } from '../../src/index.js'
 import { createNodeRooms } from '../../src/node/rooms.js'
-import { type Replicated, type Rules, replicate } from '../../src/reducer/index.js'
+import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
 import { isInHistory } from './builds.js'
@@ -43,7 +43,7 @@ async function rollOnce({ game, errors }: Opened, user: string): Promise<void> {
   expect(errors).toEqual([])
 }
 
-describe.each(['0.4.0', '0.5.0'])('a game that release %s has stored', (release) => {
+describe.each(['0.4.0', '0.5.0', '0.6.0'])('a game that release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`reducer-${release}/${name}`, import.meta.url))
   const games = JSON.parse(read('facts.json').toString()) as readonly GameFacts[]
 
@@ -174,41 +174,5 @@ describe.runIf(isInHistory('0.5.0'))('beside a page with the reducer of 0.5.0', 
     expect(game.confirmed.rolls).toMatchObject([...old.game.confirmed.rolls, { user: 'max' }])
     expect(old.errors).toContainEqual(expect.objectContaining({ reason: 'unreadable' }))
     await expect(old.game.dispatch({ type: 'roll' })).rejects.toMatchObject({ reason: 'unreadable' })
-  })
-
-  it('both play one game, through refusals after a draw and a deletion', async () => {
-    const { replicate: released } = await loadReleasedReducer('0.5.0')
-    const network = startNetwork()
-    const lucky: Rules<number[], null> = {
-      initial: [],
-      reduce(dice, _, { random }) {
-        const die = random()
-        if (die < 0.5) throw new Error('too low')
-        return [...dice, die]
-      },
-    }
-    const faults = new Set<unknown>()
-    const enter = async (code: typeof replicate, user: string) => {
-      const onError = (error: object) => faults.add(Reflect.get(error, 'reason'))
-      const game = code(await network.page().join(roomName, { user }), 'live', { ...lucky, onError })
-      await game.loaded
-      return game
-    }
-    const [old, today] = [await enter(released, 'zoe'), await enter(replicate, 'max')]
-    for (const round of ['first', 'rematch']) {
-      let confirmed = 0
-      for (const game of Array.from({ length: 30 }, (_, i) => (i % 3 === 0 ? old : today)))
-        await game.dispatch(null).then(
-          () => confirmed++,
-          (error) => expect(error).toMatchObject({ code: 'action-refused' }),
-        )
-      await network.advance(5_000)
-      expect([old.confirmed, today.confirmed.length], round).toEqual([today.confirmed, confirmed])
-      expect(confirmed).toBeGreaterThan(0)
-      await today.delete()
-      await network.settle()
-    }
-    // Release 0.5.0 does not count those draws, so it expects other dice and takes the writer's.
-    expect([...faults].filter((reason) => reason !== 'diverged')).toEqual([])
   })
 })

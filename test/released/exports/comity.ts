@@ -131,6 +131,7 @@ export {
   type Slot,
   StaleFenceError,
   type StandOptions,
+  type StatusView,
   type Storable,
   StorageError,
   type StorageReason,

@@ -21,6 +21,7 @@ export {
   type Missing,
   type NodeForgetOptions,
   type NodeJoinOptions,
+  type NodeVisitOptions,
   NoQuorumError,
   NotAcknowledgedError,
   OptionsMismatchError,
@@ -41,5 +42,6 @@ export {
   TaskLostError,
   UnsupportedError,
   UpdateRefusedError,
+  visit,
   WorkerBlockedError,
 } from '../../../src/node/index.js'

@@ -1,5 +1,6 @@
 /** The released names of `comity/react`. `npm run types` fails if one is gone. */
 export {
+  type GuestGameView,
   type Held,
   MissingProviderError,
   type Register,
@@ -8,6 +9,7 @@ export {
   type RoomProviderProps,
   type UseReplicatedOptions,
   useChannel,
+  useGuestGame,
   useHold,
   useLock,
   useObservable,

@@ -10,6 +10,7 @@ const handles = [
   'Calendar',
   'Counter',
   'Election',
+  'Guests',
   'Intents',
   'Lock',
   'LockManager',
