@@ -201,10 +201,10 @@ export function readMemberMessage(payload: Uint8Array): MemberMessage | undefine
 
 /**
  * A handshake on its way through a server or a transport. A guest sends `hello` if it knows of other members, and
- * `last` if it does not. `busy` has no bytes: too many handshakes wait at the member.
+ * `last` if it does not. `busy` has no bytes: too many handshakes wait at the member. `more` has late candidates.
  */
 export interface Signal {
-  readonly type: 'hello' | 'last' | 'answer' | 'busy'
+  readonly type: 'hello' | 'last' | 'answer' | 'busy' | 'more'
   readonly bytes: Uint8Array
 }
 
@@ -213,7 +213,7 @@ export function writeSignal({ type, bytes }: Signal): string {
 }
 
 export function readSignal(text: string): Signal | undefined {
-  const [, type, body = ''] = /^(hello|last|answer|busy)\.([\w-]{0,16000})$/.exec(text) ?? []
+  const [, type, body = ''] = /^(hello|last|answer|busy|more)\.([\w-]{0,16000})$/.exec(text) ?? []
   if (type === undefined || body.length % 4 === 1) return undefined
   const binary = atob(body.replaceAll('-', '+').replaceAll('_', '/'))
   return { type: type as Signal['type'], bytes: Uint8Array.from(binary, (letter) => letter.charCodeAt(0)) }
