@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { root } from '../../scripts/tree.js'
+import { isThorough } from '../thorough.js'
 
 const run = promisify(execFile)
 
@@ -26,6 +27,18 @@ export const releases = {
 export type Release = keyof typeof releases
 
 export const releaseNames = Object.keys(releases) as readonly Release[]
+
+export const previousRelease = releaseNames.at(-1) as Release
+
+/** The releases from this one on, the oldest first. */
+export function releasesFrom(first: Release): Release[] {
+  return releaseNames.slice(releaseNames.indexOf(first))
+}
+
+/** For a slow test that repeats for each release: it runs the previous one, and the others only in `npm run test:all`. */
+export function isDue(release: Release): boolean {
+  return isThorough || release === previousRelease
+}
 
 /** Whether the release is older than the other one. Null stands for today's code. */
 export function isBefore(release: Release | null, other: Release): boolean {

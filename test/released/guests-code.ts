@@ -38,9 +38,9 @@ export function loadGuestsCode(release: Release): Promise<GuestsCode> {
 
 /** The sockets, channels and storage of a page, for the `visitOn` of any code. `code` has made the page's network. */
 export function platformOf(code: GuestsCode, page: TestPage): GuestPlatform {
-  const uninstall = page.install()
+  const installation = page.install()
   const platform = code.installed.at(-1) as GuestPlatform
-  uninstall()
+  installation.dispose()
   return platform
 }
 
