@@ -1,15 +1,17 @@
 /**
  * `npm test`: the checks in stages, stopping after the first stage in which a step fails. The last line sums up what the
  * test runners reported: `N passed, N failed, N skipped`. A step that fails without a report, such as the lint, counts
- * as one failure.
+ * as one failure. Above that line are the time of each stage and its ten slowest files.
  * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
+import { removeTree } from '../src/command/trees.js'
 import { npmCommand } from './processes.js'
 import { type Program, runTogether } from './steps.js'
+import { describeStage, type FileTime, readReport } from './test-reports.js'
 import { root } from './tree.js'
 
 interface Step {
@@ -20,12 +22,6 @@ interface Step {
   readonly env?: Readonly<Record<string, string>>
   /** Where the step leaves its JSON report. */
   readonly report?: string
-}
-
-interface Count {
-  readonly passed: number
-  readonly failed: number
-  readonly skipped: number
 }
 
 const isThorough = process.argv.includes('--all')
@@ -61,25 +57,31 @@ const browser: Step = {
   report: browserReport,
 }
 
-rmSync(reports, { recursive: true, force: true })
+removeTree(reports)
 mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
 let skipped = 0
+const times: string[] = []
 for (const stage of stages()) {
+  const started = performance.now()
+  const files: FileTime[] = []
   const results = await runTogether(stage.map(programOf))
   for (const [index, step] of stage.entries()) {
     const ok = results[index]
-    const count = step.report === undefined ? null : readReport(step.report)
-    passed += count?.passed ?? 0
-    failed += ok ? (count?.failed ?? 0) : Math.max(1, count?.failed ?? 0)
-    skipped += count?.skipped ?? 0
+    const report = step.report === undefined ? null : readReport(step.report)
+    files.push(...(report?.files ?? []))
+    passed += report?.passed ?? 0
+    failed += ok ? (report?.failed ?? 0) : Math.max(1, report?.failed ?? 0)
+    skipped += report?.skipped ?? 0
     if (!ok) console.log(`\n${step.name}: failed (npm run ${step.script})`)
   }
+  times.push(describeStage(stage.map(({ name }) => name).join(', '), performance.now() - started, files))
   if (!results.includes(false)) continue
   process.exitCode = 1
   break
 }
+console.log(`\n── times ──\n${times.join('\n')}`)
 console.log(`\n${passed} passed, ${failed} failed, ${skipped} skipped`)
 
 /**
@@ -98,22 +100,4 @@ function programOf({ name, script, args = [], env }: Step): Program {
 
 function vitestReport(file: string): string[] {
   return ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`]
-}
-
-/** Vitest's and Playwright's reports say it in different words. Null when the step died before it wrote one. */
-function readReport(file: string): Count | null {
-  if (!existsSync(file)) return null
-  const report = JSON.parse(readFileSync(file, 'utf8')) as {
-    numPassedTests?: number
-    numFailedTests?: number
-    numPendingTests?: number
-    numTodoTests?: number
-    stats?: { expected: number; unexpected: number; flaky: number; skipped: number }
-  }
-  if (report.stats !== undefined) {
-    const { expected, unexpected, flaky, skipped } = report.stats
-    return { passed: expected, failed: unexpected + flaky, skipped }
-  }
-  const { numPassedTests = 0, numFailedTests = 0, numPendingTests = 0, numTodoTests = 0 } = report
-  return { passed: numPassedTests, failed: numFailedTests, skipped: numPendingTests + numTodoTests }
 }

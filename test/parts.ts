@@ -1,6 +1,7 @@
 /**
  * The tests run in two parts: `npm test` is a chosen list that needs only Chromium, and `npm run test:more` has the rest.
- * Each file is in one part. `scripts/test.ts` names the part in COMITY_PART; without it, the runners see all files.
+ * A file is in one part, or in none if only `npm run test:all` runs it.
+ * `scripts/test.ts` names the part in COMITY_PART; without it, the runners see all files.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import process from 'node:process'
 import { root } from '../scripts/tree.js'
 
 /**
- * The files of `npm test`, as paths from the repository's root. All other files are in `npm run test:more`.
+ * The files of `npm test`, as paths from the repository's root. A file in no list is in `npm run test:more`.
  * `npm test` has to stay within 5 minutes on two quiet cores, so only a new feature or entry adds a file here.
  */
 export const mainFiles: readonly string[] = [
@@ -81,7 +82,21 @@ export const mainFiles: readonly string[] = [
   'test/browser/room.spec.ts',
 ]
 
-/** `main` is the part of `npm test`. Null stands for both parts. */
+/** The files of Vitest and Playwright that only `npm run test:all` runs. One line here takes a file out of CI. */
+export const onlyInAllFiles: readonly string[] = [
+  // They test the checkers, and not the product.
+  'src/simulation/linearizability/check.test.ts',
+  'test/browser-chaos/judge.test.ts',
+  'test/released/mixed-game-fails.test.ts',
+  'test/simulation/linearizability.test.ts',
+  'test/simulation/planted-in-games.test.ts',
+  'test/simulation/planted.test.ts',
+  // The cards stand for the example games with the installed package.
+  'test/package/chess.test.ts',
+  'test/package/quiz.test.ts',
+]
+
+/** `main` is the part of `npm test`. Null stands for all files. */
 export type Part = 'main' | 'more' | null
 
 /** The part that COMITY_PART names. Throws a `TypeError` for any other value. */
@@ -103,5 +118,8 @@ export function findTestFiles(): string[] {
 
 /** The test files that this part does not run. */
 export function filesOutside(part: Part): string[] {
-  return part === null ? [] : findTestFiles().filter((file) => mainFiles.includes(file) !== (part === 'main'))
+  if (part === null) return []
+  return part === 'more'
+    ? [...mainFiles, ...onlyInAllFiles]
+    : findTestFiles().filter((file) => !mainFiles.includes(file))
 }

@@ -4,7 +4,7 @@ import { isThorough } from '../thorough.js'
 import { plantedBugs } from './planted.js'
 
 /**
- * `npm run test:more` plants the bugs that show within this many seeds. The others take up to a minute each.
+ * A run of this file alone plants the bugs that show within this many seeds. The others take up to a minute each.
  */
 const seedsMax = isThorough ? Number.POSITIVE_INFINITY : 20
 const bugs = plantedBugs.filter(({ within }) => within <= seedsMax)
