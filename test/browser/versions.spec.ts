@@ -2,7 +2,7 @@
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { baseVersion } from '../../src/machine/version.js'
-import { isBefore, type Release, releaseNames, releases } from '../released/builds.js'
+import { isBefore, isDue, type Release, releaseNames, releases, releasesFrom } from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -74,17 +74,21 @@ async function shareVariable(tabs: readonly Tab[]): Promise<void> {
 
 for (const meeting of ['one browser', 'three browsers'] as const) {
   test.describe(`[F5] in ${meeting}`, () => {
-    for (const release of ['0.3.0', '0.4.0', '0.5.0'] as const)
-      test(`tabs of ${release} and of today share a room, also after the older one has left`, async ({ meet }) => {
-        const meadow = await meet(meeting)
-        const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
-        for (const version of [foundedAt(release), baseVersion]) {
-          for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
-          await work(tabs)
-          await shareVariable(tabs)
-          await tabs.shift()?.close()
-        }
-      })
+    for (const release of releasesFrom('0.3.0'))
+      test(
+        `tabs of ${release} and of today share a room, also after the older one has left`,
+        unless(isDue(release) || (release === '0.3.0' && meeting === 'three browsers')),
+        async ({ meet }) => {
+          const meadow = await meet(meeting)
+          const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
+          for (const version of [foundedAt(release), baseVersion]) {
+            for (const tab of tabs) await expect.poll(() => machineOf(tab)).toBe(version)
+            await work(tabs)
+            await shareVariable(tabs)
+            await tabs.shift()?.close()
+          }
+        },
+      )
 
     test(
       'updates compete with the swaps of a leader of 0.3.0, and none is lost',
@@ -110,10 +114,10 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
       },
     )
 
-    for (const release of ['0.3.0', '0.4.0', '0.5.0'] as const)
+    for (const release of releasesFrom('0.3.0'))
       test(
         `a tab of ${release} joins a room that was founded today`,
-        unless(meeting === 'three browsers'),
+        unless(meeting === 'three browsers' && isDue(release)),
         async ({ meet }) => {
           const meadow = await meet(meeting)
           await work([await meadow.open(), await meadow.open((tab) => loadBuild(tab, release))])
@@ -157,46 +161,55 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
 }
 
 for (const release of releaseNames) {
-  test(`[F5] a page of ${release} reloads with today's code, and has its identity and data`, async ({ meet }) => {
-    const meadow = await meet('one browser')
-    const tab = await meadow.open((tab) => loadBuild(tab, release))
-    const { peerId } = tab
-    const hasVariables = release !== '0.1.0'
-    expect(await machineOf(tab)).toBe(foundedAt(release))
-    const before = await tab.page.evaluate(async (hasVariables) => {
-      const { room } = window.kit
-      const fence = await room.locks.acquire('doc')
-      await room.store.set('kept', 'by the release', { fence })
-      await room.counter('visits').add(3)
-      if (hasVariables) await room.variable('title', { initial: '' }).set('a title')
-      return fence.token
-    }, hasVariables)
+  test(
+    `[F5] a page of ${release} reloads with today's code, and has its identity and data`,
+    unless(isDue(release) || release === '0.2.0'),
+    async ({ meet }) => {
+      const meadow = await meet('one browser')
+      const tab = await meadow.open((tab) => loadBuild(tab, release))
+      const { peerId } = tab
+      const hasVariables = release !== '0.1.0'
+      expect(await machineOf(tab)).toBe(foundedAt(release))
+      const before = await tab.page.evaluate(async (hasVariables) => {
+        const { room } = window.kit
+        const fence = await room.locks.acquire('doc')
+        await room.store.set('kept', 'by the release', { fence })
+        await room.counter('visits').add(3)
+        if (hasVariables) await room.variable('title', { initial: '' }).set('a title')
+        return fence.token
+      }, hasVariables)
 
-    await loadBuild(tab, 'present')
-    expect(await tab.join(meadow.room)).toBe(peerId)
-    expect(await tab.get('kept')).toBe('by the release')
-    const { token, ...rest } = await tab.page.evaluate(async () => {
-      const { room } = window.kit
-      const title = room.variable('title', { initial: '' })
-      await title.loaded
-      const { token } = await room.locks.acquire('doc')
-      return { token, visits: await room.counter('visits').add(1), title: title.current }
-    })
-    expect(rest).toEqual({ visits: 4, title: hasVariables ? 'a title' : '' })
-    expect(token).toBeGreaterThan(before)
-    await expect.poll(() => machineOf(tab)).toBe(baseVersion)
-  })
+      await loadBuild(tab, 'present')
+      expect(await tab.join(meadow.room)).toBe(peerId)
+      expect(await tab.get('kept')).toBe('by the release')
+      const { token, ...rest } = await tab.page.evaluate(async () => {
+        const { room } = window.kit
+        const title = room.variable('title', { initial: '' })
+        await title.loaded
+        const { token } = await room.locks.acquire('doc')
+        return { token, visits: await room.counter('visits').add(1), title: title.current }
+      })
+      expect(rest).toEqual({ visits: 4, title: hasVariables ? 'a title' : '' })
+      expect(token).toBeGreaterThan(before)
+      await expect.poll(() => machineOf(tab)).toBe(baseVersion)
+    },
+  )
 }
 
-test("[F5] a page of 0.5.0 takes over an identity that today's code has stored", async ({ meet }) => {
-  const meadow = await meet('one browser')
-  const tab = await meadow.open()
-  const { peerId } = tab
-  expect(await tab.set('kept', 'by today')).toMatchObject({ ok: true })
-  await loadBuild(tab, '0.5.0')
-  expect(await tab.join(meadow.room)).toBe(peerId)
-  expect(await (await meadow.open()).get('kept')).toBe('by today')
-})
+for (const release of releasesFrom('0.5.0'))
+  test(
+    `[F5] a page of ${release} takes over an identity that today's code has stored`,
+    unless(isDue(release)),
+    async ({ meet }) => {
+      const meadow = await meet('one browser')
+      const tab = await meadow.open()
+      const { peerId } = tab
+      expect(await tab.set('kept', 'by today')).toMatchObject({ ok: true })
+      await loadBuild(tab, release)
+      expect(await tab.join(meadow.room)).toBe(peerId)
+      expect(await (await meadow.open()).get('kept')).toBe('by today')
+    },
+  )
 
 test('[F1] a tab that is too old is refused with an error of its type, and harms no other tab', async ({ meet }) => {
   const meadow = await meet('three browsers')

@@ -4,7 +4,7 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { isBefore, isInHistory, releaseNames } from '../released/builds.js'
+import { isInHistory, releasesFrom } from '../released/builds.js'
 import { type Imports, importMapsOf } from '../released/import-maps.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -41,7 +41,7 @@ const programs: Readonly<Record<string, string>> = {
 
 /** Manuals mostly agree, so each different map is tested once. */
 const maps = new Map<string, { name: string; imports: Imports; manuals: string[] }>()
-for (const release of [...releaseNames.filter((name) => !isBefore(name, '0.5.0') && isInHistory(name)), null])
+for (const release of [...releasesFrom('0.5.0').filter(isInHistory), null])
   for (const [name, imports] of importMapsOf(release)) {
     const key = JSON.stringify(imports)
     maps.set(key, { name, imports, manuals: [...(maps.get(key)?.manuals ?? []), release ?? 'today'] })

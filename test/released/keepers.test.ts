@@ -9,9 +9,9 @@ import * as today from '../../src/node/index.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { keptMessage } from '../../src/signaling/rooms/kept-names.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
-import { buildRelease, isInHistory, type Release } from './builds.js'
+import { buildRelease, isDue, isInHistory, type Release, releasesFrom } from './builds.js'
 
-const keeping = ['0.3.0', '0.4.0', '0.5.0'] as const
+const keeping = releasesFrom('0.3.0').filter((release) => release === '0.3.0' || isDue(release))
 const patiently = { timeout: 60_000 }
 const book = (room: today.Room): Promise<boolean> => room.store.compareAndSet('seat', { revision: 0 }, room.peerId)
 

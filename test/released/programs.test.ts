@@ -1,6 +1,6 @@
 /**
- * The recipes and examples of earlier releases, with their own tests, against today's sources. It takes minutes, so
- * it runs only in `npm run test:all`: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
+ * The recipes and examples of earlier releases, with their own tests, against today's sources. `npm run test:more`
+ * runs the recipes of the previous release. For all of it: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
  */
 import { execFile } from 'node:child_process'
 import { appendFile, cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
@@ -10,14 +10,20 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { JsonTestResults } from 'vitest/reporters'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
-import { checkOut, isBefore, isInHistory, type Release, releaseNames } from './builds.js'
+import { checkOut, isBefore, isDue, isInHistory, previousRelease, type Release, releasesFrom } from './builds.js'
 import { excused } from './excused.js'
 import { makeFolder, removeFolder } from './types/declarations.js'
 
-const inNode = ['test/recipes', 'test/snippets.test.ts', 'examples']
+const recipes = ['test/recipes']
+const examples = ['test/snippets.test.ts', 'examples']
 const inPlaywright = ['examples', 'sections', 'notes'].map((name) => `test/browser/${name}.spec.ts`)
-const installed = ['chess', 'quiz'].map((name) => `test/package/${name}.test.ts`)
-const helpers = ['test/browser/examples.ts', 'test/browser/notes.ts', 'test/package/quiz-party.ts']
+const installed = ['cards', 'chess', 'quiz'].map((name) => `test/package/${name}.test.ts`)
+const helpers = [
+  'test/browser/examples.ts',
+  'test/browser/notes.ts',
+  'test/package/cards-party.ts',
+  'test/package/quiz-party.ts',
+]
 /** Not copied from today's checkout. */
 const generated = /^(\..*|node_modules|dist|test-results|.*\.tgz)$/
 /** Bound for one run of tests, ms. A busy machine takes ten times as long as a quiet one. */
@@ -39,11 +45,13 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
     await rm(join(tree, path), { recursive: true, force: true })
     await rename(join(old, path), join(tree, path))
   }
-  // A test of the recipes imports this private module, from the place that it had in those releases.
-  await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
-  // The stand-in for a browser has to keep all addresses from the answering side, as it does in today's test.
-  const noCandidates = 'CalmConnection.prototype.addIceCandidate = async () => {}\n'
-  await appendFile(join(tree, 'test/recipes/pairing.test.ts'), noCandidates)
+  if (isBefore(release, '0.6.0')) {
+    // A test of the recipes imports this private module, from the place that it had in those releases.
+    await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
+    // The stand-in for a browser has to keep all addresses from the answering side, as it does in today's test.
+    const noCandidates = 'CalmConnection.prototype.addIceCandidate = async () => {}\n'
+    await appendFile(join(tree, 'test/recipes/pairing.test.ts'), noCandidates)
+  }
   await symlink(join(root, 'node_modules'), join(tree, 'node_modules'), 'junction')
   return tree
 }
@@ -51,7 +59,9 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
 /** Runs a package's program in the tree, without the settings of this run of tests. */
 function run(tree: string, program: string, ...args: string[]): Promise<Outcome> {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(VITEST|COMITY_|PLAYWRIGHT_JSON)/.test(name))
-  const options = { cwd: tree, env: { ...Object.fromEntries(inherited), NO_COLOR: '1' }, timeout, maxBuffer: 2 ** 28 }
+  // Other test files run meanwhile. The option `--maxWorkers` would not reach Vitest's projects.
+  const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', VITEST_MAX_WORKERS: '1' }
+  const options = { cwd: tree, env, timeout, maxBuffer: 2 ** 28 }
   return new Promise((resolve) => {
     execFile(process.execPath, [join(root, 'node_modules', program), ...args], options, (error, stdout, stderr) =>
       resolve({ hasFailed: error !== null, output: stdout + stderr }),
@@ -75,7 +85,7 @@ function failuresIn(tree: string, { testResults }: JsonTestResults): Map<string,
 async function expectToPass(release: Release, tree: string, paths: readonly string[]): Promise<void> {
   const report = join(tree, 'report.json')
   await rm(report, { force: true })
-  const options = ['--maxWorkers=1', '--reporter=dot', '--reporter=json', `--outputFile.json=${report}`]
+  const options = ['--reporter=dot', '--reporter=json', `--outputFile.json=${report}`]
   // Vitest takes a path for a part of a file's name.
   const { output } = await run(tree, 'vitest/vitest.mjs', 'run', ...options, ...paths.map((path) => join(tree, path)))
   const results = JSON.parse(await readFile(report, 'utf8').catch(() => expect.fail(output))) as JsonTestResults
@@ -92,19 +102,23 @@ async function expectToPass(release: Release, tree: string, paths: readonly stri
   expect(idle, 'paths without a test that has passed').toEqual([])
 }
 
-for (const release of releaseNames.filter((name) => !isBefore(name, '0.4.0'))) {
+for (const release of releasesFrom('0.4.0').filter(isDue)) {
   // Browsers take long, so only the examples of the previous release run in them.
-  const isPrevious = release === releaseNames.at(-1)
+  const isPrevious = release === previousRelease
 
-  describe.runIf(isThorough && isInHistory(release))(`with today's sources, release ${release}`, { timeout }, () => {
+  describe.runIf(isInHistory(release))(`with today's sources, release ${release}`, { timeout }, () => {
     let folder: string
     let tree: string
     beforeAll(async () => {
       folder = await makeFolder()
       const inBrowsers = isPrevious ? [...inPlaywright, ...installed, ...helpers] : []
-      tree = await mix(release, ['README.md', 'docs', ...inNode, ...inBrowsers], folder)
+      tree = await mix(release, ['README.md', 'docs', ...recipes, ...examples, ...inBrowsers], folder)
     }, timeout)
     afterAll(() => removeFolder(folder), timeout)
+
+    it('passes the tests of its recipes', () => expectToPass(release, tree, recipes))
+
+    if (!isThorough) return
 
     it('compiles its examples', async () => {
       const config = { extends: './tsconfig.json', include: ['examples', 'src/**/*.d.ts'] }
@@ -113,7 +127,7 @@ for (const release of releaseNames.filter((name) => !isBefore(name, '0.4.0'))) {
         expect(await run(tree, 'typescript/bin/tsc', '-p', project)).toEqual({ hasFailed: false, output: '' })
     })
 
-    it('passes the tests of its recipes and examples in Node', () => expectToPass(release, tree, inNode))
+    it('passes the tests of its samples and examples in Node', () => expectToPass(release, tree, examples))
 
     if (!isPrevious) return
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { root } from '../../../scripts/tree.js'
-import { isInHistory, type Release, releaseNames } from '../builds.js'
+import { isDue, isInHistory, type Release, releaseNames } from '../builds.js'
 import { findBreaks, textOf } from './compare.js'
 import {
   type Declarations,
@@ -15,7 +15,7 @@ import {
 } from './declarations.js'
 import { libraryBuilt } from './library-built.js'
 
-const released = releaseNames.filter(isInHistory)
+const released = releaseNames.filter(isDue).filter(isInHistory)
 
 /** A module before and after a change, and the breaks of that change. `Handle` counts as built by the library. */
 const changes: readonly (readonly [before: string, after: string, breaks: readonly string[]])[] = [
