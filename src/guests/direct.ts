@@ -53,6 +53,7 @@ export class RtcDirect implements Direct {
     connection.addEventListener('datachannel', end)
     connection.addEventListener('connectionstatechange', () => connection.connectionState === 'failed' && end())
     connection.addEventListener('icecandidate', ({ candidate }) => this.#find(candidate))
+    globalThis.addEventListener?.('pagehide', this.#hide)
   }
 
   get buffered(): number {
@@ -98,6 +99,17 @@ export class RtcDirect implements Direct {
   close(): void {
     this.events = null
     this.#connection.close()
+    globalThis.removeEventListener?.('pagehide', this.#hide)
+  }
+
+  /**
+   * An open connection keeps its page out of the back/forward cache, also one that only waits for its last frame to
+   * leave. The visit and the room have listened first, so they have said their goodbyes.
+   */
+  readonly #hide = ({ persisted }: PageTransitionEvent): void => {
+    if (!persisted) return
+    this.events?.ended()
+    this.close()
   }
 
   async #take(type: 'offer' | 'answer', { sdp, candidates }: Description): Promise<void> {

@@ -6,8 +6,9 @@
 import { concatBytes } from '@noble/hashes/utils.js'
 import { TokenBucket } from '../signaling/bucket.js'
 import type { Direct } from './direct.js'
+import { LateCandidates } from './late-candidates.js'
 import { guestPace, guestRate } from './limits.js'
-import { guestMessageMax, memberMessageMax, type Refusal, refusals } from './messages.js'
+import { guestMessageMax, memberMessageMax, type Refusal, refusals, writeSignal } from './messages.js'
 import { type LinkKeys, seal, unseal } from './noise.js'
 import type { GuestPlatform } from './platform.js'
 
@@ -25,6 +26,10 @@ const headStartBytes: number = 32 * 1024
 const directWithin = 3_000
 /** A link whose first frame has not come after this long has failed, ms. Browsers have tried all addresses by then. */
 export const connectWithin = 10_000
+/** The same for a link that has needed late candidates, ms. Its handshakes take some ten round trips through TURN. */
+const connectSlowlyWithin = 30_000
+/** Late candidates are collected for this long, ms. A data channel that opens meanwhile saves their signal. */
+const collectFor = 1_000
 /** The time for the last frame to leave, before the data channel closes, ms. */
 const lastFrameWithin = 250
 
@@ -49,6 +54,8 @@ export interface LinkEvents {
   /** Both ends use the data channel, and need the server no longer. */
   direct?(): void
   candidate(candidate: string): void
+  /** With this listener a direct link outlasts a ping without an answer: true then, and false with the next frame. */
+  stalled?(isStalled: boolean): void
   /** Called once, unless this end has called `close`. `lost`: the other end has not said why. */
   ended(reason: Refusal | 'lost'): void
 }
@@ -60,6 +67,8 @@ export interface LinkOptions {
   readonly direct: Direct | null
   /** Sends a frame through the server. Null if it does not relay. */
   readonly relay: ((frame: Uint8Array) => void) | null
+  /** Sends a signal to the other end, by the way that the handshake took. */
+  readonly signal?: (text: string) => void
   readonly events: LinkEvents
 }
 
@@ -87,19 +96,28 @@ export class Link {
   #earlyBytes = 0
   #heardAt: number
   #isPinging = false
+  #isStalled = false
+  readonly #late: LateCandidates
+  /** True once late candidates have gone either way. */
+  #isSlow = false
+  #cancelCollecting = (): void => {}
   #cancelWatch: () => void
   #cancelHeadStart: () => void
   #cancelPause: (() => void) | null = null
 
   constructor(options: LinkOptions) {
-    const { side, platform, direct, relay, events } = options
+    const { side, platform, direct, relay } = options
+    this.#late = new LateCandidates(options.keys)
     this.#options = options
     this.#direct = direct
     this.#relay = relay
     this.#path = direct ? 'head-start' : 'relay'
     this.#heardAt = platform.now()
     this.#bucket = new TokenBucket({ ...(side === 'guest' ? guestPace : guestRate), now: this.#heardAt })
-    this.#cancelWatch = platform.setTimer(() => this.#lose(), connectWithin)
+    this.#cancelWatch = platform.setTimer(() => {
+      if (this.#isSlow) this.#cancelWatch = platform.setTimer(() => this.#lose(), connectSlowlyWithin - connectWithin)
+      else this.#lose()
+    }, connectWithin)
     this.#cancelHeadStart = platform.setTimer(() => this.#useRelay(), directWithin)
     if (direct) {
       direct.events = {
@@ -109,7 +127,7 @@ export class Link {
           this.receive(frame, true)
         },
         ended: () => this.#loseDirect(),
-        candidate: events.candidate,
+        candidate: (candidate) => this.#tellCandidate(candidate),
       }
     }
     if (side === 'guest' && relay) this.#write(kinds.ping)
@@ -132,6 +150,15 @@ export class Link {
 
   addCandidate(candidate: string): void {
     this.#direct?.addCandidate(candidate)
+  }
+
+  /** Takes the bytes of a signal `more`, which any page may have sent. */
+  addLateCandidates(bytes: Uint8Array): void {
+    if (this.#isEnded) return
+    for (const candidate of this.#late.read(bytes)) {
+      this.#isSlow = true
+      this.addCandidate(candidate)
+    }
   }
 
   /** Takes a frame of the other end. */
@@ -191,7 +218,19 @@ export class Link {
     return hasPath && (this.#options.side === 'guest' || this.#readFrames > 0)
   }
 
+  #tellCandidate(candidate: string): void {
+    const { platform, signal, events } = this.#options
+    events.candidate(candidate)
+    if (this.#relay || this.isDirect || this.#late.found.push(candidate) > 1) return
+    this.#isSlow = true
+    this.#cancelCollecting = platform.setTimer(() => {
+      if (!this.isDirect) signal?.(writeSignal({ type: 'more', bytes: this.#late.write() }))
+    }, collectFor)
+  }
+
   #flush(): void {
+    // A member that wakes would take the frames of a long stall for a flood.
+    if (this.#isStalled) return
     for (let message = this.#queue[0]; message && this.#maySend && !this.#cancelPause; message = this.#queue[0]) {
       const flying = this.#inFlight.reduce((sum, { bytes }) => sum + bytes, 0)
       if (flying >= windowBytes || (this.#path === 'head-start' && this.#sentBytes >= headStartBytes)) return
@@ -249,6 +288,10 @@ export class Link {
     this.#heardAt = platform.now()
     if (this.#readFrames === 1 || this.#isPinging) this.#watch()
     if (this.#readFrames === 1) events.confirmed()
+    if (this.#isStalled && plain[0] !== kinds.end) {
+      this.#isStalled = false
+      events.stalled?.(false)
+    }
     if (!this.#isEnded) this.#take(plain[0], plain.subarray(1))
     this.#resume()
     if (!isDirect || this.#isSettled || this.#isEnded) return
@@ -344,7 +387,16 @@ export class Link {
     const { side, platform } = this.#options
     this.#isPinging = true
     this.#write(kinds.ping)
-    this.#cancelWatch = platform.setTimer(() => this.#lose(), silences[side].pongWithin)
+    this.#cancelWatch = platform.setTimer(() => this.#stall(), silences[side].pongWithin)
+  }
+
+  #stall(): void {
+    const { stalled } = this.#options.events
+    if (!stalled || !this.#isSettled) this.#lose()
+    else if (!this.#isStalled) {
+      this.#isStalled = true
+      stalled(true)
+    }
   }
 
   #refuse(reason: 'rate' | 'protocol'): void {
@@ -362,6 +414,7 @@ export class Link {
     this.#isEnded = true
     this.#cancelWatch()
     this.#cancelHeadStart()
+    this.#cancelCollecting()
     this.#cancelPause?.()
     this.#direct?.close()
     this.#queue.length = 0

@@ -15,7 +15,8 @@ import {
   writeSignal,
 } from '../messages.js'
 import { type Begun, beginHandshake, type LinkKeys } from '../noise.js'
-import type { Place, Route } from '../places/place.js'
+import { GuestTopic } from '../places/guest-topic.js'
+import type { Place, PlaceSettings, Route } from '../places/place.js'
 import { outageOf, type Ways } from '../places/ways.js'
 import type { GuestPlatform } from '../platform.js'
 import { addressOf, type TicketParts } from '../ticket.js'
@@ -37,6 +38,8 @@ const gatherFor = { relayed: 0, direct: 1_000 } as const
 const crowdMax = 24
 /** A member that has had no time to hear of a new ticket calls it unknown. So that counts only when said again after this long, ms. */
 const unknownAfter = 1_000
+/** The answer `version` to a call counts once it has come so often. The guest cannot know whether all members say so. */
+const versionsMax = 3
 
 export interface LineEvents {
   message(bytes: Uint8Array): void
@@ -44,6 +47,8 @@ export interface LineEvents {
   waiting(why: GuestWaiting | null): void
   /** No place is reached. The line goes on trying, unless each has refused its token. */
   outage(error: ComityError): void
+  /** The member of a direct link has fallen silent, or speaks again. */
+  stalled(isStalled: boolean): void
   /** The last event. `crowded`: the guest has given up its seat. */
   ended(reason: Refusal | 'lost' | 'crowded'): void
 }
@@ -55,6 +60,10 @@ export interface LineOptions {
   readonly browser: Uint8Array
   /** The member that the guest has lost last. It may be silent, so it is greeted last. */
   readonly lost: string | null
+  /** The lines of this guest that have ended or stalled in a row. */
+  readonly failures: number
+  /** True if the last line found a member, and no link to it came up. */
+  readonly wasUnreachable: boolean
   readonly events: LineEvents
 }
 
@@ -70,11 +79,15 @@ export class Line {
   link: Link | null = null
   member: string | null = null
   readonly #options: LineOptions
-  #places: readonly Place[]
+  #places: readonly Place[] = []
   #relay: { readonly place: Place; readonly route: Route } | null = null
   #greeting: Greeting | 'preparing' | null = null
   /** The members that this round has greeted, with their answers. */
   readonly #greeted = new Map<string, Refusal | null>()
+  #prepared: Promise<void> | undefined
+  /** Why a member has refused a call, until a later call has had no answer. */
+  #callRefusal: GuestWaiting | null = null
+  #versions = 0
   #round = 0
   #why: GuestWaiting | null = null
   #unknownSince: number | null = null
@@ -85,7 +98,8 @@ export class Line {
 
   constructor(options: LineOptions) {
     this.#options = options
-    this.#places = options.ways.open({
+    const { ways, failures } = options
+    const settings: Omit<PlaceSettings, 'platform'> = {
       address: addressOf(options.ticket.publicKey),
       id: randomText(),
       side: 'guest',
@@ -97,7 +111,9 @@ export class Line {
             this.link?.receive(frame)
         },
       },
-    })
+    }
+    const calls = { failures, hasServer: ways.hasServer, hello: (mayRenew: boolean) => this.#helloForCall(mayRenew) }
+    this.#places = ways.open(settings, (transport, full) => new GuestTopic(transport, full, calls))
     queueMicrotask(() => this.#review())
   }
 
@@ -133,16 +149,39 @@ export class Line {
     this.#stopTimer()
     this.#greeted.clear()
     this.#why = null
-    const troubles = this.#places.flatMap(({ trouble }) => trouble?.message ?? [])
-    events.waiting(troubles.length === this.#places.length ? waits.signaling(troubles) : waits.noMember)
+    events.waiting(this.#whyAlone())
     const outage = outageOf(this.#places)
     if (outage) events.outage(outage)
     else if (this.#isCrowded) this.#end('crowded')
   }
 
+  /** Null while a guest whose links keep failing has only begun to look again, so that the reason for those stays. */
+  #whyAlone(): GuestWaiting | null {
+    const places = this.#places
+    if (this.#options.wasUnreachable && places.every(({ search }) => search === 'begun')) return this.#callRefusal
+    const troubles = places.flatMap(({ trouble }) => trouble?.message ?? [])
+    if (troubles.length === places.length) return waits.signaling(troubles)
+    return this.#callRefusal ?? (places.some(({ search }) => search) ? waits.noAnswer : waits.noMember)
+  }
+
+  async #helloForCall(mayRenew: boolean): Promise<Uint8Array | null> {
+    if (this.link || this.#isEnded) return null
+    if (!mayRenew) this.#callRefusal = null
+    if (!this.#greeting || (mayRenew && this.#isGreetingOld)) this.#prepared = this.#prepare(false)
+    await this.#prepared
+    return this.#greeting && this.#greeting !== 'preparing' ? this.#greeting.handshake.message : null
+  }
+
+  get #isGreetingOld(): boolean {
+    const greeting = this.#greeting
+    if (!greeting || greeting === 'preparing' || this.#greeted.size > 0) return false
+    return this.#options.platform.now() - greeting.madeAt > helloLasts
+  }
+
   /** With the first place that shows each. */
   #members(): Map<string, Place> {
-    return new Map([...this.#places].reverse().flatMap((place) => place.members.map((id) => [id, place] as const)))
+    const reached = this.#places.filter(({ trouble }) => !trouble)
+    return new Map(reached.reverse().flatMap((place) => place.members.map((id) => [id, place] as const)))
   }
 
   get #isCrowded(): boolean {
@@ -163,8 +202,10 @@ export class Line {
     }
     const greeting = this.#greeting
     if (greeting === 'preparing') return
-    if (!greeting || (this.#greeted.size === 0 && platform.now() - greeting.madeAt > helloLasts))
-      return void this.#prepare(place.routeTo(id) !== null)
+    if (!greeting || this.#isGreetingOld) {
+      this.#prepared = this.#prepare(place.routeTo(id) !== null)
+      return
+    }
     this.#greeted.set(id, null)
     const type = this.#round === 0 && choices.length > 1 ? 'hello' : 'last'
     place.signal(id, writeSignal({ type, bytes: greeting.handshake.message }))
@@ -221,16 +262,17 @@ export class Line {
   #hear(place: Place, from: string, text: string): void {
     const greeting = this.#greeting
     const signal = readSignal(text)
+    if (signal?.type === 'more' && from === this.member) this.link?.addLateCandidates(signal.bytes)
     if (this.link || !greeting || greeting === 'preparing' || !signal) return
     if (signal.type === 'busy') {
-      this.#refused(from, 'full')
+      this.#refused(place, from, 'full')
       return
     }
     const finished = signal.type === 'answer' && greeting.handshake.finish(signal.bytes)
     if (!finished) return
     const answer = readAnswer(finished.payload) ?? { type: 'refused', reason: 'version' }
     if (answer.type === 'refused') {
-      this.#refused(from, answer.reason)
+      this.#refused(place, from, answer.reason)
       return
     }
     if (!answer.answer) greeting.direct?.close()
@@ -239,7 +281,7 @@ export class Line {
     if (answer.answer && !this.#isEnded) direct?.accept(answer.answer)
   }
 
-  #refused(from: string, reason: Refusal): void {
+  #refused(place: Place, from: string, reason: Refusal): void {
     const now = this.#options.platform.now()
     if (reason === 'unknown') this.#unknownSince ??= now
     const isEarly = reason === 'unknown' && now - (this.#unknownSince ?? now) < unknownAfter
@@ -247,8 +289,10 @@ export class Line {
       this.#end(reason)
       return
     }
-    if (this.#greeted.get(from) !== null) return
-    this.#greeted.set(from, reason)
+    if (this.#greeted.get(from) === null) this.#greeted.set(from, reason)
+    else if (this.#members().has(from) || !place.search) return
+    else if (reason === 'version' && ++this.#versions >= versionsMax) this.#end(reason)
+    else this.#callRefusal = reason === 'full' ? waits.full : reason === 'no-quorum' ? waits.noQuorum : waits.connecting
     this.#review()
   }
 
@@ -270,7 +314,9 @@ export class Line {
       keys,
       direct,
       relay: route?.send ?? null,
+      signal: (more) => place.signal(member, more),
       events: {
+        stalled: events.stalled,
         confirmed: () => {},
         message: events.message,
         direct: () => this.#leavePlaces(),

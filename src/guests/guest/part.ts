@@ -11,6 +11,8 @@ export interface Part {
   /** A member has admitted the guest, and knows nothing of this part yet. */
   linked(): void
   unlinked?(): void
+  /** The member has fallen silent, or that wait is over. The link stays meanwhile, and loses no message. */
+  stalled?(isStalled: boolean): void
   /** False if the message makes no sense, so that the guest begins again with a new link. */
   receive(message: PartMessage): boolean
   /** The visit is over. */

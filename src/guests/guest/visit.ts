@@ -82,7 +82,7 @@ class Stay implements Visit {
   role = ''
   readonly admitted: Promise<void>
   readonly #options: VisitOptions
-  readonly #lineOptions: Omit<LineOptions, 'lost'>
+  readonly #lineOptions: Pick<LineOptions, 'platform' | 'ways' | 'ticket' | 'browser'>
   readonly #state = new ObservableValue<VisitState>({ status: 'waiting', waiting: null, error: null })
   readonly #parts = new Map<string, Part>()
   readonly #unlisten: () => void
@@ -90,6 +90,8 @@ class Stay implements Visit {
   #admission: { resolve(): void; reject(error: unknown): void } | null = null
   /** Null between two lines, and while the page is in the back/forward cache. */
   #line: Line | null = null
+  /** The line to a silent member, while `#line` looks for another. It serves the parts until one of the two speaks. */
+  #stalled: Line | null = null
   /** Set while a member has admitted the guest: since when, ms. */
   #servedSince: number | null = null
   #lost: string | null = null
@@ -104,19 +106,12 @@ class Stay implements Visit {
 
   constructor(platform: GuestPlatform, ticket: LineOptions['ticket'], options: VisitOptions) {
     const ways = new Ways(platform, options, (error) => this.#report(error))
-    const events: LineEvents = {
-      message: (bytes) => this.#receive(bytes),
-      waiting: (why) => this.#wait(why),
-      outage: (error) => this.#judgeOutage(error),
-      ended: (reason) => this.#ended(reason),
-    }
     this.#options = options
     this.#lineOptions = {
       platform,
       ways,
       ticket,
       browser: browserSecretOf(platform, addressOf(ticket.publicKey)),
-      events,
     }
     this.admitted = new Promise((resolve, reject) => {
       this.#admission = { resolve, reject }
@@ -225,22 +220,91 @@ class Stay implements Visit {
   }
 
   #dial(): void {
+    const events: LineEvents = {
+      message: (bytes) => this.#receive(bytes),
+      waiting: (why) => this.#wait(why),
+      outage: (error) => this.#judgeOutage(error),
+      stalled: (isStalled) => (isStalled ? this.#stall() : this.#resume()),
+      ended: (reason) =>
+        line === this.#stalled && !isTicketRefusal(reason) ? this.#loseStalled() : this.#ended(reason),
+    }
+    const wasUnreachable = this.#why === waits.noLink || this.#why === waits.noWay
+    const line: Line = new Line({
+      ...this.#lineOptions,
+      lost: this.#lost,
+      failures: this.#failures,
+      wasUnreachable,
+      events,
+    })
     this.#cancelPause()
-    this.#line = new Line({ ...this.#lineOptions, lost: this.#lost })
+    this.#line = line
+  }
+
+  /** The member may only be busy, and signaling may be down. So its link stays while the guest looks for another. */
+  #stall(): void {
+    if (this.#isOver) return
+    if (this.#stalled || this.#servedSince === null) {
+      this.#ended('lost')
+      return
+    }
+    this.#stalled = this.#line
+    this.#lost = this.#line?.member ?? null
+    this.#failures = 1
+    this.#why = waits.connecting
+    this.#dial()
+    this.#tellParts((part) => part.stalled?.(true))
+    this.#showLoss()
+  }
+
+  /** Ends the search, and goes on with the stalled line. */
+  #resume(): void {
+    if (!this.#stalled) return
+    this.#closeLine()
+    this.#line = this.#stalled
+    this.#stalled = null
+    this.#tellParts((part) => part.stalled?.(false))
+    this.#showQuorum(this.#hasQuorum)
+  }
+
+  /** The search goes on. A server that has refused the guest is asked again, since that refusal counts now. */
+  #loseStalled(): void {
+    this.#unlink()
+    this.#line?.kick()
   }
 
   #hangUp(): void {
-    const wasServed = this.#servedSince !== null
+    const isNews = this.#servedSince !== null && !this.#stalled
+    this.#closeLine()
+    this.#unlink()
+    if (isNews) this.#showLoss()
+  }
+
+  #closeLine(): void {
     this.#cancelPause()
     this.#line?.close()
     this.#line = null
+  }
+
+  /** The parts lose their member. */
+  #unlink(): void {
+    const [wasServed, stalled] = [this.#servedSince !== null, this.#stalled]
     this.#servedSince = null
-    if (this.#isOver) for (const part of [...this.#parts.values()]) if (part.isSending) part.unlinked?.()
-    if (!wasServed || this.#isOver) return
+    this.#stalled = null
+    stalled?.close()
+    this.#tellParts((part) => (this.#isOver ? part.isSending : wasServed) && part.unlinked?.())
+    if (stalled) this.#tellParts((part) => part.stalled?.(false))
+  }
+
+  #showLoss(): void {
+    if (this.#isOver) return
     this.#why = waits.connecting
     this.#tellLater(tellAfter.later)
-    for (const part of [...this.#parts.values()]) part.unlinked?.()
-    if (!this.#isOver) this.#state.set({ status: 'waiting', waiting: null, error: null })
+    this.#state.set({ status: 'waiting', waiting: null, error: null })
+  }
+
+  /** A part's listener may add or remove parts. */
+  #tellParts(tell: (part: Part) => unknown): void {
+    for (const part of [...this.#parts.values()]) tell(part)
   }
 
   #ended(reason: Parameters<LineEvents['ended']>[0]): void {
@@ -250,13 +314,15 @@ class Stay implements Visit {
       this.#finish('failed', reason === 'version' ? new IncompatiblePeerError(outdated) : new TicketError(reason))
       return
     }
-    if (platform.now() - (this.#servedSince ?? Number.POSITIVE_INFINITY) >= stableAfter) this.#failures = 0
+    if (!this.#stalled && platform.now() - (this.#servedSince ?? Number.POSITIVE_INFINITY) >= stableAfter)
+      this.#failures = 0
     this.#lost = this.#line?.member ?? this.#lost
     const pause =
       reason === 'crowded'
         ? comeBackAfter.least + comeBackAfter.spread * platform.random()
         : backOffMs(this.#failures++, platform.random())
-    this.#hangUp()
+    if (this.#stalled) this.#closeLine()
+    else this.#hangUp()
     if (reason === 'full' || reason === 'no-quorum') this.#wait(reason === 'full' ? waits.full : waits.noQuorum)
     if (!this.#isOver) this.#cancelPause = platform.setTimer(() => this.#dial(), pause)
   }
@@ -264,6 +330,7 @@ class Stay implements Visit {
   /** A guest waits for a server that is down or full. It gives up only on one that will refuse it again. */
   #judgeOutage(error: ComityError): void {
     const { reason } = error as SignalingError
+    if (this.#stalled) return
     if (error.code === 'room-auth' || reason === 'origin' || reason === 'version') this.#finish('failed', error)
   }
 
@@ -279,6 +346,8 @@ class Stay implements Visit {
       if (part?.receive(message) === false) this.#ended('protocol')
       else if (this.#gameWait !== before) this.#showQuorum(this.#hasQuorum)
     } else {
+      if (this.#stalled) this.#unlink()
+      if (this.#isOver) return
       this.user = message.user
       this.role = message.role
       this.#servedSince = this.#lineOptions.platform.now()
@@ -290,7 +359,7 @@ class Stay implements Visit {
   }
 
   #send(message: GuestMessage): void {
-    if (this.#servedSince !== null) this.#line?.link?.send(writeMessage(message))
+    if (this.#servedSince !== null) (this.#stalled ?? this.#line)?.link?.send(writeMessage(message))
   }
 
   #showQuorum(hasQuorum: boolean): void {
@@ -347,6 +416,7 @@ class Stay implements Visit {
   #release(isFailed = false): void {
     const isSending = this.#servedSince !== null && [...this.#parts.values()].some((part) => part.isSending)
     if (this.#isOver && (isFailed || !isSending)) this.#hangUp()
+    else if (this.#isOver) this.#resume()
   }
 
   #report(error: ComityError): void {

@@ -7,6 +7,10 @@ export const waits = {
   signaling: (troubles: readonly string[]): GuestWaiting =>
     wait('signaling', `this guest cannot look for a member: ${troubles.join('; ')}`),
   noMember: wait('no-member', 'no member is online that calls serveGuests() with the same signaling'),
+  noAnswer: wait(
+    'no-member',
+    "no member has answered: none is online that calls serveGuests() with the same signaling, or the transport limits that member's messages",
+  ),
   connecting: wait('unreachable', 'a member is online, and this guest is still connecting to it'),
   silent: wait('unreachable', 'a member is listed, and does not answer: its page may be frozen'),
   noLink: wait(

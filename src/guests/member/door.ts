@@ -15,7 +15,8 @@ import {
   writeSignal,
 } from '../messages.js'
 import { type Heard, hearHandshake } from '../noise.js'
-import type { Place, Route } from '../places/place.js'
+import { MemberTopic } from '../places/member-topic.js'
+import type { Place, PlaceSettings, Route } from '../places/place.js'
 import { outageOf, type Ways } from '../places/ways.js'
 import { ticketIdOf, userOf } from '../ticket.js'
 import type { MemberContext } from './context.js'
@@ -35,6 +36,8 @@ export interface Applicant {
 }
 
 export interface DoorEvents {
+  /** True while no game goes on at this member. */
+  readonly isStuck: boolean
   /** Why this member does not take the guest now, or null. */
   refusalOf(applicant: Applicant, hasChoice: boolean): Refusal | null
   /** The guest has spoken on its link. Returns the listeners for the rest of that link. */
@@ -73,7 +76,7 @@ export class Door {
     this.#ways = ways
     this.#events = events
     this.#bucket = new TokenBucket({ ...handshakeRate, now: context.platform.now() })
-    this.#places = ways.open({
+    const settings: Omit<PlaceSettings, 'platform'> = {
       address: context.address,
       id: randomText(),
       side: 'member',
@@ -86,7 +89,10 @@ export class Door {
           if (caller?.place === place && caller.route?.isOpen) caller.link?.receive(frame)
         },
       },
-    })
+    }
+    const isReluctant = (): boolean =>
+      (events.isStuck || context.platform.isHidden()) && (this.seesMembers || context.peer.members.length > 1)
+    this.#places = ways.open(settings, (transport, full) => new MemberTopic(transport, full, isReluctant))
   }
 
   /** True if a guest could now find another member. */
@@ -117,6 +123,7 @@ export class Door {
       link?.loseRelay()
       if (this.#callers.get(id)?.isConfirmed) this.#callers.delete(id)
     }
+    this.#takeTurns()
     const outage = outageOf(this.#places)
     if (outage && !this.#hasToldOutage) this.#context.fail(outage)
     this.#hasToldOutage = this.#places.every(({ trouble }) => trouble) && (this.#hasToldOutage || outage !== null)
@@ -130,6 +137,7 @@ export class Door {
   #hear(place: Place, from: string, text: string): void {
     const signal = readSignal(text)
     const caller = this.#callers.get(from)
+    if (signal?.type === 'more') caller?.link?.addLateCandidates(signal.bytes)
     if (caller?.isConfirmed || (signal?.type !== 'hello' && signal?.type !== 'last')) return
     if (caller && caller.signal.bytes.join() === signal.bytes.join()) {
       // A transport may have lost the answer.
@@ -145,6 +153,7 @@ export class Door {
   #takeTurns(): void {
     const { platform } = this.#context
     for (const [from, knock] of this.#waiting) {
+      if (knock.place.isPaused) continue
       const unconfirmed = [...this.#callers.values()].filter(({ isConfirmed }) => !isConfirmed)
       if (this.#cancelPause || unconfirmed.length >= unconfirmedMax) return
       if (this.#bucket.take(platform.now())) {
@@ -218,6 +227,9 @@ export class Door {
       direct: forget,
       candidate: (candidate) => link.send(writeMessage({ type: 'candidate', candidate })),
       ended: (reason) => {
+        // The transport may have refused the answer. The guest still waits, and gets a new one after the pause.
+        const isOwed = !caller.isConfirmed && place.isPaused && this.#waiting.size < handshakesMax
+        if (isOwed && !this.#waiting.has(from)) this.#waiting.set(from, { place, signal: caller.signal })
         forget()
         seat?.ended(reason)
       },
@@ -228,6 +240,7 @@ export class Door {
       keys,
       direct: answer && made,
       relay: route?.send ?? null,
+      signal: (more) => place.signal(from, more),
       events,
     })
     Object.assign(caller, { link, route, answer: text })

@@ -22,6 +22,10 @@ export interface Place {
   readonly trouble: Trouble | null
   /** The ids of those that say that they are members. Only the handshake proves that. */
   readonly members: readonly string[]
+  /** On a guest's transport, where members are called and not listed: `begun` until the first call has had its time. */
+  readonly search?: 'begun' | 'unanswered'
+  /** True while a member's transport takes no messages, and still delivers them. */
+  readonly isPaused?: boolean
   /** How many other pages take a seat here. */
   readonly crowd: number
   readonly iceServers: RTCIceServer[]

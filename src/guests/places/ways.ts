@@ -7,7 +7,6 @@ import type { Direct } from '../direct.js'
 import type { GuestPlatform } from '../platform.js'
 import type { Place, PlaceSettings } from './place.js'
 import { ServerPlace } from './server.js'
-import { TopicPlace } from './topic.js'
 
 /** The options that `serveGuests` and `visit` have in common with `join`. */
 export interface MeetingOptions {
@@ -55,13 +54,20 @@ export class Ways {
       : null
   }
 
-  /** The servers come first. */
-  open(settings: Omit<PlaceSettings, 'platform'>): Place[] {
+  get hasServer(): boolean {
+    return this.#signaling.urls.length > 0
+  }
+
+  /** The servers come first. `openTopic` makes this side's place on a transport. */
+  open(
+    settings: Omit<PlaceSettings, 'platform'>,
+    openTopic: (transport: SignalingTransport, settings: PlaceSettings) => Place,
+  ): Place[] {
     const { token, serverRelay = true } = this.#options
     const full = { ...settings, platform: this.#platform }
     return [
       ...this.#signaling.urls.map((url) => new ServerPlace(url, full, { token, serverRelay })),
-      ...this.#signaling.transports.map((transport) => new TopicPlace(transport, full)),
+      ...this.#signaling.transports.map((transport) => openTopic(transport, full)),
     ]
   }
 

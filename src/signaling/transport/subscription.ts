@@ -9,8 +9,12 @@ export interface SubscriptionListener {
   receive(message: unknown): void
   /** Resolves when the first message can be written. */
   prepare(): Promise<void> | void
-  /** The first message, which shows that publishing works. */
-  hello(): string
+  /** The first message, which shows that publishing works, or null for none. `wasPaused`: the subscription has lasted. */
+  hello(wasPaused: boolean): string | null
+  /** True: `receive` is also called while the service wants no messages. */
+  readonly hearsInPause?: boolean
+  /** What the page adds to a pause that the service demands, ms. */
+  extraPause?(pause: number): number
   /** `up` has changed, or a try has failed. */
   changed(): void
   /** The transport reaches more devices than before. */
@@ -67,6 +71,10 @@ export class Subscription {
     return this.isDirect ? 0 : this.#echo.delay
   }
 
+  get isPaused(): boolean {
+    return this.#isPaused
+  }
+
   get isLossy(): boolean {
     return !this.isDirect && this.#echo.isLossy(this.#platform.now())
   }
@@ -80,7 +88,7 @@ export class Subscription {
     const receive = (message: unknown): void => {
       if (signal.aborted) return
       this.#echo.received(message, this.#platform.now())
-      if (!this.#isPaused) this.#listener.receive(message)
+      if (!this.#isPaused || this.#listener.hearsInPause) this.#listener.receive(message)
     }
     const onReconnect = (): void => {
       if (!signal.aborted && this.up) this.#listener.reconnected()
@@ -124,6 +132,7 @@ export class Subscription {
 
   /** Runs `prepare`, and publishes the first hello. */
   #begin(signal: AbortSignal, prepare: () => Promise<void> | void): void {
+    const wasPaused = this.#isPaused
     const limitMs = dialLimitMs(this.failures)
     this.#arm(limitMs, () => {
       const state = (this.#transport as { [trouble]?: (topic: string) => string })[trouble]?.(this.#topic)
@@ -131,7 +140,8 @@ export class Subscription {
     })
     const begin = async (): Promise<void> => {
       await Promise.all([this.#listener.prepare(), prepare()])
-      if (!signal.aborted) await this.#send(this.#listener.hello())
+      const hello = !signal.aborted && this.#listener.hello(wasPaused)
+      if (hello) await this.#send(hello)
     }
     begin().then(
       () => signal.aborted || this.#isPaused || this.#succeed(),
@@ -165,7 +175,7 @@ export class Subscription {
     if (pause !== undefined && this.#isSubscribed && signal) {
       this.up = false
       this.#isPaused = true
-      this.#arm(ms, () =>
+      this.#arm(ms + (this.#listener.extraPause?.(ms) ?? 0), () =>
         this.#begin(signal, () => {
           this.#isPaused = false
         }),
