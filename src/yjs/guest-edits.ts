@@ -2,14 +2,13 @@
  * A guest's edits until its member has them (U8). Edits have rising numbers, and a receipt covers all up to its own.
  * After a refusal the guest opens the document again, and sends all that the member's state vector lacks.
  */
-import { type Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
+import { type Doc, diffUpdate, encodeStateAsUpdate, encodeStateVector, mergeUpdates } from 'yjs'
 import { ComityError, LimitExceededError, StorageError } from '../client/errors.js'
 import { ShareError } from '../guests/errors.js'
 import type { PartMessage, PartPort } from '../guests/guest/part.js'
 import { documentBytesMax, editBytesMax } from '../guests/limits.js'
 import type { EditRefusal } from '../guests/messages.js'
 import { withoutPending } from '../shared/guest-documents.js'
-import { mergeUpdates, yjs } from './packages.js'
 
 /** The least time between two tries after a refusal, ms. Each may send megabytes, so not each key begins one. */
 const retryEvery = 1_000
@@ -103,15 +102,22 @@ export class GuestEdits {
     }
   }
 
-  /** Resolves when the room has all edits so far. Rejects with their refusal, or with the error given to `reject`. */
-  flush(): Promise<void> {
-    if (this.isFlushed) return Promise.resolve()
-    return new Promise((resolve, reject) => {
-      this.#flushes.push({ number: this.#last.made, resolve, reject })
+  /** Resolves when the room has all edits so far. Rejects with their refusal, the signal's reason, or the error given to `reject`. */
+  async flush(signal?: AbortSignal): Promise<void> {
+    if (this.isFlushed) return
+    let abort = (): void => {}
+    await new Promise<void>((resolve, reject) => {
+      const flush = { number: this.#last.made, resolve, reject }
+      abort = () => {
+        this.#flushes = this.#flushes.filter((other) => other !== flush)
+        reject(signal?.reason)
+      }
+      signal?.addEventListener('abort', abort)
+      this.#flushes.push(flush)
       this.retry()
       // Edits that wait leave at the provider's pace, and the question follows them.
       if (!this.hasUnsent) this.send()
-    })
+    }).finally(() => signal?.removeEventListener('abort', abort))
   }
 
   /** Takes the member's answer to `open`. */
@@ -128,7 +134,7 @@ export class GuestEdits {
     this.#stop('open')
     this.#hasReceipts = receipts
     if (made === 0) return
-    const update = this.#frozen ? yjs.diffUpdate(this.#frozen, vector) : this.#content(vector)
+    const update = this.#frozen ? diffUpdate(this.#frozen, vector) : this.#content(vector)
     if (!receipts && mayEdit) this.refusal = null
     this.#hasSentAll = true
     // An update begins with the number of clients that have items. Only the member knows whether a deletion is new.

@@ -10,7 +10,6 @@ import { type Attaching, attachKey, type PartMessage, type PartPort } from '../g
 import type { Visit } from '../guests/guest/types.js'
 import { cursorMax } from '../guests/limits.js'
 import { cursorUpdateOf } from '../shared/guest-documents.js'
-import { untilAborted } from './connection.js'
 import { GuestEdits } from './guest-edits.js'
 import { takeTurn } from './guest-part.js'
 import { catchUpLexical } from './lexical.js'
@@ -150,7 +149,7 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
     signal?.throwIfAborted()
     if (this.#end && !this.#cancelLastEdits) throw this.#end
     if (this.#fault) throw this.#fault
-    await untilAborted(this.#edits.flush(), signal)
+    await this.#edits.flush(signal)
   }
 
   /** Tiptap's UniqueID waits for `synced` without reading the property, also in an editor that is created later. */
