@@ -19,20 +19,20 @@ it('[U13] a page that calls visit 250 times keeps no other browser out', { timeo
   expect([...statuses]).toEqual(['ready'])
 })
 
-it("[U13] a page without direct links leaves half of the relay's seats to other browsers", {
+it("[U13] a page without direct links gets 32 places, so that the server's other seats stay free", {
   timeout: 300_000,
 }, async () => {
   const { member, guest, soon, until, network } = await createParty()
   const ticket = await soon((await member('ann')).guests.invite())
   const platform = { ...platformOf(today, network.page('eve')), createDirect: null }
   const outcomes: string[] = []
-  for (let i = 0; i < 70; i++) {
+  for (let i = 0; i < 36; i++) {
     const onWaiting: VisitOptions['onWaiting'] = ({ reason }) => (outcomes[i] = reason)
     void visitOn(platform, ticket, { onWaiting } as VisitOptions).then(() => (outcomes[i] = 'admitted'))
   }
 
-  await until(() => outcomes.filter((outcome) => outcome === 'admitted' || outcome === 'full').length === 70)
+  await until(() => outcomes.filter((outcome) => outcome === 'admitted' || outcome === 'full').length === 36)
 
-  expect(outcomes.filter((outcome) => outcome === 'admitted')).toHaveLength(64)
+  expect(outcomes.filter((outcome) => outcome === 'admitted')).toHaveLength(32)
   expect((await guest(ticket, 'joe')).table.status).toBe('ready')
 })

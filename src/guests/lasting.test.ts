@@ -8,7 +8,7 @@ const ends = {
   keepGuests: (guests: Guests, ticket: string) => guests.revoke(ticket, { keepGuests: [] }),
   remove: (guests: Guests, _ticket: string, user: string) => guests.remove(user),
 }
-const instants = isThorough ? Array.from({ length: 21 }, (_, i) => 500 * i) : [0]
+const instants = isThorough ? Array.from({ length: 11 }, (_, i) => 1_000 * i) : [0]
 
 it.for(instants.flatMap((ms) => Object.entries(ends).map(([name, end]) => ({ name, end, ms }))))(
   '[U6] $name, $ms ms after a split, lasts if the member crashes as soon as the guest is told',

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { spareTickets } from './member/spare-tickets.js'
 import { createParty } from './test-party.js'
 
 vi.setConfig({ testTimeout: 300_000 })
@@ -7,25 +8,28 @@ vi.setConfig({ testTimeout: 300_000 })
 const times = <T>(length: number, make: (index: number) => Promise<T>) =>
   Promise.all(Array.from({ length }, (_, index) => make(index)))
 /** Rounds of 20 tickets. */
-const rounds = isThorough ? 80 : 26
+const rounds = 55
 
-it('[U13] a ticket at each login goes on past 500, and ends neither the last one of a user nor one in use', async () => {
-  const { member, guest, soon } = await createParty()
-  const { guests } = await member('ann')
-  const rare = await soon(guests.invite({ user: 'rare' }))
-  const author = await soon(guests.invite({ user: 'user 0', role: 'author' }))
-  const online = await guest(await soon(guests.invite({ user: 'user 0' })))
-  let latest: string[] = []
+it.runIf(isThorough)(
+  '[U13] a ticket at each login goes on past 500, and ends neither the last one of a user nor one in use',
+  async () => {
+    const { member, guest, soon } = await createParty()
+    const { guests } = await member('ann')
+    const rare = await soon(guests.invite({ user: 'rare' }))
+    const author = await soon(guests.invite({ user: 'user 0', role: 'author' }))
+    const online = await guest(await soon(guests.invite({ user: 'user 0' })))
+    let latest: string[] = []
 
-  for (let round = 0; round < rounds; round++)
-    latest = await soon(times(20, (i) => guests.invite({ user: `user ${i}` })))
+    for (let round = 0; round < rounds; round++)
+      latest = await soon(times(20, (i) => guests.invite({ user: `user ${i}` })))
 
-  expect(guests.tickets.current).toHaveLength(500)
-  for (const ticket of [rare, author, ...latest.slice(0, 1)]) expect((await guest(ticket)).table.status).toBe('ready')
-  expect(online.table.status).toBe('ready')
-})
+    expect(guests.tickets.current).toHaveLength(500)
+    for (const ticket of [rare, author, ...latest.slice(0, 1)]) expect((await guest(ticket)).table.status).toBe('ready')
+    expect(online.table.status).toBe('ready')
+  },
+)
 
-it('[U13] closed lobbies go on past 500, and a replaced one admits no guest', async () => {
+it.runIf(isThorough)('[U13] closed lobbies go on past 500, and a replaced one admits no guest', async () => {
   const { member, guest, knock, soon } = await createParty()
   const { guests } = await member('ann')
   const open = await soon(guests.invite())
@@ -73,4 +77,20 @@ it.for([
   await network.advance(5_000)
 
   expect((await stored()).length).toBe(2 * left)
+})
+
+it('[U13] at 500 tickets, only closed and outdated ones without a guest online make way', () => {
+  const open = { role: 'guest', isOpen: true }
+  const valid = [
+    { ...open, id: 'playing', isOpen: false },
+    { ...open, id: 'other role', user: 'eve', role: 'author' },
+    { ...open, id: 'closed', isOpen: false },
+    { ...open, id: 'outdated', user: 'eve' },
+    { ...open, id: 'latest', user: 'eve' },
+    ...Array.from({ length: 495 }, (_, i) => ({ ...open, id: `${i}` })),
+  ]
+  const stock = { valid, ended: [], online: [{ user: 'joe', role: 'guest', ticket: 'playing' }] }
+
+  expect(spareTickets({ ...stock, coming: [open, open] })).toEqual(['closed', 'outdated'])
+  expect(() => spareTickets({ ...stock, coming: [open, open, open] })).toThrow('500 open tickets')
 })

@@ -9,8 +9,8 @@ import type { Applicant, DoorEvents } from './door.js'
 import type { Seat, Shares } from './shares/shares.js'
 import type { Guest, OnlineGuest } from './types.js'
 
-/** The most links of one browser on the relay: half of the 128 seats that a server has for the guests of a room. */
-const relayedMax = 64
+/** The most links of one browser on the relay: half of the 64 sockets that a server allows the devices of one Wi-Fi. */
+const relayedMax = 32
 /** A link waits this long for its end to be saved, ms. Its guest then asks again, and is told that it waits. */
 const savedWithin = 2_000
 
@@ -77,10 +77,12 @@ export class Seats implements DoorEvents {
   }
 
   entered(applicant: Applicant, link: Link): ReturnType<DoorEvents['entered']> {
+    const verdict = this.#access.judge(applicant.ticket, applicant.browser)
     const refusal = this.refusalOf(applicant, false)
-    if (refusal) link.close(refusal)
+    if (verdict === 'ending') this.#end(link, applicant)
+    else if (refusal) link.close(refusal)
     else {
-      const holder = holderOf(applicant.browser, this.#access.judge(applicant.ticket, applicant.browser) as Guest)
+      const holder = holderOf(applicant.browser, verdict as Guest)
       const place = this.#placeFor(holder)
       if (typeof place !== 'string') this.#cut(place, 'full')
       this.#entries.set(link, { applicant, holder, seat: null })
@@ -153,7 +155,8 @@ export class Seats implements DoorEvents {
       verdict = isTaken === null ? 'no-quorum' : this.#access.judge(ticket, browser)
     }
     if (!this.#entries.has(link)) return
-    if (typeof verdict === 'string') return this.#cut(link, verdict === 'ending' ? 'closed' : verdict)
+    if (verdict === 'ending') return this.#end(link, entry.applicant)
+    if (typeof verdict === 'string') return this.#cut(link, verdict)
     entry.seat = { guest: verdict, link }
     link.send(writeMessage({ type: 'welcome', ...verdict, hasQuorum: this.#hasQuorum }))
     this.#changed()
