@@ -1,8 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Lock } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { endings, Work } from './endings.js'
-import { blockOf, failing, failure, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
+import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { outage, takeTurnsThroughOutage, waiterOutages } from './outages.js'
 
 const manual = ['docs/guide/locks.md', 'docs/reference/locks.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -15,12 +17,10 @@ async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
 describe.each([
   { quote: 'const saved', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'steal: true', callback: 'edit', holds: ['paragraph-3'] },
-  { quote: 'maxHold', callback: 'write', holds: ['report'] },
+  { quote: 'lockDelay', callback: 'write', holds: ['report'] },
   { quote: 'priority: 10', callback: 'print', holds: ['printer'] },
   { quote: 'rewriteAll', callback: 'rewriteAll', holds: ['doc/1'] },
   { quote: 'lock.upgrade', callback: 'rebuild', holds: ['index'] },
-  { quote: 'lock.revoking', callback: 'edit', holds: ['paragraph-3'] },
-  { quote: 'locks.revoke', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'DeadlockError', callback: 'transfer', holds: ['a', 'b'] },
 ])('the block with $quote', ({ quote, callback, holds }) => {
   it.each(endings)('holds its locks during the work, and none after %s', async (ending) => {
@@ -90,7 +90,7 @@ it('the token rises over a reload, and the old one writes nothing', async () => 
 it('gives up after the time-out, and overtakes by priority', async () => {
   const { story, a, b, c } = await threeTabs('waiting')
   await story.acquire(a, 'report')
-  await expect(story.run(b, block('maxHold'), { write: nothing })).rejects.toMatchObject({ code: 'lock-timeout' })
+  await expect(story.run(b, block('lockDelay'), { write: nothing })).rejects.toMatchObject({ code: 'lock-timeout' })
   await story.acquire(a, 'printer')
   const earlier = story.ask(b, 'printer')
   await story.pass(500)
@@ -129,20 +129,131 @@ it('of two readers that upgrade, one rebuilds and the other is refused', async (
   expect(rebuild).toHaveBeenCalledOnce()
 })
 
-it('asks a lock back from its holder, and never from the asking page', async () => {
-  const { story, a, b } = await threeTabs('revoke')
-  let finish = nothing
-  const editing = new Promise<void>((resolve) => {
-    finish = resolve
+describe('taking over', () => {
+  const name = 'paragraph-3'
+
+  /** Four browsers. Ann edits, and Cy waits. Each editor adds its name to the text that it finds. */
+  async function office(seed: string) {
+    const story = new RecipeStory(seed, { registrar: true })
+    const [ann, ben, cy, dan] = (await story.open(1, 1, 1, 1)) as [SimTab, SimTab, SimTab, SimTab]
+    const editors: string[] = []
+    let finish = nothing
+    const start = (tab: SimTab, person: string, call: 'takeOver' | 'waitForTurn') => {
+      const edit = async (signal: AbortSignal) => {
+        const found = await tab.page.room.store.get(name)
+        editors.push(person)
+        await new Promise<void>((resolve) => {
+          finish = resolve
+          signal.onabort = () => resolve()
+          if (signal.aborted) resolve()
+        })
+        return `${found?.value ?? ''}${person} `
+      }
+      return story.start(tab, block('takeOver'), { edit }, `await ${call}('${name}')`)
+    }
+    const ofAnn = start(ann, 'Ann', 'waitForTurn')
+    await story.until(() => editors.length === 1)
+    const ofCy = start(cy, 'Cy', 'waitForTurn')
+    await story.pass(1_000)
+    /** Lets each editor after Ann finish, and resolves with the text after Cy's turn. */
+    const finalText = async () => {
+      await story.until(() => editors.length > 1, 30_000)
+      for (let turn = 0; turn < 10 && ofCy.at === null; turn++) {
+        await story.pass(1_000)
+        finish()
+      }
+      await story.end(ofCy)
+      return (await story.settle(cy.page.room.store.get(name)))?.value
+    }
+    return { story, ann, ben, cy, dan, start, ofAnn, finalText }
+  }
+
+  it.each(isThorough ? [0, 1, 2, 3, 5, 8, 12, 20, 30, 50, 80, 120, 200] : [1, 30])(
+    'Ann saves and Ben is next, if his network fails for 2 s after %i ms',
+    async (after) => {
+      const { story, ann, ben, cy, dan, start, finalText } = await office(`over ${after}`)
+      start(ben, 'Ben', 'takeOver')
+      await story.pass(after)
+      await outage(story, ben, [ann, cy, dan], 2_000, true)
+      expect(await finalText()).toBe('Ann Ben Cy ')
+    },
+  )
+
+  it.runIf(isThorough)(
+    'Dan takes over from Ben, although Cy has waited for more than 1,000 s',
+    { timeout: 120_000 },
+    async () => {
+      const { story, ben, dan, start, finalText } = await office('lunch')
+      const ofBen = start(ben, 'Ben', 'takeOver')
+      await story.pass(1_010_000)
+      expect(ofBen.at).toBeNull()
+      start(dan, 'Dan', 'takeOver')
+      expect(await finalText()).toBe('Ann Ben Dan Cy ')
+    },
+  )
+
+  it.each([
+    [7_000, 'Ann Ben Cy '],
+    [20_000, 'Ben Cy '],
+  ])('Ben is next if Ann is frozen for %i ms', async (ms, text) => {
+    const { story, ann, ben, start, ofAnn, finalText } = await office(`frozen ${ms}`)
+    ann.freeze(ms)
+    start(ben, 'Ben', 'takeOver')
+    await story.until(() => ofAnn.at !== null, 30_000)
+    expect(await finalText()).toBe(text)
+    expect(ofAnn.error === undefined).toBe(text.includes('Ann'))
   })
-  const holder = story.start(a, block('lock.revoking'), { edit: () => editing, saveAndFinish: finish })
-  await story.pass(500)
-  const states: string[] = []
-  const edit = (lock: Lock) => b.page.thread.sleep(6_000).then(() => states.push(lock.state))
-  await story.run(b, block('locks.revoke'), { edit })
-  await story.end(holder)
-  await story.run(b, block('locks.revoke'), { edit })
-  expect(states).toEqual(['held', 'held'])
+
+  it.each(isThorough ? [0, 10, 20, 40, 60, 80, 100, 130, 160, 200, 300] : [0, 130])(
+    'Ben and Dan take over %i ms apart, and both save before Cy',
+    async (apart) => {
+      const { story, ben, dan, start, finalText } = await office(`both ${apart}`)
+      start(ben, 'Ben', 'takeOver')
+      await story.pass(apart)
+      start(dan, 'Dan', 'takeOver')
+      expect(await finalText()).toMatch(/^Ann (Ben Dan|Dan Ben) Cy $/)
+    },
+  )
+
+  describe.each(['takeOver', 'waitForTurn'])('%s of a free lock', (call) => {
+    it.each(endings)('holds it beyond the grace period, and nothing after %s', async (ending) => {
+      const { story, a, b } = await threeTabs(call + ending)
+      const work = new Work()
+      const edit = () => work.run().then(() => 'text')
+      const started = story.start(a, block('takeOver'), { edit }, `await ${call}('${name}')`)
+      await story.pass(6_000)
+      expect(await heldNames(story, b)).toContain(name)
+      await work.end(story, a, started, ending)
+      expect(await heldNames(story, b)).toEqual([])
+    })
+  })
+})
+
+describe('a variable under a lock', () => {
+  it.each(waiterOutages)('has the last item for a waiter that was offline for $ms ms, seed $seed', async (plan) => {
+    const story = new RecipeStory(`variable ${plan.seed}`, { registrar: true })
+    const add = async (tab: SimTab, item: string) => {
+      await story.settle(tab.page.room.variable('list').loaded)
+      return () => story.start(tab, block('list/turn'), { item }, 'list.current')
+    }
+    expect(await takeTurnsThroughOutage(story, 'list', plan, add)).toEqual(['Ben', 'Cy'])
+  })
+
+  it('goes on after a reload of all pages', async () => {
+    const { story, a, b, c } = await threeTabs('marks')
+    await story.run(a, block('list/turn'), { item: 'first' })
+    await story.reload(a, b, c)
+    expect(await story.run(b, block('list/turn'), { item: 'second' }, 'list.current')).toEqual(['first', 'second'])
+  })
+
+  it('rejects if the mark does not come, and changes nothing when it comes later', async () => {
+    const { story, a, b } = await threeTabs('no mark')
+    await story.settle(a.page.room.store.set('list/turn', 7))
+    await expect(story.run(b, block('list/turn'), { item: 'late' })).rejects.toMatchObject({ reason: 'expired' })
+    await story.settle(a.page.room.variable('list/turn').set(7))
+    await story.pass(1_000)
+    expect(await story.run(a, block('list/turn'), { item: 'next' }, 'list.current')).toEqual(['next'])
+  })
 })
 
 it('of two transfers in opposite order, one logs the cycle and the other goes on', async () => {

@@ -2,7 +2,8 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { Doc, type Text } from 'yjs'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { ComityProvider } from '../../src/yjs/index.js'
-import { blockOf, itRunsEveryBlock, type RecipeStory, threeTabs } from './harness.js'
+import { blockOf, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { takeTurnsThroughOutage, waiterOutages } from './outages.js'
 
 const manual = ['docs/guide/yjs.md', 'docs/reference/yjs.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -44,6 +45,16 @@ it("a lock's next holder writes behind the last holder's edit", async () => {
   const turns = [a, b].map((tab, i) => story.start(tab, block('minutes/summary'), { ...editors[i] }))
   for (const turn of turns) await story.end(turn)
   expect(seen.map(({ mock }) => mock.calls[0]?.[0]).sort()).toEqual([0, 8])
+})
+
+it.each(waiterOutages)('a waiter that was offline for $ms ms writes behind the last edit, seed $seed', async (plan) => {
+  const story = new RecipeStory(`yjs ${plan.seed}`, { registrar: true })
+  const agree = async (tab: SimTab) => {
+    const editor = await openEditor(story, tab)
+    const { calls } = vi.spyOn(editor.text, 'insert').mock
+    return () => story.start(tab, block('minutes/summary'), { ...editor, calls }, 'calls[0][0]')
+  }
+  expect(await takeTurnsThroughOutage(story, 'minutes/summary', plan, agree)).toBe('Agreed. '.length)
 })
 
 itRunsEveryBlock(manual, { CollaborationPlugin: 'test/browser/lexical.spec.ts runs it' })
