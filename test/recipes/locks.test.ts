@@ -131,14 +131,19 @@ it('of two readers that upgrade, one rebuilds and the other is refused', async (
 
 describe('taking over', () => {
   const name = 'paragraph-3'
+  const calls = {
+    takeOver: 'takeOver(name)',
+    waitForTurn: 'waitForTurn(name)',
+    request: 'room.locks.request(name, editAndSave)',
+  }
 
   /** Four browsers. Ann edits, and Cy waits. Each editor adds its name to the text that it finds. */
-  async function office(seed: string) {
+  async function office(seed: string, wait: keyof typeof calls = 'request') {
     const story = new RecipeStory(seed, { registrar: true })
     const [ann, ben, cy, dan] = (await story.open(1, 1, 1, 1)) as [SimTab, SimTab, SimTab, SimTab]
     const editors: string[] = []
     let finish = nothing
-    const start = (tab: SimTab, person: string, call: 'takeOver' | 'waitForTurn') => {
+    const start = (tab: SimTab, person: string, call: keyof typeof calls) => {
       const edit = async (signal: AbortSignal) => {
         const found = await tab.page.room.store.get(name)
         editors.push(person)
@@ -149,11 +154,11 @@ describe('taking over', () => {
         })
         return `${found?.value ?? ''}${person} `
       }
-      return story.start(tab, block('takeOver'), { edit }, `await ${call}('${name}')`)
+      return story.start(tab, block('takeOver'), { edit, name }, `await ${calls[call]}`)
     }
-    const ofAnn = start(ann, 'Ann', 'waitForTurn')
+    const ofAnn = start(ann, 'Ann', wait)
     await story.until(() => editors.length === 1)
-    const ofCy = start(cy, 'Cy', 'waitForTurn')
+    const ofCy = start(cy, 'Cy', wait)
     await story.pass(1_000)
     /** Lets each editor after Ann finish, and resolves with the text after Cy's turn. */
     const finalText = async () => {
@@ -183,7 +188,7 @@ describe('taking over', () => {
     'Dan takes over from Ben, although Cy has waited for more than 1,000 s',
     { timeout: 120_000 },
     async () => {
-      const { story, ben, dan, start, finalText } = await office('lunch')
+      const { story, ben, dan, start, finalText } = await office('lunch', 'waitForTurn')
       const ofBen = start(ben, 'Ben', 'takeOver')
       await story.pass(1_010_000)
       expect(ofBen.at).toBeNull()
