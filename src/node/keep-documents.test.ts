@@ -163,6 +163,39 @@ describe('a server that keeps documents', () => {
     )
   })
 
+  it('tells a reader after a restart that it has refused edits, until it has them', async () => {
+    const first = await serve({ limits: { documentBytes: 1_000 } })
+    const ann = await first.visit()
+    const { provider, text } = await ann.open()
+    const refusal = { name: 'LimitExceededError', limit: 'documentBytes', value: 1_000 }
+    text.insert(0, 'fits')
+    await provider.flush()
+    text.insert(4, 'x'.repeat(2_000))
+    await expect(provider.flush()).rejects.toMatchObject(refusal)
+    provider.disconnect()
+    await ann.room.leave()
+    await first.server.close()
+    const { visit } = await serve()
+    const reader = await (await visit()).open()
+    expect(reader.text.toString()).toBe('fits')
+    expect(reader.errors).toMatchObject([{ ...refusal, message: expect.stringContaining('"notes" lacks edits') }])
+    Y.applyUpdate(reader.provider.doc, Y.encodeStateAsUpdate(provider.doc))
+    await reader.provider.flush()
+    expect(await onDisk((_, documents) => documents.gapOf('notes'))).toBeNull()
+  })
+
+  it('records the gaps of at most 1,000 documents that it does not store', async () => {
+    const cause = { code: 'limit-exceeded', message: '', limit: 'documents', value: 1 } as const
+    const gap = { cause, clocks: new Map([[7, 1]]), deleted: null }
+    await onDisk(async (_, documents) => {
+      await documents.replace('stored', Uint8Array.of(0, 0))
+      await Promise.all(Array.from({ length: 1_000 }, (_, i) => documents.setGap(`note ${i}`, gap)))
+      for (const name of ['stored', 'further']) await documents.setGap(name, gap)
+      expect(documents.gapOf('stored')).toEqual(gap)
+      expect(documents.gapOf('further')).toBeNull()
+    })
+  })
+
   it.each([
     ['state', (hash: string) => ['data', hash, 'state', 16_000]],
     ['head', (hash: string) => ['head', hash]],

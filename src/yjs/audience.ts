@@ -1,4 +1,5 @@
 /** The pages and keepers that a connected provider waits for, for `synced` and for `flush()`. */
+import { uint53 } from 'lib0/random'
 import type { ChannelError, ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { type KeeperRequest, keeperChannel } from '../shared/documents.js'
@@ -31,6 +32,12 @@ export class Audience {
   readonly #show: () => void
   /** By the peer id of a keeper. Null if it stores no documents at all. */
   readonly #refusals = new Map<string, ComityError | null>()
+  /** The keepers whose copies this page has got. */
+  readonly #served = new Set<string>()
+  /** The full keepers whose copies this page still needs, each with the question of its request, or 0 before that. */
+  readonly #toRead = new Map<string, number>()
+  /** What keepers have said that their copies lack. A keeper says it with each answer, and the app hears it once. */
+  readonly #lacks = new Set<string>()
   /** When the link to a page with this document was lost, ms of monotonic time. */
   readonly #lostAt = new Map<string, number>()
   /** The last refusal that the app has heard of, so that asking again does not repeat it. */
@@ -56,12 +63,13 @@ export class Audience {
       ended: ({ peerId, signal }) => {
         if ((signal.reason as ChannelError).reason === 'lost') this.#lostAt.set(peerId, context.clock.now().monotonic)
       },
+      answered: (peerId) => this.#gotCopy(peerId),
       notice: (message, from) => this.#notice(message, from),
     })
     this.#keepers.follow(
       ({ peerId }) => this.#askKeeper(peerId),
       ({ peerId }) => {
-        this.#refusals.delete(peerId)
+        for (const keepers of [this.#refusals, this.#served, this.#toRead]) keepers.delete(peerId)
         this.#changed()
       },
     )
@@ -72,9 +80,9 @@ export class Audience {
     this.survey()
   }
 
-  /** True if each page in reach that has the document open has answered, and each keeper has answered or refused. */
+  /** True if each page in reach that has the document open has answered, and each keeper has given what it has. */
   get isAnswered(): boolean {
-    return this.#survey === 'done' && this.#sync.isAnswered && !this.#awaitsKeeper
+    return this.#survey === 'done' && this.#sync.isAnswered && !this.#awaitsKeeper && this.#toRead.size === 0
   }
 
   /** The document has changed. `own`: the update, if this page has to send it. */
@@ -88,7 +96,7 @@ export class Audience {
     this.#survey = 'running'
     const done = (): void => {
       this.#survey = 'done'
-      this.#show()
+      this.#changed()
     }
     // It rejects only if the provider or the room has ended.
     this.#peer.documents.keepers.survey(() => false, this.#context.signal).then(done, () => {})
@@ -166,20 +174,50 @@ export class Audience {
 
   #askKeeper(peerId: string, forFlush = false): void {
     this.#refusals.delete(peerId)
-    this.#keepers.offer({ type: 'open', name: this.#context.name, forFlush }, [peerId])
+    this.#request(peerId, forFlush)
     this.#changed()
+  }
+
+  #request(peerId: string, forFlush = false): void {
+    const { name, content } = this.#context
+    const own = { stateVector: content.stateVector(), hash: this.#sync.hash }
+    this.#keepers.offer({ type: 'open', name, forFlush, ...own, question: this.#toRead.get(peerId) ?? 0 }, [peerId])
+  }
+
+  /** Asks one full keeper at a time for its copy, and only after the pages, so that a large document comes once. */
+  #readNext(): void {
+    const [peerId, question] = [...this.#toRead][0] ?? []
+    if (peerId === undefined || question || this.#survey === 'running' || this.#sync.isAsking || this.#isClosing) return
+    this.#toRead.set(peerId, uint53())
+    this.#request(peerId)
+  }
+
+  #gotCopy(peerId: string): void {
+    if (this.#isKeeper(peerId)) this.#served.add(peerId)
+    this.#toRead.delete(peerId)
+  }
+
+  #isKeeper(peerId: string): boolean {
+    return this.#keepers.peers.some((keeper) => keeper.peerId === peerId)
   }
 
   #askRefusers(): void {
     for (const [peerId, error] of [...this.#refusals]) if (error) this.#askKeeper(peerId, true)
   }
 
-  #notice({ type, refusal }: Message, from: string): void {
-    if (!refusal || !this.#keepers.peers.some(({ peerId }) => peerId === from)) return
+  #notice({ type, refusal, question }: Message, from: string): void {
+    if (type === 'served' && question === this.#toRead.get(from)) {
+      this.#gotCopy(from)
+      this.#sync.askUnanswered()
+    }
+    // A keeper's first answer may come before its stream of `keeperChannel`.
+    if (!refusal || !(this.#isKeeper(from) || (type === 'damaged' && this.#sync.streams.has(from)))) return
     const error = this.#peer.documents.keepers.errorOf(refusal)
-    if (type === 'refused') this.#refusals.set(from, error)
-    if (error && error.message !== this.#told) {
-      this.#told = error.message
+    if (type !== 'damaged') this.#refusals.set(from, error)
+    if (type === 'full' && !this.#served.has(from) && !this.#toRead.has(from)) this.#toRead.set(from, 0)
+    if (error && error.message !== this.#told && !this.#lacks.has(error.message)) {
+      if (type === 'damaged') this.#lacks.add(error.message)
+      else this.#told = error.message
       this.#context.fail(error)
     }
     this.#changed()
@@ -188,9 +226,10 @@ export class Audience {
   #changed(): void {
     // A refusal stands meanwhile, so that `synced` stays true.
     if (this.#unserved.length > 0 && !this.#context.signal.aborted) {
+      this.#readNext()
       this.#askTimer ??= this.#context.clock.after(askAgainAfter, () => {
         this.#askTimer = null
-        this.#keepers.offer({ type: 'open', name: this.#context.name }, this.#unserved)
+        for (const peerId of this.#unserved) this.#request(peerId)
         this.#changed()
       })
     }

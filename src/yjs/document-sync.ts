@@ -13,12 +13,14 @@ import type { Timer } from '../shared/instant.js'
 import type { Content } from './content.js'
 import type { DocumentContext } from './context.js'
 import { checkMessage, type Message } from './message.js'
-import { Outbox } from './outbox.js'
+import { Outbox, type Settled } from './outbox.js'
 import type { PeerChannel } from './peer-channel.js'
 import { StreamFlush } from './stream-flush.js'
 
 /** The time from a change to its hash, ms. A hash reads the whole document, so it is not made for each key. */
 const hashAfter = 2_000
+
+const notices: readonly Message['type'][] = ['refused', 'damaged', 'full', 'served']
 
 export interface DocumentStream extends ChannelPeer {
   readonly outbox: Outbox
@@ -30,8 +32,14 @@ export interface SyncListener {
   changed(): void
   /** The stream has ended, and `signal` says why. */
   ended?(peer: ChannelPeer): void
-  /** A `refused` or `damaged` message. */
+  /** That peer has given this page all that it lacked. */
+  answered?(peerId: string): void
+  /** A keeper's message about its copy. */
   notice?(message: Message, from: string): void
+  /** For a keeper: a peer with this state vector is about to get an answer. The result hears what becomes of it. */
+  asked?(peerId: string, stateVector: Uint8Array): Settled
+  /** For a keeper, in place of an error: no message holds what that peer has and the keeper lacks. */
+  tooLarge?(stream: DocumentStream): void
   /** For a keeper: calls `then` once all that it has applied is on its disk. */
   whenStored?(then: () => void): void
 }
@@ -99,6 +107,22 @@ export class DocumentSync {
     return this.#unanswered.size === 0
   }
 
+  /** True while this page waits for an answer. */
+  get isAsking(): boolean {
+    return this.#asked !== null
+  }
+
+  get hash(): Uint8Array {
+    this.#hash ??= this.#context.content.hash()
+    return this.#hash
+  }
+
+  /** This page has got a part of the document. So an answer that was too large may fit into a message now. */
+  askUnanswered(): void {
+    for (const peerId of this.#unanswered) this.#toAsk.add(peerId)
+    this.#askNext()
+  }
+
   /** The document has changed. `own`: the update, if this page has to send it. */
   changed(own: Uint8Array | null): void {
     this.#hash = null
@@ -118,12 +142,7 @@ export class DocumentSync {
   }
 
   #sendHash(): void {
-    for (const { outbox } of this.#streams.values()) outbox.add({ type: 'hash', data: this.#ownHash(), question: 0 })
-  }
-
-  #ownHash(): Uint8Array {
-    this.#hash ??= this.#context.content.hash()
-    return this.#hash
+    for (const { outbox } of this.#streams.values()) outbox.add({ type: 'hash', data: this.hash, question: 0 })
   }
 
   #askNext(): void {
@@ -154,17 +173,17 @@ export class DocumentSync {
     const { type, data, question } = message
     const stream = this.#streams.get(from)
     if (type === 'update') this.#apply(data, from)
-    else if (type === 'refused' || type === 'damaged') this.#listener.notice?.(message, from)
+    else if (notices.includes(type)) this.#listener.notice?.(message, from)
     else if (!stream) return
     else if (type === 'ask' || type === 'have') {
       if (!this.#attempt(from, () => this.#context.yjs.decodeStateVector(data))) return
       stream.flush.hear(message)
-      if (type === 'ask') stream.outbox.answer(message)
+      if (type === 'ask') stream.outbox.answer(message, this.#listener.asked?.(from, data))
     } else if (type === 'flush') {
       this.#flushes.push({ outbox: stream.outbox, question })
       this.#answerFlushes()
     } else if (type === 'hash') {
-      if (this.#isFrozen || equalFlat(data, this.#ownHash())) return
+      if (this.#isFrozen || equalFlat(data, this.hash)) return
       this.#toAsk.add(from)
       this.#askNext()
     } else {
@@ -178,12 +197,16 @@ export class DocumentSync {
   #takeAnswer({ type, data, question }: Message, from: string): void {
     this.#lastAnswered = question
     this.#asked = null
+    const stream = this.#streams.get(from)
     // Also if an observer of the app throws.
     try {
       if (type === 'answer') {
-        this.#unanswered.delete(from)
+        // After a first answer, one that was too large may fit.
+        if (this.#unanswered.delete(from)) for (const peerId of this.#unanswered) this.#toAsk.add(peerId)
+        this.#listener.answered?.(from)
         this.#apply(data, from)
-      } else {
+      } else if (stream && this.#listener.tooLarge) this.#listener.tooLarge(stream)
+      else {
         const text = `${from} has more than ${messageBytesMax} bytes of the Yjs document ${JSON.stringify(this.#context.name)} that this page lacks`
         this.#context.fail(new LimitExceededError(text, 'messageBytes', messageBytesMax))
       }

@@ -4,10 +4,12 @@ import type { KeeperAnswer, KeeperRequest, Refusal } from '../shared/documents.j
 import type { Clock } from '../shared/instant.js'
 import type { DocumentStorage } from '../storage/documents.js'
 import { faultOf } from './kept-document.js'
+import { type KeptGaps, noticeOf } from './kept-gaps.js'
 import { nameMax } from './message.js'
 
 export interface BackupContext {
   readonly storage: DocumentStorage
+  readonly gaps: KeptGaps
   readonly clock: Clock
   log(text: string): void
   /** As `PeerChannel.send`, to the page that has asked. */
@@ -22,9 +24,11 @@ const retryAfter = 250
 
 /** Null for a value that no page sends. The document of an import comes from a file, and is checked by `answerBackup`. */
 export function checkRequest(value: unknown): KeeperRequest | null {
-  const { type, name, answerTo } = (value ?? {}) as Record<string, unknown>
+  const { type, name, answerTo, stateVector, hash, question = 0 } = (value ?? {}) as Record<string, unknown>
   const isBackup = typeof answerTo === 'string' && (type === 'export' || type === 'import')
-  return isBackup || (type === 'open' && isName(name)) ? (value as KeeperRequest) : null
+  const areBytes = [stateVector, hash].every((bytes) => bytes === undefined || bytes instanceof Uint8Array)
+  const isOpen = type === 'open' && isName(name) && areBytes && typeof question === 'number'
+  return isBackup || isOpen ? (value as KeeperRequest) : null
 }
 
 /** Never rejects. */
@@ -62,7 +66,9 @@ async function sendAll(context: BackupContext): Promise<Refusal | null> {
           message: `the keeper's copy of ${which} is damaged: open it in a page that has it`,
         }
       }
-      if (!(await send({ document: { name, updates: stored.updates } }, context))) break
+      const gap = context.gaps.get(name)
+      const warning = gap && { warning: `was exported, but ${noticeOf(name, gap).message}` }
+      if (!(await send({ document: { name, updates: stored.updates }, ...warning }, context))) break
     }
     return null
   } catch (error) {
@@ -70,13 +76,24 @@ async function sendAll(context: BackupContext): Promise<Refusal | null> {
   }
 }
 
-async function send(answer: KeeperAnswer, context: BackupContext): Promise<boolean> {
+function send(answer: KeeperAnswer, context: BackupContext): Promise<boolean> {
+  return sendPatiently((settled) => context.send(answer, settled), context.clock)
+}
+
+/**
+ * Calls `send` again while the keeper has too much under way. Resolves with true if the message was delivered. Rejects
+ * with `LimitExceededError` if it is too large.
+ */
+export async function sendPatiently(
+  send: (settled: (isDelivered: boolean) => void) => void,
+  clock: Clock,
+): Promise<boolean> {
   for (;;) {
     try {
-      return await new Promise<boolean>((resolve) => context.send(answer, resolve))
+      return await new Promise<boolean>(send)
     } catch (error) {
       if (!(error instanceof LimitExceededError) || error.limit === 'messageBytes') throw error
-      await new Promise<void>((resolve) => context.clock.after(retryAfter, resolve))
+      await new Promise<void>((resolve) => clock.after(retryAfter, resolve))
     }
   }
 }

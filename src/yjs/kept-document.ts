@@ -1,12 +1,13 @@
 /** One document in a keeper's memory, and its way to the disk. Its content comes from pages, so every call of Yjs may throw. */
 import type * as Y from 'yjs'
 import { messageBytesMax } from '../shared/channel.js'
-import type { Refusal } from '../shared/documents.js'
+import type { Fault } from '../shared/documents.js'
 import { StorageFault } from '../shared/storage-fault.js'
-import type { DocumentStorage } from '../storage/documents.js'
+import type { DocumentGap, DocumentStorage } from '../storage/documents.js'
 import { type Content, contentOf, emptyVector, noUpdate, type Yjs } from './content.js'
+import { type KeptGaps, noticeOf } from './kept-gaps.js'
 
-export type KeeperYjs = Yjs & Pick<typeof Y, 'Doc'>
+export type KeeperYjs = Yjs & Pick<typeof Y, 'Doc' | 'getState' | 'getItem'>
 
 export interface DocumentLimits {
   /** Documents of one room, stored or open. */
@@ -18,6 +19,7 @@ export interface DocumentLimits {
 export interface KeptDocumentOptions {
   readonly yjs: KeeperYjs
   readonly storage: DocumentStorage
+  readonly gaps: KeptGaps
   readonly limits: DocumentLimits
   /** Gets a sentence about this room, without its subject. */
   log(text: string): void
@@ -33,9 +35,6 @@ export const documentBytesMax: number = messageBytesMax - 2 * 1024 * 1024
  * disk has both states and the log, which stays below three times the document.
  */
 const logShare = 0.25
-
-/** Why a keeper does not store a document that it knows how to store. */
-export type Fault = Exclude<Refusal, { code: 'unkept' }>
 
 export interface KeptDocumentListener {
   changed(): void
@@ -59,6 +58,10 @@ export class KeptDocument {
   #isWriteDue = false
   /** False after Yjs has thrown: the document in memory may be half changed, and is not written. */
   #isSound = true
+  /** True after a fault: the document takes no further update, so that the limits also bound the memory. */
+  #isRefused = false
+  /** An item that the last deletion has removed. */
+  #deleted: DocumentGap['deleted'] = null
 
   /** Reads the document. Throws a `StorageFault`. */
   constructor(name: string, options: KeptDocumentOptions, listener: KeptDocumentListener) {
@@ -79,6 +82,22 @@ export class KeptDocument {
       apply: (update, damaged) => this.#apply(content, update, damaged),
     }
     if (this.wasDamaged) this.#write()
+    else if (this.#fillsGap()) this.#written = options.gaps.end(name).then(() => null)
+  }
+
+  /** The error for a page with this state vector, if the page and the keeper together lack refused edits. Else null. */
+  noticeFor(stateVector: Uint8Array): Fault | null {
+    const gap = this.#options.gaps.get(this.#name)
+    if (!gap || this.#fillsGap()) return null
+    const theirs = this.#options.yjs.decodeStateVector(stateVector)
+    const lacking = this.#lackingClocks(gap)
+    const hasAll = lacking.length > 0 && lacking.every(([client, clock]) => (theirs.get(client) ?? 0) >= clock)
+    return hasAll ? null : noticeOf(this.#name, gap)
+  }
+
+  /** Refuses the document, since a page with this state vector has more of it than one message holds. */
+  refuseTooLarge(stateVector: Uint8Array): void {
+    this.#written = this.#written.then((earlier) => earlier ?? this.#refuse(this.#tooLarge, stateVector))
   }
 
   /** Resolves when all that was applied is on the disk, with null. Else with the fault. */
@@ -111,11 +130,12 @@ export class KeptDocument {
   }
 
   #apply(content: Content, update: Uint8Array, damaged: (cause: unknown) => void): void {
-    if (!this.#isSound) return
+    if (!this.#isSound || this.#isRefused) return
     const doc = this.#doc
     let hasChanged = false
-    const changed = (): void => {
+    const changed = (_update: Uint8Array, _origin: unknown, _doc: Y.Doc, { deleteSet }: Y.Transaction): void => {
       hasChanged = true
+      for (const [client, [range]] of deleteSet.clients) if (range) this.#deleted = { client, clock: range.clock }
     }
     doc.on('update', changed)
     try {
@@ -144,10 +164,38 @@ export class KeptDocument {
       this.#isWriteDue = false
       const updates = this.#unwritten.splice(0)
       if (earlier) return earlier
+      const fillsGap = this.#fillsGap()
       const fault = await this.#store(updates).catch((error: unknown) => faultOf(this.#name, error, this.#options.log))
-      if (fault) this.#listener.stopped(fault)
-      return fault
+      if (fault) return this.#refuse(fault, this.content.stateVector())
+      if (fillsGap && this.#isSound) await this.#options.gaps.end(this.#name)
+      return null
     })
+  }
+
+  /** Records the gap before a page hears of the fault, so that a crash cannot come between the two. */
+  async #refuse(cause: Fault, stateVector: Uint8Array): Promise<Fault> {
+    const { yjs, gaps } = this.#options
+    this.#isRefused = true
+    await gaps.widen(this.#name, { cause, clocks: yjs.decodeStateVector(stateVector), deleted: this.#deleted })
+    this.#listener.stopped(cause)
+    return cause
+  }
+
+  /** True if the document has a gap, and the memory has all its edits. */
+  #fillsGap(): boolean {
+    const { yjs, gaps } = this.#options
+    const gap = gaps.get(this.#name)
+    if (!gap || this.#lackingClocks(gap).length > 0) return false
+    const { deleted } = gap
+    return !deleted || attempt(() => yjs.getItem(this.#doc.store, deleted).deleted) === true
+  }
+
+  #lackingClocks({ clocks }: DocumentGap): [client: number, clock: number][] {
+    return [...clocks].filter(([client, clock]) => this.#options.yjs.getState(this.#doc.store, client) < clock)
+  }
+
+  get #tooLarge(): Fault {
+    return limitRefusal(this.#name, 'documentBytes', Math.min(documentBytesMax, this.#options.limits.documentBytes))
   }
 
   async #store(updates: readonly Uint8Array[]): Promise<Fault | null> {
@@ -178,7 +226,7 @@ export class KeptDocument {
     const growth = bytes - (size ? size.state + size.log : 0)
     const refusal = (limit: string, value: number): Fault => limitRefusal(this.#name, limit, value)
     if (growth <= 0) return null
-    if (bytes > documentBytesMax) return refusal('documentBytes', Math.min(documentBytesMax, limits.documentBytes))
+    if (bytes > documentBytesMax) return this.#tooLarge
     if (storage.bytes + growth > limits.documentBytes) return refusal('documentBytes', limits.documentBytes)
     if (size) return null
     if (storage.count >= limits.documents) return refusal('documents', limits.documents)
@@ -200,6 +248,22 @@ export function faultOf(name: string, error: unknown, log: (text: string) => voi
   return { code: 'storage', message, reason }
 }
 
+/** The part of the stored copy that this state vector lacks. It is empty if the copy cannot be read. */
+export function readStored(
+  yjs: KeeperYjs,
+  storage: DocumentStorage,
+  name: string,
+  stateVector: Uint8Array,
+): Uint8Array {
+  const update = attempt(() => {
+    const { updates } = storage.read(name)
+    // A state alone needs no `Doc`, which takes many times its bytes.
+    if (updates.length <= 1) return yjs.diffUpdate(updates[0] ?? noUpdate, stateVector)
+    return yjs.encodeStateAsUpdate(load(yjs, updates).doc, stateVector)
+  })
+  return update ?? noUpdate
+}
+
 /** Leaves out each update on which Yjs throws, or else all but the state, or all. */
 function load(yjs: KeeperYjs, updates: readonly Uint8Array[]): { doc: Y.Doc; isWhole: boolean } {
   const isReadable = (update: Uint8Array): boolean => attempt(() => yjs.decodeUpdate(update)) !== null
@@ -218,7 +282,8 @@ function load(yjs: KeeperYjs, updates: readonly Uint8Array[]): { doc: Y.Doc; isW
   return { doc: from(updates.filter(isReadable)) ?? from(updates.slice(0, 1)) ?? new yjs.Doc(), isWhole: false }
 }
 
-function attempt<T>(run: () => T): T | null {
+/** Null if `run` throws. */
+export function attempt<T>(run: () => T): T | null {
   try {
     return run()
   } catch {

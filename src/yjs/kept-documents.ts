@@ -4,23 +4,26 @@
  */
 import type { PageChannels } from '../client/channels/page-channels.js'
 import { channelsMax } from '../shared/channel.js'
-import { keeperChannel, type Refusal } from '../shared/documents.js'
+import { type Fault, keeperChannel, type OpenRequest, type Refusal } from '../shared/documents.js'
 import type { Clock } from '../shared/instant.js'
 import { noUpdate } from './content.js'
 import { DocumentSync } from './document-sync.js'
 import { answerBackup, checkRequest } from './kept-backup.js'
 import {
-  type Fault,
+  attempt,
   faultOf,
   type KeeperYjs,
   KeptDocument,
   type KeptDocumentOptions,
   limitRefusal,
+  readStored,
 } from './kept-document.js'
-import { documentPrefix, type Message, nameMax } from './message.js'
+import { KeptGaps } from './kept-gaps.js'
+import { KeptReaders, pagesAmong } from './kept-readers.js'
+import { documentPrefix, nameMax } from './message.js'
 import { PeerChannel } from './peer-channel.js'
 
-export interface KeptDocumentsOptions extends Omit<KeptDocumentOptions, 'yjs'> {
+export interface KeptDocumentsOptions extends Omit<KeptDocumentOptions, 'yjs' | 'gaps'> {
   readonly channels: PageChannels
   readonly clock: Clock
   /** Resolves with null if `yjs` is not installed. */
@@ -36,6 +39,9 @@ interface Entry {
   open: { readonly document: KeptDocument; readonly end: AbortController } | null
   /** `at` is the monotonic time of the last try, and `pause` the time until the next one, ms. */
   refused: { readonly refusal: Refusal; readonly at: number; readonly pause: number } | null
+  /** Set if the last try has met a limit: the fingerprint of the pages at its start, and the room's free bytes at its end. */
+  overflow: { readonly fingerprint: string; readonly free: number } | null
+  readonly readers: KeptReaders
   /** How often Yjs has thrown on this document since its last flush. */
   breaks: number
   /** The steps that have not ended. */
@@ -44,7 +50,7 @@ interface Entry {
 
 /**
  * The pause before a refused document is tried again, ms. It doubles up to the maximum, since pages
- * send the whole document for each try. An app's `flush()` never meets more than the first pause.
+ * send all that the keeper lacks for each try. An app's `flush()` never meets more than the first pause.
  */
 const firstPause = 5_000
 const pauseMax = 300_000
@@ -57,10 +63,14 @@ export class KeptDocuments {
   readonly #options: KeptDocumentsOptions
   readonly #entries = new Map<string, Entry>()
   readonly #end = new AbortController()
+  readonly #gaps: KeptGaps
+  /** Null until the first document opens. */
+  #yjs: KeeperYjs | null = null
   #openCount = 0
 
   constructor(options: KeptDocumentsOptions) {
     this.#options = options
+    this.#gaps = new KeptGaps(options.storage, options.clock)
     const { channels } = options
     const watch = (channel: string): void => {
       if (channel.startsWith(documentPrefix)) this.#review(channel.slice(documentPrefix.length))
@@ -78,17 +88,20 @@ export class KeptDocuments {
   /** Resolves when all documents are written. Never rejects. */
   async close(): Promise<void> {
     this.#end.abort()
+    for (const { readers } of this.#entries.values()) readers.close()
     await Promise.all([...this.#entries.keys()].map((name) => this.#step(name, (entry) => this.#close(entry))))
+    await this.#gaps.close()
   }
 
   #request(value: unknown, from: string): void {
     const request = checkRequest(value)
     if (!request) this.#options.log(`got a damaged request for its Yjs documents from ${from}`)
-    else if (request.type === 'open') this.#review(request.name, from, request.forFlush)
+    else if (request.type === 'open') this.#review(request.name, { request, from })
     else {
       const { storage, channels } = this.#options
       void answerBackup(request, {
         storage,
+        gaps: this.#gaps,
         send: (answer, settled) =>
           new PeerChannel(channels, request.answerTo, this.#end.signal).send(answer, [from], settled),
         stored: (name) => this.#step(name, (entry) => entry.open?.document.stored()),
@@ -100,24 +113,40 @@ export class KeptDocuments {
   }
 
   /** Opens or closes the document as the pages need it. `asker` hears of a refusal that stands. */
-  #review(name: string, asker?: string, forFlush = false): void {
+  #review(name: string, asker?: { readonly request: OpenRequest; readonly from: string }): void {
     if (name.length > nameMax || (!this.#entries.has(name) && !this.#isWanted(name))) return
     void this.#step(name, async (entry) => {
       if (!this.#isWanted(name)) return this.#close(entry)
-      const { refused } = entry
-      if (refused && this.#now < refused.at + (forFlush ? firstPause : refused.pause))
-        return this.#tell(name, 'refused', refused.refusal, asker === undefined ? undefined : [asker])
-      await this.#open(name, entry)
+      if (asker) entry.readers.hear(asker.request, asker.from)
+      if (entry.open) return
+      const shouldTry = this.#shouldTry(entry, asker?.request.forFlush === true)
+      if (shouldTry) await this.#open(name, entry)
+      if (entry.open || !entry.refused) return
+      const { refusal } = entry.refused
+      await this.#widenGap(name, refusal, asker?.request.stateVector)
+      if (!shouldTry) entry.readers.refuse(refusal, asker?.from)
     })
+  }
+
+  /** Whether to open the document, which may have been refused before. */
+  #shouldTry({ refused, overflow, readers }: Entry, forFlush: boolean): boolean {
+    if (!refused) return true
+    // A page that is loading the stored copy would ask the open document for it again.
+    if (readers.isSending || this.#now < refused.at + (forFlush ? firstPause : refused.pause)) return false
+    return !overflow || overflow.fingerprint !== readers.fingerprint || this.#free > overflow.free
+  }
+
+  /** A refused document gets no updates, so only the requests of its pages show what it misses. */
+  async #widenGap(name: string, cause: Refusal, stateVector: Uint8Array | undefined): Promise<void> {
+    const clocks = stateVector && attempt(() => this.#yjs?.decodeStateVector(stateVector))
+    if (clocks && (cause.code === 'limit-exceeded' || cause.code === 'storage'))
+      await this.#gaps.widen(name, { cause, clocks, deleted: null })
   }
 
   /** Other keepers do not count, or two of them would keep a document open for each other. */
   #isWanted(name: string): boolean {
     const { channels } = this.#options
-    const keepers = channels.peers(keeperChannel).map(({ peerId }) => peerId)
-    return (
-      !this.#end.signal.aborted && channels.peers(documentPrefix + name).some(({ peerId }) => !keepers.includes(peerId))
-    )
+    return !this.#end.signal.aborted && pagesAmong(channels.peers(documentPrefix + name), channels).length > 0
   }
 
   #step<T>(name: string, run: (entry: Entry) => T | Promise<T>): Promise<T> {
@@ -125,6 +154,12 @@ export class KeptDocuments {
       steps: Promise.resolve(),
       open: null,
       refused: null,
+      overflow: null,
+      readers: new KeptReaders(name, {
+        ...this.#options,
+        signal: this.#end.signal,
+        read: (stateVector) => (this.#yjs ? readStored(this.#yjs, this.#options.storage, name, stateVector) : noUpdate),
+      }),
       breaks: 0,
       queued: 0,
     }
@@ -142,36 +177,50 @@ export class KeptDocuments {
     if (entry.open) return
     const { channels, clock, limits, log } = this.#options
     const yjs = await this.#options.loadYjs()
-    if (!yjs) return this.#refuse(name, entry, { code: 'unkept' })
+    if (!yjs) return this.#refuse(entry, { code: 'unkept' })
+    this.#yjs = yjs
+    entry.overflow = null
+    const { readers } = entry
+    const { fingerprint } = readers
     const openLimit = Math.min(limits.documents, openMax)
-    if (this.#openCount >= openLimit) return this.#refuse(name, entry, limitRefusal(name, 'documents', openLimit))
+    if (this.#openCount >= openLimit) return this.#refuse(entry, limitRefusal(name, 'documents', openLimit))
     const end = new AbortController()
     let sync: DocumentSync | undefined
     let document: KeptDocument
     try {
       document = new KeptDocument(
         name,
-        { ...this.#options, yjs },
+        { ...this.#options, yjs, gaps: this.#gaps },
         {
           changed: () => sync?.changed(null),
-          stopped: (fault) => this.#stopped(name, end, fault),
+          stopped: (fault) => {
+            if (fault) sync?.freeze(document.content)
+            this.#stopped(name, end, fault, fingerprint === readers.fingerprint ? fingerprint : null)
+          },
         },
       )
     } catch (error) {
-      return this.#refuse(name, entry, faultOf(name, error, log))
+      return this.#refuse(entry, faultOf(name, error, log))
     }
     entry.open = { document, end }
     this.#openCount += 1
     if (document.wasDamaged) {
       const message = `the keeper's copy of the Yjs document ${JSON.stringify(name)} was damaged: what it has lost comes back from the pages that have it`
       log(`reports: ${message}`)
-      this.#tell(name, 'damaged', { code: 'storage', message, reason: 'failed' })
+      readers.warn({ code: 'storage', message, reason: 'failed' })
     }
     const { signal } = end
     const fail = ({ message }: Error): void => log(`reports: ${message}`)
     const context = { name, clock, signal, yjs, content: document.content, fail }
     sync = new DocumentSync(context, new PeerChannel(channels, documentPrefix + name, signal), {
       changed: () => {},
+      asked: (peerId, stateVector) => {
+        const notice = document.noticeFor(stateVector)
+        if (notice) readers.warn(notice, peerId)
+        const settle = readers.beginDownload(peerId)
+        return (outcome) => settle(outcome === true)
+      },
+      tooLarge: ({ flush }) => void flush.stateVector().then((theirs) => theirs && document.refuseTooLarge(theirs)),
       whenStored: (then) =>
         void document.stored().then((fault) => {
           if (fault || signal.aborted) return
@@ -182,17 +231,21 @@ export class KeptDocuments {
     })
   }
 
-  #stopped(name: string, end: AbortController, fault: Fault | null): void {
+  /** `fingerprint` is that of the pages, or null if it has changed since the document was opened. */
+  #stopped(name: string, end: AbortController, fault: Fault | null, fingerprint: string | null): void {
     // The document calls this from within the exchange, which ends before the next message.
-    queueMicrotask(() => end.abort())
+    if (!fault) queueMicrotask(() => end.abort())
     void this.#step(name, async (entry) => {
       if (entry.open?.end !== end) return
+      // A page drops an answer that comes after the end of the keeper's stream, and would download it again.
+      if (fault) await entry.readers.sent()
       await this.#close(entry)
-      if (fault) this.#refuse(name, entry, fault)
+      if (fault?.code === 'limit-exceeded' && fingerprint !== null) entry.overflow = { fingerprint, free: this.#free }
+      if (fault) this.#refuse(entry, fault)
       else if (++entry.breaks < breaksMax) this.#review(name)
       else {
         const message = `the keeper cannot store the Yjs document ${JSON.stringify(name)}: a page sends updates that Yjs cannot apply`
-        this.#refuse(name, entry, { code: 'storage', message, reason: 'failed' })
+        this.#refuse(entry, { code: 'storage', message, reason: 'failed' })
       }
     })
   }
@@ -206,19 +259,14 @@ export class KeptDocuments {
     this.#openCount -= 1
   }
 
-  #refuse(name: string, entry: Entry, refusal: Refusal): void {
+  #refuse(entry: Entry, refusal: Refusal): void {
     const pause = Math.min(entry.refused ? 2 * entry.refused.pause : firstPause, pauseMax)
     if (refusal.code !== 'unkept' && !entry.refused) {
       this.#options.log(`reports: ${refusal.message}`)
       this.#options.onRefused()
     }
     entry.refused = { refusal, pause, at: this.#now }
-    this.#tell(name, 'refused', refusal)
-  }
-
-  #tell(name: string, type: 'refused' | 'damaged', refusal: Refusal, to?: readonly string[]): void {
-    const channel = new PeerChannel<Message>(this.#options.channels, documentPrefix + name, this.#end.signal)
-    channel.offer({ type, data: noUpdate, question: 0, refusal }, to)
+    entry.readers.refuse(refusal)
   }
 
   /** Resolves when the updates are on the disk, or with the reason why they are not. */
@@ -239,11 +287,25 @@ export class KeptDocuments {
       await this.#open(name, entry)
       const document = entry.open?.document
       if (!document) return entry.refused?.refusal ?? null
+      // The caller hears if the import is refused, so that leaves no gap unless pages edit the document too.
+      const wasWhole = !this.#gaps.get(name) && !this.#isWanted(name)
       for (const update of updates) document.content.apply(update, damaged)
-      return damage ?? document.stored()
+      const fault = damage ?? (await document.stored())
+      // The pages with the refused edits may never return, so an import declares the copy whole.
+      if (!fault || (wasWhole && !this.#isWanted(name))) await this.#gaps.end(name)
+      return fault
+    })
+    // The content of the pages may fit, although the import did not.
+    void this.#step(name, (entry) => {
+      entry.overflow = null
     })
     this.#review(name)
     return refusal
+  }
+
+  /** The bytes that the room's documents may still grow by. */
+  get #free(): number {
+    return this.#options.limits.documentBytes - this.#options.storage.bytes
   }
 
   get #now(): number {

@@ -12,15 +12,27 @@ export interface Message {
    * - `ask`: a state vector. `answer` has the update that it lacks, or `too-large` says that no message holds it.
    * - `hash`: the SHA-256 of the sender's snapshot.
    * - `flush`: asks for `have`, the state vector of what the receiver has applied and, if it is a keeper, stored.
-   * - `refused`: a keeper does not store the document. `damaged`: it has lost a part of its copy, and goes on.
+   * - `refused`: a keeper does not store the document. `damaged`: its copy lacks a part, and it goes on.
+   * - `full`: as `refused`, and the page can request the keeper's stored copy. `served` follows the `update` with that copy.
    */
-  readonly type: 'update' | 'ask' | 'answer' | 'too-large' | 'hash' | 'flush' | 'have' | 'refused' | 'damaged'
+  readonly type:
+    | 'update'
+    | 'ask'
+    | 'answer'
+    | 'too-large'
+    | 'hash'
+    | 'flush'
+    | 'have'
+    | 'refused'
+    | 'damaged'
+    | 'full'
+    | 'served'
   readonly data: Uint8Array
   /** The same in a question and its answer, since all providers of a page hear each answer. Else 0. */
   readonly question: number
   /** In `ask` and `answer`, unless the sender is of release 0.3.0, which does not answer `flush`. */
   readonly flushes?: true
-  /** With `refused` and `damaged`. */
+  /** With `refused`, `full` and `damaged`. */
   readonly refusal?: Refusal
 }
 

@@ -13,7 +13,7 @@ const retryAfter = 250
 const updatesMax = 100
 
 /** Hears whether the other page has the message, or the error of a message that is too large. */
-type Settled = (outcome: boolean | LimitExceededError) => void
+export type Settled = (outcome: boolean | LimitExceededError) => void
 
 interface Waiting {
   /** A function makes the message when it can leave. */
@@ -50,9 +50,9 @@ export class Outbox {
     this.#sendWaiting()
   }
 
-  answer({ data, question }: Message): void {
+  answer({ data, question }: Message, settled?: Settled): void {
     const message = (): Message => ({ type: 'answer', data: this.#context.content.diff(data), question, flushes: true })
-    this.#waiting.push({ message, question })
+    this.#waiting.push({ message, question, settled })
     this.#sendWaiting()
   }
 
@@ -64,8 +64,11 @@ export class Outbox {
   /** The provider disconnects: sends its last edits. Another provider of this page may keep the stream, so no question stays open. */
   close(): void {
     if (this.#updates.length > 0) this.#sendUpdates()
-    for (const { question } of this.#waiting.splice(0))
-      if (question !== undefined) this.#send({ type: 'answer', data: noUpdate, question, flushes: true })
+    for (const { question, settled } of this.#waiting.splice(0)) {
+      if (question === undefined) continue
+      this.#send({ type: 'answer', data: noUpdate, question, flushes: true })
+      settled?.(false)
+    }
     this.end()
   }
 

@@ -39,6 +39,11 @@ export class StreamFlush {
     return isDone
   }
 
+  /** Resolves with the other side's state vector, or with null if the stream ends first. */
+  stateVector(): Promise<Uint8Array | null> {
+    return this.#exchange()
+  }
+
   /** Takes each `ask`, `answer` and `have` of the other side. Their state vectors are readable. */
   hear({ type, data, question, flushes }: Message): void {
     if (type === 'have') this.#waits.get(question)?.(data)

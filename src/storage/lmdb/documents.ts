@@ -2,9 +2,10 @@
  * A keeper's Yjs documents of one room. Below the room's key and `documents`, a document has
  * `['head', HASH]` with its name and size, `['data', HASH, 'state', OFFSET]` and `['data', HASH, 'log', OFFSET]`.
  * Release 0.3.0 reads none of these keys, and its `forget()` deletes them with the room.
+ * `['gap', HASH]` names the edits that a document lacks. Release 0.6.0 ignores that key in the same way.
  */
 import { StorageFault } from '../../shared/storage-fault.js'
-import type { DocumentSize, DocumentStorage, StoredDocument } from '../documents.js'
+import type { DocumentGap, DocumentSize, DocumentStorage, StoredDocument } from '../documents.js'
 import type { Directory } from './directory.js'
 import { roomKeyOf } from './identities.js'
 import { type Key, keyPartOf, type Records } from './records.js'
@@ -21,6 +22,8 @@ interface Head extends DocumentSize {
 const pieceBytes = 16_000
 /** What a record of the log takes besides its updates, bytes: its key, its checksum and LMDB's node. */
 const recordBytes = 128
+/** With so many gaps a room takes none for a further unstored document. Pages choose the names, and could else fill the disk. */
+const gapsMax = 1_000
 
 /** The documents of all rooms. */
 export function countDocuments(records: Records): number {
@@ -95,6 +98,19 @@ export class LmdbDocuments implements DocumentStorage {
       for (let at = 0; at < state.length; at += pieceBytes)
         records.put([...key, 'state', at], state.subarray(at, at + pieceBytes))
       if (aside) records.put([...key, 'aside'], aside)
+    })
+  }
+
+  gapOf(name: string): DocumentGap | null {
+    return this.#directory.read((records) => readable<DocumentGap>(records, [...this.#key, 'gap', keyPartOf(name)]))
+  }
+
+  setGap(name: string, gap: DocumentGap | null): Promise<void> {
+    const gaps = [...this.#key, 'gap']
+    const key = [...gaps, keyPartOf(name)]
+    return this.#directory.transact(key, (records) => {
+      if (!gap) records.delete(key)
+      else if (this.sizeOf(name) || records.count(key) > 0 || records.count(gaps) < gapsMax) records.put(key, gap)
     })
   }
 

@@ -1,0 +1,156 @@
+/**
+ * The pages that have one of a keeper's documents open, and what they get while the keeper refuses it. The keeper then
+ * does not listen to the document's channel, since only the end of its stream makes a page's `flush()` reject. It can
+ * still send there, so pages ask for the stored copy on `keeperChannel`.
+ */
+import { whenAborted } from '../client/aborted.js'
+import type { ChannelPeer } from '../client/channels/channel.js'
+import type { PageChannels } from '../client/channels/page-channels.js'
+import { keeperChannel, type OpenRequest, type Refusal } from '../shared/documents.js'
+import type { Clock } from '../shared/instant.js'
+import { emptyVector, noUpdate } from './content.js'
+import { sendPatiently } from './kept-backup.js'
+import { documentPrefix, type Message } from './message.js'
+import { PeerChannel } from './peer-channel.js'
+
+export interface KeptReadersOptions {
+  readonly channels: PageChannels
+  readonly clock: Clock
+  /** Aborts when the keeper closes the room. */
+  readonly signal: AbortSignal
+  /** The part of the stored copy that this state vector lacks. Never throws. */
+  read(stateVector: Uint8Array): Uint8Array
+}
+
+/** A page, for the time of one stream. */
+interface Reader {
+  readonly peer: ChannelPeer
+  /** The page's last request. That of release 0.6.0 or earlier has no state vector. */
+  request: OpenRequest | null
+  /** The last warning that the page was sent. */
+  warning?: Refusal
+  /** True once the page has taken the keeper's copy. */
+  hasCopy: boolean
+  /** The questions for which the copy was sent, since a page repeats its request while it waits. */
+  readonly questions: Set<number>
+}
+
+export class KeptReaders {
+  readonly #options: KeptReadersOptions
+  readonly #channel: PeerChannel<Message>
+  readonly #readers = new WeakMap<ChannelPeer, Reader>()
+  /** Each with the function that settles it. */
+  readonly #downloads = new Map<Promise<void>, (isDelivered: boolean) => void>()
+
+  constructor(name: string, options: KeptReadersOptions) {
+    this.#options = options
+    this.#channel = new PeerChannel(options.channels, documentPrefix + name, options.signal)
+  }
+
+  /** True while the keeper's copy is on its way to a page that lacks it. */
+  get isSending(): boolean {
+    return this.#downloads.size > 0
+  }
+
+  /** A text that changes with the content of the pages. Null if a page has not told its hash. */
+  get fingerprint(): string | null {
+    const hashes = this.#present.map(({ request }) => request?.hash?.join())
+    return hashes.includes(undefined) ? null : hashes.sort().join(' ')
+  }
+
+  /** Resolves when `isSending` is false, or the room closes. */
+  async sent(): Promise<void> {
+    while (this.isSending && !this.#options.signal.aborted) await Promise.all(this.#downloads.keys())
+  }
+
+  /** The room closes, and waits for no download. */
+  close(): void {
+    for (const settle of this.#downloads.values()) settle(false)
+  }
+
+  /** Takes a page's request, and sends the stored copy if it asks for that. */
+  hear(request: OpenRequest, from: string): void {
+    const [reader] = this.#addressed(from)
+    if (!reader) return
+    // A page of 0.6.0 ignores a warning until it knows the keeper, which its first request shows.
+    if (reader.warning && !reader.request) this.warn(reader.warning, from)
+    reader.request = request
+    const { question, stateVector } = request
+    if (question && stateVector) this.#sendCopy(reader, stateVector, { type: 'served', data: noUpdate, question })
+  }
+
+  /** The keeper begins to send its copy to that page. Call the result with true when the page has it, or else with false. */
+  beginDownload(peerId: string): (isDelivered: boolean) => void {
+    const [reader] = this.#addressed(peerId)
+    let settle = (_isDelivered: boolean): void => {}
+    if (!reader || reader.hasCopy) return settle
+    const download = new Promise<void>((resolve) => {
+      const stop = whenAborted(reader.peer.signal, () => settle(false))
+      settle = (isDelivered) => {
+        reader.hasCopy ||= isDelivered
+        this.#downloads.delete(download)
+        stop()
+        resolve()
+      }
+    })
+    this.#downloads.set(download, settle)
+    return settle
+  }
+
+  /** Tells all pages of the refusal, or only `asker`. */
+  refuse(refusal: Refusal, asker?: string): void {
+    const refused: Message = { type: 'refused', data: noUpdate, question: 0, refusal }
+    for (const reader of this.#addressed(asker)) {
+      const { peer, request, hasCopy } = reader
+      const isUnkept = refusal.code === 'unkept'
+      this.#channel.offer(isUnkept ? refused : { ...refused, type: 'full' }, [peer.peerId])
+      if (isUnkept || request?.stateVector) continue
+      // A page of 0.6.0 ignores `full`, and is `synced` with `refused`. So it gets the whole copy before that.
+      if (hasCopy) this.#channel.offer(refused, [peer.peerId])
+      else if (request) this.#sendCopy(reader, emptyVector, refused)
+    }
+  }
+
+  /** Tells all pages, or only `asker`, that the keeper's copy lacks a part. */
+  warn(refusal: Refusal, asker?: string): void {
+    for (const reader of this.#addressed(asker)) {
+      reader.warning = refusal
+      void this.#send({ type: 'damaged', data: noUpdate, question: 0, refusal }, reader.peer.peerId)
+    }
+  }
+
+  #sendCopy({ peer: { peerId }, questions }: Reader, stateVector: Uint8Array, last: Message): void {
+    if (questions.has(last.question)) return
+    questions.add(last.question)
+    const settle = this.beginDownload(peerId)
+    void this.#send({ type: 'update', data: this.#options.read(stateVector), question: 0 }, peerId)
+      .then((isDelivered) => isDelivered && this.#send(last, peerId))
+      .then(settle)
+  }
+
+  /** Resolves with false if the page does not get the message. */
+  #send(message: Message, peerId: string): Promise<boolean> {
+    return sendPatiently((settled) => this.#channel.send(message, [peerId], settled), this.#options.clock).catch(
+      () => false,
+    )
+  }
+
+  /** That page if it is present, or all pages without an id. */
+  #addressed(peerId: string | undefined): Reader[] {
+    return this.#present.filter(({ peer }) => peerId === undefined || peer.peerId === peerId)
+  }
+
+  get #present(): Reader[] {
+    return pagesAmong(this.#channel.peers, this.#options.channels).map((peer) => {
+      const reader = this.#readers.get(peer) ?? { peer, request: null, hasCopy: false, questions: new Set() }
+      this.#readers.set(peer, reader)
+      return reader
+    })
+  }
+}
+
+/** Those of the peers that are no keepers. */
+export function pagesAmong(peers: readonly ChannelPeer[], channels: PageChannels): ChannelPeer[] {
+  const keepers = channels.peers(keeperChannel).map(({ peerId }) => peerId)
+  return peers.filter(({ peerId }) => !keepers.includes(peerId))
+}
