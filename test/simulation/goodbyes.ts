@@ -28,8 +28,12 @@ export interface Goodbye {
 export const latencies = [40, 80, 160] as const
 /** The instants of a sweep, ms: four for each delay, until a join at that latency has ended. */
 export const instantsOf = (latency: number): number[] => Array.from({ length: 121 }, (_, i) => (i * latency) / 4)
-/** The room has to work again within this time, ms. At the `latencies` it is less than a lease, so no lease may have to end first. */
-const worksWithin = (latency: number): number => Math.max(5_000, 60 * latency)
+/**
+ * The room has to work again within this time, ms. At the `latencies` it is less than a lease, so no lease may have to end
+ * first. A transfer gets more round trips: a write waits behind its entries, which a new leader has to receive and send again.
+ */
+const worksWithin = ({ latency, during }: Goodbye): number =>
+  Math.max(5_000, (during === 'transfer' ? 125 : 60) * latency)
 /** The rate of a browser's line during a transfer, kbit/s: 1 MiB takes as long as a sweep at 40 ms. */
 const transferKbit = 7_000
 
@@ -211,7 +215,7 @@ export async function goesOn(goodbye: Goodbye, at: number, print?: (line: string
   }
   for (const tab of [...story.pages, ...story.secondTabs]) {
     const acknowledged = [...story.acknowledged]
-    const keys = await story.keysAfterWrite(tab, worksWithin(latency))
+    const keys = await story.keysAfterWrite(tab, worksWithin(goodbye))
     if (keys === null) for (const { host } of story.sim.hosts) print?.(JSON.stringify(host.status))
     if (keys === null) return hasMissedRoom && (how === 'close' || tab.page.members.length === 0)
     const lost = acknowledged.filter((key) => !keys.includes(key))
