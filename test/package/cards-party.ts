@@ -27,6 +27,16 @@ const logSights = `{
   }).observe(document, { subtree: true, childList: true, characterData: true })
 }`
 
+/** Logs each request for a wake lock, with the browser's answer. */
+const logWakeLocks = `if (navigator.wakeLock) {
+  const request = navigator.wakeLock.request.bind(navigator.wakeLock)
+  navigator.wakeLock.request = (type) => {
+    const answer = request(type)
+    answer.then(() => 'granted', String).then((text) => console.debug('wake lock: ' + text))
+    return answer
+  }
+}`
+
 /** The page takes the time itself, since Playwright looks only now and then. React renders a click in a microtask. */
 const timedMove = (mayPlay: boolean): string => `(async () => {
   const place = document.querySelector('.place')
@@ -50,6 +60,8 @@ export class Device {
   processes!: Stoppable
   /** The lines of its console. */
   readonly logged: string[] = []
+  /** Set once a member has gone on without another, whose history then ends. */
+  mayReset = false
   #context!: BrowserContext
   readonly #errors: Error[] = []
   readonly #profile = mkdtempSync(join(tmpdir(), 'comity-cards-'))
@@ -63,7 +75,10 @@ export class Device {
     onTestFinished(async () => {
       await this.processes?.kill()
       rmSync(this.#profile, { recursive: true, force: true, maxRetries: 5 })
-      expect([...this.#errors, ...this.logged.filter((line) => line.includes('room: reset'))]).toEqual([])
+      expect([
+        ...this.#errors,
+        ...this.logged.filter((line) => !this.mayReset && line.includes('room: reset')),
+      ]).toEqual([])
     })
   }
 
@@ -78,6 +93,7 @@ export class Device {
     context.on('console', (line) => this.logged.push(`${new Date(line.timestamp()).toISOString()} ${line.text()}`))
     context.on('dialog', (dialog) => dialog.accept())
     await context.addInitScript(logSights)
+    await context.addInitScript(logWakeLocks)
     return this
   }
 

@@ -1,15 +1,16 @@
 /**
  * examples/cards as its README says: copied, installed with the tarball, and served by `comity serve`. A laptop and four
- * phones play it while devices freeze, close and reload. The tests print the waits that the README has.
+ * phones play it while devices sleep, close and scan again. The tests print the waits that the README has.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
+import { copyTree } from '../../src/command/trees.js'
 import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -25,10 +26,14 @@ let server: ChildProcess | undefined
 let site = ''
 
 beforeAll(async () => {
-  cpSync(join(root, 'examples/cards'), project.folder, { recursive: true })
+  copyTree(join(root, 'examples/cards'), project.folder)
   // No page shows the voters or a reset.
   const probe = `Object.assign(globalThis, { room, game }); room.addEventListener('reset', () => console.debug('room: reset'))`
   project.write('src/dealer.ts', project.read('src/dealer.ts').replace(/= replicate\(.*/, `$&; ${probe}`))
+  const guestPage = project.read('src/guest-page.tsx')
+  project.write('src/guest-page.tsx', guestPage.replace('if (error)', 'Object.assign(globalThis, { table }); $&'))
+  const version = `const version: number = Reflect.get(globalThis, 'deployed') ?? 1`
+  project.write('src/rules.ts', project.read('src/rules.ts').replace('const version = 1', version))
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'run', 'build')
   const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
@@ -63,7 +68,7 @@ interface Party {
 }
 
 /** A laptop deals to four phones. The first phone has the turn. */
-async function begin(): Promise<Party> {
+async function begin(deal = ({ laptop }: Party) => laptop.press('Deal')): Promise<Party> {
   const laptop = await new Device('laptop', 'laptop').start()
   await laptop.open(site)
   const phones = await Promise.all([startPhone('Ann'), startPhone('Ben'), startPhone('Cy'), startPhone('Dee')])
@@ -74,11 +79,54 @@ async function begin(): Promise<Party> {
     await expect(laptop.page.locator('.seats')).toContainText(phone.name)
   }
   await laptop.shoot('lobby')
-  await laptop.press('Deal')
+  await deal({ laptop, phones, link })
   const hands = await Promise.all(phones.map((phone) => phone.hand()))
   expect(new Set(hands.flat()).size).toBe(20)
   for (const device of [laptop, phones[0]]) await device.shoot('dealt')
   return { laptop, phones, link }
+}
+
+/** The last phone sleeps until the table has lost it, has dealt and has closed the lobby. */
+async function dealToSleeper({ laptop, phones: [, , , sleeper] }: Party): Promise<void> {
+  const away = laptop.page.locator('[data-away=true]')
+  sleeper.processes.stop()
+  await expect(away).toContainText(sleeper.name)
+  await laptop.press('Deal')
+  await expect(laptop.page.getByLabel('Skip Ann')).toBeEnabled()
+  await laptop.shoot('dealt-to-sleeper')
+  sleeper.processes.wake()
+  await timed('a phone has slept through the deal, until it has its hand', () => sleeper.hand())
+  await expect(away).toHaveCount(0)
+  await sleeper.shoot('woken')
+}
+
+async function passTurnTo(player: Device, phones: readonly Device[]): Promise<void> {
+  for (let next = await inTurn(phones); next !== player; next = await inTurn(phones)) await next.move()
+}
+
+/** The player closes the tab and scans the code that the table shows now, which is that for spectators. */
+async function scanAgain({ laptop, phones }: Party, player: Device): Promise<void> {
+  const hand = await player.hand()
+  await player.open(await laptop.link('Scan to watch'))
+  expect(await player.hand()).toEqual(hand)
+  await passTurnTo(player, phones)
+  await player.shoot('scanned-again')
+  await player.move()
+  await player.move()
+  expect(await player.hand()).toHaveLength(hand.length + 1)
+}
+
+/** The phone loads the app with a higher `version`, as after a deploy. */
+async function loadNewerRules(laptop: Device, phone: Device): Promise<void> {
+  await phone.page.addInitScript('globalThis.deployed = 2')
+  await phone.page.reload()
+  await expect(phone.banner).toHaveText('The game was updated. Reload the page on the table.')
+  await expect(laptop.banner).toHaveText('The game was updated. Reload to play on.')
+  for (const device of [laptop, phone]) await device.shoot('newer-rules')
+  await laptop.page.addInitScript('globalThis.deployed = 2')
+  await laptop.page.reload()
+  expect(await phone.hand()).not.toEqual([])
+  await allSay([laptop, phone], '')
 }
 
 /** Opens the table on a second device. Resolves when both have a vote. */
@@ -141,46 +189,48 @@ async function closeInMidMove(party: Party, second: Device): Promise<void> {
   })
 }
 
-/** Of two members, the leader can go on alone and the other cannot (M2). So the laptop is made the leader first. */
-async function loseMajority(party: Party, second: Device): Promise<void> {
+/** The second device leads and has all guests. So the laptop has no majority while that device sleeps (M2). */
+async function sleepSecond(party: Party, second: Device): Promise<void> {
   const { laptop, phones } = party
   await addMember(second, laptop)
   await drawsOnce(party, (player) => player.move())
-  await second.closeTab()
-  await drawsOnce(party, (player) => player.move())
-  await addMember(laptop, second)
-  const link = await second.link('Link of the table')
-  await drawsOnce(party, async (player) => {
-    await laptop.processes.kill()
-    const comeBack = async (): Promise<void> => {
-      await timed('the laptop is killed, until each phone says why it waits', () => allSay(phones, /is missing/))
-      await player.shoot('waiting')
-      await laptop.start()
-      await timed('the laptop is back, until the waiting move is shown', () => Promise.all([laptop.open(link), moved]))
-    }
-    const moved = player.move()
-    await Promise.all([moved, comeBack()])
-    await allSay(phones, '')
-  })
+  for (const member of [laptop, second]) member.mayReset = true
+  second.processes.stop()
+  await drawsOnce(party, (player) =>
+    timed('the second device sleeps, until the next move is shown', () => player.move()),
+  )
+  await allSay(phones, '')
+  await expect(laptop.page.locator('[data-away=true]')).toHaveCount(0)
+  second.processes.wake()
 }
 
 it(
-  'a laptop and four phones play to the end, while phones freeze and reload and the laptop goes',
+  'a laptop and four phones play to the end, while phones sleep, reload and scan again, and each table goes',
   async () => {
-    const party = await begin()
+    const party = await begin(dealToSleeper)
     const { laptop, phones, link } = party
     const [ann, ben, cy, dee] = phones
+    expect(laptop.logged).toContainEqual(expect.stringContaining('wake lock:'))
+    console.log(laptop.logged.filter((l) => l.includes('wake lock')))
     await freezeThree(party)
+    await scanAgain(party, ben)
 
     const hand = await ann.hand()
+    // The page ends before the refusal of this move arrives.
+    await ann.page.evaluate(`table.game('cards').dispatch({ type: 'sit' }).catch(() => {}); table.leave()`)
     await timed('a phone reloads, until it has its hand', async () => {
       await ann.page.reload()
       expect(await ann.hand()).toEqual(hand)
     })
+    await expect(ann.banner).toContainText('may not have counted')
+    await passTurnTo(ann, phones)
+    await ann.shoot('dropped')
+    await drawsOnce(party, (player) => player.move())
+    await allSay(phones, '')
 
     const spare = await startPhone('spare')
     await closeInMidMove(party, spare)
-    await loseMajority(party, spare)
+    await sleepSecond(party, spare)
 
     const winner = await playToEnd(phones)
     for (const device of [laptop, spare, ...phones])
@@ -200,6 +250,9 @@ it(
     await dee.shoot('closed')
     await (await inTurn([ann, ben, cy])).move('play')
     await expect(ann.page.locator('.seats bdi')).toHaveText(['Ann', 'Ben', 'Cy'])
+
+    await spare.closeTab()
+    await loadNewerRules(laptop, ann)
   },
   busy,
 )

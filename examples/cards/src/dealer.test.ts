@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import { startDealer } from './dealer'
 import { allCards, type Move, type Tickets, type View, version } from './rules'
 
-/** A table that has dealt to Ann and Ben. */
-async function begin() {
+/** A table that has seated Ann and Ben. */
+async function seat() {
   const network = createNetwork()
   onTestFinished(() => network.close())
   const dealer = await startDealer(await network.page().join('cards', { secret: await createSecret('cards') }))
@@ -25,9 +25,40 @@ async function begin() {
   await ann.game.dispatch({ type: 'sit', name: 'Ann' })
   await ben.game.dispatch({ type: 'sit', name: 'Ben' })
   await network.settle()
-  await dealer.deal()
   return { network, dealer, tickets, scan, ann, ben }
 }
+
+/** The same table after the deal. */
+async function begin() {
+  const table = await seat()
+  await table.dealer.deal()
+  return table
+}
+
+it('deals to a player whose phone is away, and lets that phone in again', async () => {
+  const { network, dealer, tickets, scan, ben } = await seat()
+  ben.table.leave()
+  await network.advance(20_000)
+  await dealer.deal()
+  const { game } = await scan('ben', tickets.player)
+  expect(game.current?.hand).toHaveLength(7)
+})
+
+it("lets a player move after a scan of the spectators' code, and no spectator", async () => {
+  const { tickets, scan, ann } = await begin()
+  ann.table.leave()
+  const [again, spectator] = [await scan('ann', tickets.spectator), await scan('cy', tickets.spectator)]
+  await again.game.dispatch({ type: 'draw' })
+  expect(again.game.current?.hand).toHaveLength(8)
+  await expect(spectator.game.dispatch({ type: 'pass' })).rejects.toThrow('not your turn')
+})
+
+it('keeps the lobby open if the deal is refused', async () => {
+  const { dealer, tickets, scan, ben } = await seat()
+  await dealer.remove(ben.table.user)
+  await expect(dealer.deal()).rejects.toThrow('two players')
+  expect((await scan('cy', tickets.player)).game.current?.phase).toBe('lobby')
+})
 
 it('shows a guest its own hand and the top card, and no other card or ticket', async () => {
   const { network, dealer, tickets, scan, ann, ben } = await begin()

@@ -1,25 +1,30 @@
 /** A member's part: it runs the game, shows each guest its view, and decides which guests have access. */
 import type { Room } from 'comity'
-import { type Guests, serveGuests } from 'comity/guests'
+import { type Guests, type ServeOptions, serveGuests } from 'comity/guests'
 import { type Replicated, replicate } from 'comity/reducer'
-import { type Action, rules, type State, viewOf } from './rules'
+import { type Action, isMove, rules, type State, viewOf } from './rules'
 
 export interface Dealer {
   readonly game: Replicated<State, Action>
   readonly guests: Guests
   /** Opens the lobby with a new ticket for players. The present players keep their seats. */
   openLobby(): Promise<void>
-  /** Begins a game. In the lobby, it first closes the players' ticket to all but the guests that are online. */
+  /** Begins a game, and closes the players' ticket to all users without a seat. */
   deal(): Promise<void>
   /** Takes this user's access and seat. */
   remove(user: string): Promise<void>
 }
 
 /** Serves the game of this private room until the page leaves the room. Opens the lobby if the room is new. */
-export async function startDealer(room: Room): Promise<Dealer> {
+export async function startDealer(room: Room, options?: ServeOptions): Promise<Dealer> {
   const game = replicate(room, 'cards', rules)
-  const guests = serveGuests(room)
-  guests.shareGame('cards', game, { view: viewOf, mayAct: ({ role }) => role === 'player' })
+  const guests = serveGuests(room, options)
+  guests.shareGame('cards', game, {
+    view: viewOf,
+    isGuestAction: isMove,
+    // Only taking a seat needs the players' ticket. The rules judge a move by its seat, whichever code the phone has scanned.
+    mayAct: ({ role }, { type }) => type !== 'sit' || role === 'player',
+  })
 
   async function openLobby(): Promise<void> {
     const player = await guests.invite({ role: 'player' })
@@ -27,10 +32,16 @@ export async function startDealer(room: Room): Promise<Dealer> {
     await game.dispatch({ type: 'open', tickets: { player, spectator } })
   }
 
+  /** The seats are final only after the deal. A seated phone keeps its access, also if it sleeps now. */
+  async function closeLobby(): Promise<void> {
+    const { phase, tickets, players } = game.confirmed
+    if (phase !== 'lobby' && tickets)
+      await guests.revoke(tickets.player, { keepGuests: players.map(({ user }) => user) })
+  }
+
   async function deal(): Promise<void> {
-    const { phase, tickets } = game.confirmed
-    if (phase === 'lobby' && tickets) await guests.revoke(tickets.player, { keepGuests: true })
     await game.dispatch({ type: 'deal' })
+    await closeLobby()
   }
 
   async function remove(user: string): Promise<void> {
@@ -40,5 +51,7 @@ export async function startDealer(room: Room): Promise<Dealer> {
 
   await game.loaded
   if (!game.confirmed.tickets) await openLobby()
+  // The last page may have closed right after its deal.
+  await closeLobby()
   return { game, guests, openLobby, deal, remove }
 }

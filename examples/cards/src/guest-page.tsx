@@ -13,17 +13,19 @@ export async function openGuest(ticket: string): Promise<ReactNode> {
 }
 
 function GuestPage({ table }: { table: Visit }): ReactNode {
-  const { view, dispatch, outdated } = useGuestGame<View, Move>(table, 'cards', { version })
+  const { view, dispatch, outdated, dropped, dismiss } = useGuestGame<View, Move>(table, 'cards', { version })
   const { waiting, error } = useObservable(table.observeStatus())
+  const notice = outdated ? 'outdated' : (waiting?.cause ?? waiting?.reason ?? (dropped.length > 0 && 'dropped'))
+  const send = (move: Move): Promise<unknown> => Promise.all([dispatch(move), dismiss(dropped.map(({ id }) => id))])
   if (error) return <Closed error={error} /> // failure: the table has removed this guest
   return (
     <>
-      <p role="status">{outdated ? notices.outdated : waiting && notices[waiting.reason] /* failure */}</p>
+      <p role="status">{notice && notices[notice] /* failure */}</p>
       {view ? (
         <main className="game">
           <Felt view={view} user={table.user} />
-          {table.role === 'player' && (view.hand || view.phase === 'lobby') ? (
-            <Place view={view} user={table.user} dispatch={dispatch} />
+          {view.hand || (table.role === 'player' && view.phase === 'lobby') ? (
+            <Place view={view} user={table.user} dispatch={send} />
           ) : (
             <p className="place">You are watching.</p>
           )}

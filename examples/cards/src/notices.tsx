@@ -3,13 +3,15 @@ import type { GuestWaiting } from 'comity/guests'
 import { type ReactNode, useEffect } from 'react'
 import { Logo } from './card'
 
-export const notices: Record<GuestWaiting['reason'] | 'outdated', string> = {
+export const notices: Record<GuestWaiting['reason'] | 'old-member' | 'outdated' | 'dropped', string> = {
   signaling: 'No connection. Check the Wi-Fi.',
   'no-member': 'The table is closed. The game goes on when it is open again.',
   unreachable: 'The table does not answer. Trying again…',
   full: 'The table has too many guests. Trying again…',
-  'no-quorum': 'A device of the table is missing. The game goes on when it is back.',
+  'no-quorum': 'A device of the table is missing. The game goes on in a moment.',
+  'old-member': 'The game was updated. Reload the page on the table.',
   outdated: 'The game was updated. Reload to play on.',
+  dropped: 'One of your moves may not have counted. Check your hand.',
 }
 
 type Words = readonly [title: string, advice: string]
@@ -29,7 +31,7 @@ export function Opening(): ReactNode {
       <Logo />
       <h1>Looking for the table…</h1>
       <p className="late">
-        Check that the table is open on each of its devices, or <a href="#new">start a new table</a>.
+        Check that the table is open, or <a href="#new">start a new table</a>.
       </p>
     </main>
   )

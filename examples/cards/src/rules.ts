@@ -54,6 +54,11 @@ export type Move =
   | { readonly type: 'play'; readonly card: Card; readonly suit?: Suit }
   | { readonly type: 'draw' | 'pass' }
 
+/** Whether a guest may send this at all. It can be any data. */
+export function isMove(action: Action): action is Move {
+  return ['sit', 'play', 'draw', 'pass'].includes(action?.type)
+}
+
 /** What only a member does. */
 type TableAction =
   | { readonly type: 'open'; readonly tickets: Tickets }
@@ -98,7 +103,7 @@ export const rules: ReplicateOptions<State, Action> = {
   initial: { ...undealt, tickets: null, players: [], online: [] },
   reduce: (state, action, context) => skipIfAway(apply(state, action, context)),
   online: (users) => ({ type: 'online', users }),
-  dice: 'secret',
+  dice: 'secret-no-reroll',
   version,
 }
 

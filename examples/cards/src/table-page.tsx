@@ -1,35 +1,59 @@
 /** The page of the device on the table. It is a member: it has all cards, and shows only a view of them. */
 import { createSecret, join, type Room } from 'comity'
+import { ShareError } from 'comity/guests'
 import { useObservable } from 'comity/react'
-import { type ReactNode, useCallback, useState, useSyncExternalStore } from 'react'
+import { type ReactNode, useCallback, useEffect, useState, useSyncExternalStore } from 'react'
 import { type Dealer, startDealer } from './dealer'
 import { Felt } from './felt'
 import { Invite } from './invite'
 import { notices } from './notices'
 import { Place } from './place'
 import { type View, viewOf } from './rules'
+import { stayAwake } from './stay-awake'
 import { useTask } from './use-task'
 
 /** The key of the room's secret in `localStorage`. In the address bar, each player at the table could read it. */
 const secretKey = 'cards-table'
 
+/** This device goes on once a second one has been silent for 5 s. It would otherwise wait for that one's vote. */
+const goOnAlone = { partition: 'continue', continueAfter: 5_000 } as const
+
 /** Opens the table of the link, or else this browser's last table, or else a new one. Resolves with the page. */
 export async function openTable(link: URLSearchParams): Promise<ReactNode> {
   const known = link.has('new') ? null : (link.get('table') ?? localStorage.getItem(secretKey))
   const secret = known ?? (await createSecret('cards'))
-  const room = await join('cards', { signaling: '/signal', secret, create: known === null })
+  const room = await join('cards', { signaling: '/signal', secret, create: known === null, ...goOnAlone })
   localStorage.setItem(secretKey, secret)
   history.replaceState(null, '', location.pathname)
-  return <TablePage room={room} dealer={await startDealer(room)} secret={secret} />
+  stayAwake()
+  let noteNewerPhone = (): void => {}
+  const newerPhone = new Promise<void>((resolve) => {
+    noteNewerPhone = resolve
+  })
+  const dealer = await startDealer(room, {
+    onError: (error) =>
+      error instanceof ShareError && error.reason === 'old-member' ? noteNewerPhone() : console.error(error),
+  })
+  return <TablePage room={room} dealer={dealer} secret={secret} newerPhone={newerPhone} />
 }
 
-function TablePage({ room, dealer, secret }: { room: Room; dealer: Dealer; secret: string }): ReactNode {
+interface Props {
+  readonly room: Room
+  readonly dealer: Dealer
+  readonly secret: string
+  /** Resolves when a phone has newer rules than this page. */
+  readonly newerPhone: Promise<void>
+}
+
+function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
   const { game } = dealer
   const { user } = room
   const subscribe = useCallback((listener: () => void) => game.subscribe(listener), [game])
   // `current` is a prediction, which could show a card that then goes to another player.
   const state = useSyncExternalStore(subscribe, () => game.confirmed)
-  const outdated = useSyncExternalStore(subscribe, () => game.outdated)
+  const [hasNewerPhone, setHasNewerPhone] = useState(false)
+  useEffect(() => void newerPhone.then(() => setHasNewerPhone(true)), [newerPhone])
+  const outdated = useSyncExternalStore(subscribe, () => game.outdated) || hasNewerPhone
   const { status } = useObservable(room.observeStatus())
   const [wantsSeat, setWantsSeat] = useState(false)
   const view = viewOf(state, { user })
@@ -69,9 +93,7 @@ function TablePage({ room, dealer, secret }: { room: Room; dealer: Dealer; secre
 function Controls({ dealer, view: { phase, seats, turn } }: { dealer: Dealer; view: View }): ReactNode {
   const { run, isBusy, refusal } = useTask()
   const watching = useObservable(dealer.guests.online).filter(({ user }) => !seats.some((seat) => seat.user === user))
-  // Closing the lobby would lock this player out.
-  const awaited = phase === 'lobby' ? seats.find(({ isAway }) => isAway) : undefined
-  const mayDeal = seats.length >= 2 && !awaited
+  const mayDeal = seats.length >= 2
   return (
     <fieldset className="controls" disabled={isBusy}>
       {phase !== 'playing' && (
@@ -84,7 +106,6 @@ function Controls({ dealer, view: { phase, seats, turn } }: { dealer: Dealer; vi
           Let more players in
         </button>
       )}
-      {awaited && <small>{awaited.name} is away. Wake that phone, or remove the player.</small>}
       <output>{refusal}</output>
       <ul>
         {seats.map(({ user, name }) => (
