@@ -25,6 +25,11 @@ import { type Ground, HostileGuest } from './hostile-guest.js'
 const until = <T>(condition: () => T) => vi.waitUntil(condition, { timeout: 60_000, interval: 5 })
 const say = (text: string): Move => ({ type: 'say', text })
 
+// These games have no `isGuestAction`, so that the tests reach `reduce` and the default guard. Each share warns of that.
+const warn = vi.spyOn(console, 'warn')
+beforeAll(() => void warn.mockImplementation(() => {}))
+afterAll(() => warn.mockRestore())
+
 async function openClub() {
   const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
   const secret = await createSecret('club')
@@ -180,7 +185,7 @@ it('[U10] without mayAct nothing reaches the log, also as a repeat', async () =>
   expect(deal.stored().recent.filter(({ user }) => user === 'sam' || user === 'eve')).toEqual([])
 })
 
-it('[U10] it cannot send the action of online', async () => {
+it('[U10] it cannot send an action of online that has one fixed type', async () => {
   const eve = await sit('eve')
   const users = ['nobody']
   for (const action of [{ type: 'online', users }, { type: 'online' }, { type: ['online'], users }, { users }])

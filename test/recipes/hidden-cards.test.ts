@@ -1,12 +1,13 @@
 import * as React from 'react'
 import { flushSync } from 'react-dom'
 import { expect, it, vi } from 'vitest'
-import { serveGuests, type Visit } from '../../src/guests/index.js'
+import { type GuestGame, type Guests, serveGuests, type Visit } from '../../src/guests/index.js'
 import * as limits from '../../src/guests/limits.js'
-import { createSecret } from '../../src/index.js'
+import { createParty } from '../../src/guests/test-party.js'
+import { createSecret, type Room } from '../../src/index.js'
 import { useGuestGame } from '../../src/react/index.js'
 import { eventually, render } from '../../src/react/test-render.js'
-import { replicate } from '../../src/reducer/index.js'
+import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { tableOf } from './blocks.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
@@ -19,22 +20,127 @@ await vi.hoisted(async () => {
 })
 
 const page = 'docs/guide/hidden-cards.md'
-const rulesAndView = () => evaluate<object>(blockOf(page, 'const rules'), {}, '{ rules, view }')
+const rulesAndView = () => evaluate<object>(blockOf(page, 'const rules'), {}, '{ rules, view, isGuestAction }')
 
-it('a phone draws a card, and plays it in React', async () => {
-  await using network = createNetwork()
-  const room = await network.page().join('cards', { secret: await createSecret('cards') })
-  const ticket = await evaluate(
-    blockOf(page, 'const ticket'),
-    { ...(await rulesAndView()), room, serveGuests, replicate },
-    'ticket',
-  )
+interface Table {
+  readonly room: Room
+  readonly game: Replicated<{ round: number; top: number }, unknown>
+  readonly guests: Guests
+  readonly ticket: string
+  deal(): Promise<void>
+}
+
+interface Phone {
+  readonly table: Visit
+  readonly game: GuestGame<{ round: number; hand: number[]; top: number }, unknown>
+  sit(): Promise<void>
+}
+
+/** The laptop has the table, and Ann has a seat. */
+async function openLobby(latency = 10) {
+  const party = await createParty({ latency })
+  const { network, soon } = party
+  const secret = await createSecret('cards')
   const shown = { showHand: vi.fn(), showError: vi.fn(), showWaiting: vi.fn() }
-  const given = { ...shown, ticket, visit: network.page().visit, signaling: '/signal' }
-  const table = await evaluate<Visit>(blockOf(page, 'showHand'), given, 'table')
+  const given = {
+    ...(await rulesAndView()),
+    ...shown,
+    secret,
+    signaling: 'ws://127.0.0.1/signal',
+    serveGuests,
+    replicate,
+  }
+
+  async function openTable(browser: string) {
+    const tab = network.page(browser)
+    const names = '{ room, game, guests, ticket, deal }'
+    return { tab, ...(await soon(evaluate<Table>(blockOf(page, 'const ticket'), { ...given, join: tab.join }, names))) }
+  }
+
+  async function scan(browser: string, ticket: string) {
+    const tab = network.page(browser)
+    const opening = evaluate<Phone>(
+      blockOf(page, 'showHand'),
+      { ...given, ticket, visit: tab.visit },
+      '{ table, game, sit }',
+    )
+    const phone = await soon(opening)
+    const { game } = phone
+    await soon(game.loaded)
+    const play = () => game.dispatch({ type: 'play', round: game.current?.round, card: game.current?.hand[0] })
+    return { ...phone, tab, play }
+  }
+
+  const laptop = await openTable('laptop')
+  const ann = await scan('ann', laptop.ticket)
+  await soon(ann.sit())
+  return { ...party, shown, openTable, scan, laptop, ann }
+}
+
+it('a phone that sleeps through a reload of the table and the deal plays, and a stranger stays out', async () => {
+  const { laptop, ann, openTable, scan, soon, until } = await openLobby()
+  ann.tab.freeze(20_000)
+  laptop.tab.close()
+  const { deal, ticket } = await openTable('laptop')
+  await soon(deal())
+  await until(() => ann.game.current?.hand.length === 1)
+  await soon((await scan('ann', ticket)).play())
+  await expect(scan('eve', laptop.ticket)).rejects.toMatchObject({ reason: 'revoked' })
+})
+
+it.each(['sleeps', 'closes last'])('the laptop goes on when a second device %s', async (fault) => {
+  const { network, laptop, ann, openTable, soon } = await openLobby()
+  await soon(laptop.deal())
+  const tablet = await openTable('tablet')
+  await network.advance(3_000)
+  laptop.tab.close()
+  await network.advance(3_000)
+  if (fault === 'closes last') tablet.tab.close()
+  const { game } = await openTable('laptop')
+  await network.advance(12_000)
+  if (fault === 'sleeps') tablet.tab.freeze(600_000)
+  const card = ann.game.current?.hand[0]
+  await soon(ann.play(), 15_000)
+  expect(game.confirmed.top).toBe(card)
+})
+
+it('the table asks for a wake lock, its round outlasts a sleep, and a late move counts in no other round', async () => {
+  const { network, laptop, ann, soon, until } = await openLobby()
+  const [request, setInterval] = [vi.fn().mockRejectedValue(new Error('not allowed')), vi.fn()]
+  const document = new EventTarget()
+  const given = { ...laptop, document, setInterval, navigator: { wakeLock: { request } }, showSeconds: vi.fn() }
+  await evaluate(blockOf(page, 'stayAwake'), given)
+  for (const type of ['click', 'visibilitychange']) document.dispatchEvent(new Event(type))
+  expect(request.mock.calls).toEqual(Array(3).fill(['screen']))
+  const [tick, every] = setInterval.mock.lastCall ?? []
+  async function passAwake(ms: number): Promise<void> {
+    for (let passed = 0; passed < ms; passed += every) await network.advance(every).then(tick)
+  }
+
+  await soon(laptop.deal())
+  await passAwake(10_000)
+  laptop.tab.freeze(60_000)
+  await network.advance(60_000)
+  await passAwake(15_000)
+  await soon(ann.play())
+  expect(laptop.game.confirmed.round).toBe(1)
+
+  await passAwake(20_000)
+  await until(() => ann.game.current?.round === 2)
+  const late = ann.game.dispatch({ type: 'play', round: 1, card: ann.game.current?.hand[0] })
+  await expect(soon(late)).rejects.toThrow('That round is over')
+})
+
+it("a phone gets a card, cannot send the table's action, and plays in React", async () => {
+  const { network, laptop, ann, shown } = await openLobby(0)
+  const { table, game } = ann
+  await laptop.deal()
+  await network.settle()
   const card = shown.showHand.mock.lastCall?.[0].hand[0]
-  for (const action of [null, { type: 'play', card: card + 1 }])
-    await expect(table.game('cards').dispatch(action)).rejects.toThrow('You cannot do that')
+  expect(Object.keys(game.current ?? {})).toEqual(['hand', 'round', 'top'])
+  for (const action of [null, { type: 'next', round: 1 }])
+    await expect(game.dispatch(action)).rejects.toMatchObject({ reason: 'not-allowed' })
+  await expect(game.dispatch({ type: 'play', round: 1, card: card + 1 })).rejects.toThrow('You cannot do that')
 
   const Hand = await evaluate<React.FC<{ table: Visit }>>(
     blockOf(page, 'function Hand'),
@@ -47,7 +153,7 @@ it('a phone draws a card, and plays it in React', async () => {
   expect(element.querySelector('button')?.disabled).toBe(true)
   await eventually(() => expect(element.querySelector('button')).toBeNull())
 
-  expect(shown.showHand).toHaveBeenLastCalledWith({ hand: [], top: card })
+  expect(shown.showHand).toHaveBeenLastCalledWith({ round: 1, hand: [], top: card })
   expect(shown.showError).not.toHaveBeenCalled()
 })
 
@@ -68,13 +174,15 @@ it('the test of the view passes, and fails for a view that returns the whole sta
     await test.mock.lastCall?.[1]()
   }
   await run({})
-  await expect(run({ view: (state: unknown) => state })).rejects.toMatchObject({ actual: { deck: expect.any(Array) } })
+  await expect(run({ view: (state: unknown) => state })).rejects.toMatchObject({
+    actual: { hands: expect.any(Object) },
+  })
 })
 
 it('[U13] the reference has the values of the limits', () => {
   expect(tableOf('docs/reference/guest-games.md', 'Limits').map(([, value]) => Number(value))).toEqual([
     ...[limits.actionBytesMax / 1024, limits.pendingMax, limits.actionRate.perSecond],
-    ...[limits.authorRate.burst, limits.droppedMax],
+    ...[limits.userAuthorRate.burst, limits.authorRate.burst, limits.droppedMax],
   ])
 })
 
