@@ -13,7 +13,7 @@ export const nameMax = 200
 export const namesMax = 256
 /** The largest encoded view, bytes. A member keeps one for each guest, and compares it at each change. */
 export const viewBytesMax: number = 1024 * 1024
-/** The largest Yjs update of a guest, bytes: a long paste, or a small picture. */
+/** The largest piece of a guest's Yjs update, bytes. A member holds that much for any guest, and more only for an author. */
 export const editBytesMax: number = 1024 * 1024
 /** The largest Yjs document that a guest gets, bytes: that of a message between members. */
 export const documentBytesMax: number = 32 * 1024 * 1024
