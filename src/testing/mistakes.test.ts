@@ -71,7 +71,8 @@ it("onWaiting names continueAfter to a lone page with 'continue' for which no ca
   const room = await network.page('ben').join('r', { partition: 'continue', until: 'local', onWaiting })
   await network.advance(30_000)
   expect(room.status).toBe('no-quorum')
-  expect(heard.at(-1)).toMatchObject({ reason: 'no-quorum', message: expect.stringContaining('continueAfter') })
+  expect(heard.at(-1)?.message).toBeUndefined()
+  expect(heard.at(-1)).toMatchObject({ reason: 'no-quorum', hint: expect.stringContaining('continueAfter') })
   const written = room.store.set('k', 1)
   await network.advance(20_000)
   await written

@@ -27,9 +27,10 @@ export interface Waiting {
   /**
    * Also set with `no-member` if a server does not let the page found the room, and with that or `no-quorum` if the
    * page uses pairing.
-   * With `no-quorum` it names `continueAfter` if `partition: 'continue'` does not go on, since no call waits.
    */
   readonly message?: string
+  /** For the developer, not for users: names `continueAfter` if `partition: 'continue'` does not go on, since no call waits. */
+  readonly hint?: string
 }
 
 /** What the page knows of the others in its present life. */
@@ -208,8 +209,7 @@ export class WaitWatch {
   #withHint(why: Waiting): Waiting {
     const { connection, leaseIfContinuing, continueAfter } = this.#options
     if (why.reason !== 'no-quorum' || continueAfter || connection.isWaiting || leaseIfContinuing() === null) return why
-    const hint = "partition: 'continue' goes on only while a call waits, or with continueAfter"
-    return { ...why, message: why.message ? `${why.message}. ${hint}` : hint }
+    return { ...why, hint: "partition: 'continue' goes on only while a call waits, or with continueAfter" }
   }
 
   #why(surroundings: Surroundings): Waiting {
