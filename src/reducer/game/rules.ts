@@ -74,6 +74,11 @@ export interface Result<S> extends Played {
 /** Largest state, bytes as encoded. With its authors and deletions a checkpoint then fits one transaction. */
 export const stateBytesMax = 200 * 1024
 
+/** The options of `replicate` that a merge needs. */
+export interface EngineRules<S, A> extends Rules<S, A> {
+  readonly online?: (users: string[]) => A
+}
+
 /** The app's rules, as the other parts use them. */
 export class Engine<S, A> {
   readonly name: string
@@ -81,6 +86,7 @@ export class Engine<S, A> {
   readonly initial: Point<S>
   /** The refusals of `reduce` that came after a call of `random()`, and have to spend those dice. */
   readonly refusedDraws: WeakSet<object> = new WeakSet()
+  readonly online: EngineRules<S, A>['online']
   readonly hasSecretDice: boolean
   /** True once the game was shared with guests. Like secret dice, their actions need format 3. */
   hasGuests = false
@@ -88,7 +94,7 @@ export class Engine<S, A> {
   readonly #hasNoReroll: boolean
 
   /** `rules.initial` is a copy that may be frozen. Throws `TypeError` or `LimitExceededError` for it, and `TypeError` for a misspelt `dice`. */
-  constructor(name: string, rules: Rules<S, A>) {
+  constructor(name: string, rules: EngineRules<S, A>) {
     this.name = name
     this.version = rules.version ?? 0
     this.initial = firstPoint(rules.initial, checkState(rules.initial, 'options.initial'))
@@ -96,6 +102,7 @@ export class Engine<S, A> {
     this.hasSecretDice = rules.dice === 'secret' || this.#hasNoReroll
     if (!this.hasSecretDice && typeof rules.dice === 'string' && /^secret/i.test(rules.dice))
       throw new TypeError(`options.dice: expected 'secret' or 'secret-no-reroll', got ${JSON.stringify(rules.dice)}`)
+    this.online = rules.online
     this.#rules = rules
   }
 

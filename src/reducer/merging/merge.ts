@@ -3,6 +3,7 @@ import { type Action, contentOf, doubtOf, idOf, isAccepted, isObserver, type Pla
 import type { Game } from '../game/game.js'
 import type { Engine } from '../game/rules.js'
 import { noticesKept } from '../stored/checkpoint.js'
+import { addArrivals, arrivalsIn } from './arrivals.js'
 
 /** Most ids that a game keeps. Only a browser that has played one of those games needs them, when it returns. */
 const idsMax = 16
@@ -12,7 +13,9 @@ interface Side<S> {
   readonly game: Game<S>
   /** Those that the game remembers, without `online` actions. */
   readonly lacking: readonly Played[]
-  /** Their number, with those that it has forgotten. */
+  /** The same with them, up to the last of `lacking`. The pages report later arrivals themselves. */
+  readonly steps: readonly Played[]
+  /** The number of `lacking`, with those that the game has forgotten. */
   readonly own: number
   /** How many of them were moves, and not notices or dismissals. */
   readonly moves: number
@@ -71,7 +74,7 @@ function hasMissed<S>({ lists }: Side<S>, other: Side<S>): boolean {
 function append<S, A>(
   engine: Engine<S, A>,
   base: Game<S>,
-  { game: other, lacking, own }: Side<S>,
+  { game: other, lacking, steps, own }: Side<S>,
 ): { readonly game: Game<S>; readonly dropped: number; readonly outdated: number } | null {
   if (lacking.length !== own) return null
   const game = base.clone()
@@ -82,7 +85,11 @@ function append<S, A>(
     game.recent = game.recent.map((one) => (idOf(one) === idOf(action) ? { ...one, outcome: 'dropped' } : one))
     game.tell({ action, reason: 'refused', message: 'the action reached both groups, and the other one refused it' })
   }
-  for (const action of lacking) game.replay(engine, action)
+  const arrivals = arrivalsIn(other, lacking)
+  for (const action of steps) {
+    if (isObserver(action.author)) addArrivals(engine, game, action, arrivals.get(action) ?? [])
+    else game.replay(engine, action)
+  }
   const draws = new Map(game.point.draws)
   for (const [drawer, count] of draws) draws.set(drawer, Math.max(count, other.point.draws.get(drawer) ?? 0))
   game.point = { ...game.point, draws }
@@ -127,6 +134,7 @@ function sideOf<S>(game: Game<S>, other: Game<S>, counts: ReadonlyMap<string, nu
   const stayed = (lists[0] ?? []).filter((user) => lists.every((list) => list.includes(user)))
   return {
     ...{ game, lacking, own, lists },
+    steps: all.slice(0, all.indexOf(lacking.at(-1) as Played) + 1),
     moves: own - lacking.length + moves.length,
     users: new Set([...stayed, ...moves.map(({ user }) => user)]),
     hasVerdict: hasVerdictAgainst(game, other),

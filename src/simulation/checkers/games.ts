@@ -1,7 +1,7 @@
 /**
  * Checks the promise of a reducer by what apps see: a confirmed action stays applied, with its result and
  * after the actions that its page had seen, or its user is told. It keeps its moment. A refused or dropped action is never
- * applied, a deleted game never returns, and a merge repeats no `online` action.
+ * applied, a deleted game never returns, and a merge removes no user by an `online` action.
  * The same holds for guests, whose view is the whole state.
  */
 import { ComityError } from '../../client/errors.js'
@@ -63,7 +63,7 @@ export class GamesChecker {
   /** The calls of `delete()` that may still have an effect. */
   readonly #deleting = new Set<{ readonly player: Player }>()
   #hasDeletions = false
-  /** The `reports` that any page has had in a confirmed state. */
+  /** Where each of `reports` was when a page first had it in a confirmed state. */
   readonly #reports = new Map<string, string>()
 
   constructor(world: World, deploys: Deploys) {
@@ -98,10 +98,10 @@ export class GamesChecker {
         this.#told.set(id, entry)
         if (entry.reason !== 'unknown') this.#verdicts.add(id)
       }
-      for (const [report, after] of Object.entries(confirmedOf(player).reports)) {
-        if ((this.#reports.get(report) ?? after) !== after)
+      for (const [report, [after, removes]] of Object.entries(confirmedOf(player).reports)) {
+        if (!this.#reports.has(report)) this.#reports.set(report, after)
+        if (removes && this.#reports.get(report) !== after)
           this.#world.convict('online-replayed', `${name} has the report of ${report} after ${after}`)
-        this.#reports.set(report, after)
       }
     })
   }

@@ -17,8 +17,8 @@ export interface Match {
   /** The id of the move that has taken each seat. */
   readonly seats: Readonly<Record<number, string>>
   readonly online: readonly string[]
-  /** For each `online` action, by its user and moment: the id of the move before it. */
-  readonly reports: Readonly<Record<string, string>>
+  /** For each `online` action, by its user and moment: the id of the move before it, and whether it removed a user. */
+  readonly reports: Readonly<Record<string, readonly [after: string, removes: boolean]>>
   /** Only a release that raises `version` adds this field. */
   readonly jokers?: number
 }
@@ -54,7 +54,8 @@ export function rulesOf(
     if (step.type === 'online') {
       if (isPaused(state)) throw new Error('the match is paused')
       const report = `${user} at ${madeAt}: ${step.users}`
-      return { ...state, online: step.users, reports: { ...state.reports, [report]: state.rows.at(-1)?.[0] ?? '' } }
+      const place = [state.rows.at(-1)?.[0] ?? '', state.online.some((one) => !step.users.includes(one))] as const
+      return { ...state, online: step.users, reports: { ...state.reports, [report]: place } }
     }
     if (step.type === 'goal') return withRow(step.id, 1 + 2 * (step.release ?? release))
     if (step.type === 'seat') {
