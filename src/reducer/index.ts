@@ -3,11 +3,10 @@ import { checkObject, checkText, typeOf } from '../client/arguments.js'
 import type { ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import type { Clock } from '../shared/instant.js'
-import { encodeValue } from '../shared/value.js'
-import { pack, unpack } from './game/data.js'
 import { GameError } from './game/errors.js'
+import { copyInitial } from './game/initial.js'
 import { Engine, type Rules } from './game/rules.js'
-import { mergeWhileClosed } from './page/closed.js'
+import { mergeWhileClosed, rulesIn } from './page/closed.js'
 import { type ReducerRoom, Replica } from './page/replica.js'
 import type { Replicated } from './replicated.js'
 import { prefixOf } from './stored/format.js'
@@ -55,7 +54,7 @@ interface Opened {
   readonly name: string
   readonly version: number
   readonly reduce: unknown
-  readonly replica: Pick<Replica<unknown, unknown>, 'isWatched' | 'pending'>
+  readonly replica: Pick<Replica<unknown, unknown>, 'isWatched' | 'seemsDiscarded'>
   hasWarned?: boolean
 }
 
@@ -106,9 +105,9 @@ export function replicate<S, A>(
   const found = twins.find((one) => one.reduce === reduce) ?? twins[twinsMax - 1]
   if (found && found.reduce !== reduce) tellInline(twins, onError)
   if (found) return found.replica as Replica<S, A>
-  // Names a cycle before `pack` follows it.
-  encodeValue(initial, 'options.initial')
-  const engine = new Engine(name, { ...options, reduce, initial: unpack(pack(initial, 'options.initial')) as S })
+  const { state, bytes } = copyInitial(room, initial)
+  const rules = rulesIn({ ...options, reduce, ...(online && { online }) })
+  const engine = new Engine(name, { ...rules, initial: state })
   const merging = closed.get(room) ?? new Map<string, () => void>()
   closed.set(room, merging)
   merging.get(name)?.()
@@ -116,7 +115,8 @@ export function replicate<S, A>(
     all.delete(opened)
     merging.get(name)?.()
     merging.delete(name)
-    if (isByCall) merging.set(name, mergeWhileClosed(room, peer, engine))
+    const game = { name, rules, initial: bytes, hasGuests: engine.hasGuests }
+    if (isByCall) merging.set(name, mergeWhileClosed(room, peer, game))
     for (const [oldest, end] of merging) if (merging.size > closedMax && merging.delete(oldest)) end()
   }
   const replica = new Replica({ room, peer, engine, online, onError, onClosed })
@@ -133,7 +133,7 @@ function twinsOf(all: ReadonlySet<Opened>, { name, version, reduce }: Omit<Opene
 
 /**
  * React discards a render whose state is the same as before, as the `initial` of a new result is. The component then
- * stays subscribed to an earlier twin, and renders too seldom to reach `twinsMax`. So a result that is not used, while
+ * stays subscribed to an earlier twin, and renders too seldom to reach `twinsMax`. So a result that seems discarded, while
  * only its earlier twins have subscribers, means a call in each render too.
  */
 function checkLater(all: ReadonlySet<Opened>, opened: Opened, clock: Clock, onError: OnError): void {
@@ -142,7 +142,7 @@ function checkLater(all: ReadonlySet<Opened>, opened: Opened, clock: Clock, onEr
   if (before.length === 0) return
   clock.after(subscribeWithin, () => {
     const now = watched()
-    const isUnused = all.has(opened) && opened.replica.pending === 0
+    const isUnused = all.has(opened) && opened.replica.seemsDiscarded
     if (isUnused && now.length > 0 && now.every((one) => before.includes(one)))
       tellInline(twinsOf(all, opened), onError)
   })

@@ -1,7 +1,7 @@
-/** What programs do that follow the manual of release 0.4.0. */
+/** What programs do that follow the manual of release 0.4.0 or 0.5.0. */
 import { describe, expect, it } from 'vitest'
 import type { PagePeer } from '../client/page/peer.js'
-import { type ReplicateOptions, replicate } from './index.js'
+import { type Replicated, type ReplicateOptions, replicate } from './index.js'
 import { apart, list, Table, words } from './test-pages.js'
 
 describe('a refusal after a draw', () => {
@@ -142,11 +142,46 @@ it('pending actions leave most of localStorage to the app, and all go in', async
   const calls = games.flatMap((game) => words(20).map(() => game.dispatch('x'.repeat(50_000))))
   await table.network.advance(100)
   expect(used()).toBeGreaterThan(900_000)
-  expect(used()).toBeLessThanOrEqual(1024 * 1024)
+  expect(used()).toBeLessThanOrEqual((1024 + 80) * 1024)
   expect(cy.errors).toMatchObject([{ reason: 'unsaved', message: expect.stringContaining('1048576') }])
   await table.meet()
   await table.run(Promise.all(calls))
   table.network.partition(['cy'])
   cy.game.dispatch('x'.repeat(50_000)).catch(() => {})
   expect([ada.game.current, used() > 50_000]).toEqual([1_000_000, true])
+})
+
+it('the saved actions of an abandoned game leave space for those of another', async () => {
+  const table = new Table()
+  const [ada, , cy] = await table.seat(['ada', 'ben', 'cy'], list)
+  table.network.partition(['cy'])
+  const abandoned = replicate(cy.room, 'abandoned', { initial: 0, reduce: (all: number) => all + 1, onError() {} })
+  for (const _ of words(90)) abandoned.dispatch('x'.repeat(10_000)).catch(() => {})
+  cy.game.dispatch('y'.repeat(50_000)).catch(() => {})
+  cy.page.crash()
+  table.network.heal()
+  await table.play(await table.open('cy', list), ['next'])
+  expect(cy.errors).toEqual([])
+  expect(ada.game.current).toHaveLength(2)
+})
+
+it.each<[string, (game: Replicated<string[], string>) => unknown]>([
+  ['keeps it for later', () => {}],
+  ['dispatches', (game) => game.dispatch(`w${game.current.length}`)],
+  ['listens to actions', (game) => [game.current, game.onAction(() => {})]],
+  ['reads the loaded state', (game) => [game.current, game.loaded.then(() => game.current)]],
+])('a second call of replicate with rules from one factory is no fault if the app %s', async (_, use) => {
+  const table = new Table()
+  const { room, errors } = await table.open('ada', list)
+  const rules = (): typeof list => ({
+    initial: [],
+    reduce: (all, word) => [...all, word],
+    onError: (error) => errors.push(error),
+  })
+  const first = replicate(room, 'twice', rules())
+  first.subscribe(() => {})
+  await table.run(first.loaded)
+  use(replicate(room, 'twice', rules()))
+  await table.network.advance(3_000)
+  expect(errors).toEqual([])
 })

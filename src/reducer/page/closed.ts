@@ -2,23 +2,45 @@
 import type { PagePeer } from '../../client/page/peer.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import { nameOf } from '../game/hash.js'
-import type { Engine } from '../game/rules.js'
+import { readInitial } from '../game/initial.js'
+import { Engine, type EngineRules } from '../game/rules.js'
 import { isCopyFor } from '../merging/copies.js'
 import { prefixOf } from '../stored/format.js'
 import { Follower } from './follower.js'
 import type { ReducerRoom } from './replica.js'
 import { Writer } from './writer.js'
 
+/** What a page keeps of a closed game. It may close hundreds, so this has no state as objects. */
+export interface ClosedGame<S, A> {
+  readonly name: string
+  readonly rules: Omit<EngineRules<S, A>, 'initial'>
+  readonly initial: Uint8Array
+  readonly hasGuests: boolean
+}
+
+/** The options that a merge needs. `onError` and the app's own fields can hold much memory. */
+export function rulesIn<S, A>(options: EngineRules<S, A>): ClosedGame<S, A>['rules'] {
+  const { reduce, version, dice, migrate, migrateAction, online } = options
+  return { reduce, version, dice, migrate, migrateAction, online } as ClosedGame<S, A>['rules']
+}
+
 /** Follows the game only while the browser has a new copy of it. Returns a function that ends this. */
-export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: PagePeer, engine: Engine<S, A>): () => void {
+export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: PagePeer, game: ClosedGame<S, A>): () => void {
+  const { name, rules, initial, hasGuests } = game
   const seen = new Set<string>()
   let stop: AbortController | null = null
   const unfollow = peer.unmerged.follow((writes) => {
-    const isOwn = ({ id, key }: Unmerged): boolean => peer.unmerged.awaitsReducer(id) && isCopyFor(engine.name, key)
+    const isOwn = ({ id, key }: Unmerged): boolean => peer.unmerged.awaitsReducer(id) && isCopyFor(name, key)
     if (!writes.some((write) => isOwn(write) && !seen.has(write.id) && seen.add(write.id))) return
     if (stop && !stop.signal.aborted) return
     stop = new AbortController()
-    void merge(room, peer, engine, stop)
+    const engine = new Engine(name, { ...rules, initial: readInitial<S>(initial) })
+    engine.hasGuests = hasGuests
+    const own = stop
+    // The reason of an aborted signal has a stack, which can hold the engine.
+    void merge(room, peer, engine, own).then(() => {
+      if (stop === own) stop = null
+    })
   })
   return () => {
     unfollow()

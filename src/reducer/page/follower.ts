@@ -59,7 +59,6 @@ export class Follower<S, A> {
   #nextReview: Promise<Game<S> | null> | null = null
   /** When the mirror last forgot its old points, ms of monotonic time. */
   #forgotAt = 0
-  /** The room's list of deleted games. It is read only while the browser has copies. */
   #list: DeletedList = emptyList
   /** Settles when the last read of `#list` has. */
   #listRead: Promise<void> = Promise.resolve()
@@ -81,6 +80,11 @@ export class Follower<S, A> {
     })
   }
 
+  /** The room's list of deleted games. It is at least as new as the beginning or the deletion of the mirror's game. */
+  get list(): DeletedList {
+    return this.#list
+  }
+
   /** Resolves when the room is left, and rejects when the signal aborts or the room fails. */
   async follow(signal: AbortSignal): Promise<void> {
     const { room, peer, loading } = this.#port
@@ -96,7 +100,7 @@ export class Follower<S, A> {
         changes.push(change)
         if (!change.last) continue
         // The list has to be as new as the game that the mirror gets.
-        if (!this.copies.isEmpty && (change.resync || changes.some((one) => this.#isOtherHead(one)))) this.#readList()
+        if (isFirst || change.resync || changes.some((one) => this.#isOtherHead(one))) this.#readList()
         await this.#listRead
         const latest = this.#commit(changes)
         changes = []
@@ -117,6 +121,9 @@ export class Follower<S, A> {
       release()
       this.#isWhole = false
       this.#isEnded = true
+      // The app may keep its closed games.
+      this.#list = emptyList
+      this.mirror.forgetPoints()
       for (const look of this.#waiting) look(true)
     }
   }

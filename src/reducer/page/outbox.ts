@@ -23,7 +23,9 @@ export interface Pending<S> {
   /** Its time is 0 until the reducer has loaded. */
   action: Action
   /** The id of the game in which it was dispatched. Null if that had not begun or loaded. */
-  readonly game: string | null
+  game: string | null
+  /** For a saved action without a game: `lastDeletionOf` as its page knew it, if that page had loaded. */
+  readonly lastDeletion?: string | undefined
   /** The position of the game before its first write, or null before that. */
   sentAt: number | null
   /** Null until the reducer has loaded. */

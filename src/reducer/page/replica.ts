@@ -24,12 +24,13 @@ import { isSamePoint, type Point } from '../game/point.js'
 import type { Engine, Result } from '../game/rules.js'
 import { formatOf } from '../game/seed.js'
 import type { ConfirmedAction, DroppedAction, Replicated } from '../replicated.js'
-import { hasAction, readList } from '../stored/deleted.js'
+import { type DeletedList, hasAction, readList } from '../stored/deleted.js'
 import { batchKey, encodeBatch, prefixOf } from '../stored/format.js'
 import { batchOf, deleteGame } from '../stored/transactions.js'
 import { Announcer } from './announcer.js'
 import { GameClock } from './clock.js'
 import { Dropped } from './dropped.js'
+import { assignToDeleted, isFirst, lastDeletionOf } from './first-actions.js'
 import { Follower, type View } from './follower.js'
 import { type Audience, type GuestPort, guestPortKey } from './guest-port.js'
 import { GuestUsers } from './guest-users.js'
@@ -91,6 +92,10 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   /** The highest position in a key of this page. A merge can lower that of the game. */
   #position = 0
   #isFlushDue = false
+  /** The read of the majority's list of deleted games, for `#mayBegin`. */
+  #listRead: 'due' | 'running' | 'fresh' = 'due'
+  /** What the app has done with this object. `glanced`: it has only read `current` before the load. */
+  #use: 'none' | 'glanced' | 'used' = 'none'
 
   constructor(setup: Setup<S, A>) {
     super(setup.engine.initial.state)
@@ -130,7 +135,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       stored: () => this.#stored,
       history: () => peer.connection.status?.history,
       isReady: () => room.status === 'ready',
-      open: () => this.#writer.openHead() !== null,
+      open: () => (mirror.head !== null || this.#mayBegin()) && this.#writer.openHead() !== null,
       write: (actions) => this.#write(actions),
       review: () => this.#review(),
       renamed: (before, one) => {
@@ -150,7 +155,18 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   declare [Symbol.dispose]: () => void
 
+  override get current(): S {
+    this.#use = this.#basis || this.#use === 'used' ? 'used' : 'glanced'
+    return super.current
+  }
+
+  /** True if the app has read `initial` from this object and nothing else, as a render that React discards does. */
+  get seemsDiscarded(): boolean {
+    return this.#use === 'glanced' && this.#basis !== null
+  }
+
   get confirmed(): S {
+    if (this.#basis) this.#use = 'used'
     return (this.#basis ?? this.#setup.engine.initial).state
   }
 
@@ -168,6 +184,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   dispatch(value: A): Promise<void> {
+    this.#use = 'used'
     const held = this.#held
     if (!held) return this.#submit('app', { value })
     return new Promise((resolve, reject) => {
@@ -226,6 +243,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   onAction(listener: (confirmed: ConfirmedAction<S, A>) => void, options?: { signal?: AbortSignal }): Unsubscribe {
+    this.#use = 'used'
     return this.#announcer.listen(listener, options)
   }
 
@@ -354,7 +372,39 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     if (one.action.kind === 'online') return
     const { clock, status } = this.#setup.peer.connection
     const history = one.history ?? (status?.phase === 'ready' ? status.history : undefined)
-    this.#saved.put({ ...one, history }, this.#follower.view.game.position, clock.now().wall)
+    const { view, list } = this.#follower
+    const game = one.game ?? view.game.ids[0] ?? null
+    const known = game === null && this.#basis ? lastDeletionOf(list, this.#setup.engine.name) : undefined
+    const lastDeletion = one.lastDeletion ?? known
+    this.#saved.put({ ...one, game, history, lastDeletion }, view.game.position, clock.now().wall)
+  }
+
+  #noteDeleted(list: DeletedList): void {
+    assignToDeleted(this.#outbox.pending, list, this.#setup.engine.name)
+    if (!this.#follower.mirror.head) this.#saved.forgetSeedOf(list)
+  }
+
+  /**
+   * Whether the pending actions may begin a game. The watch may be behind the whole life of one. So a first action
+   * that may have been written before waits for the majority's list of deleted games.
+   */
+  #mayBegin(): boolean {
+    if (this.#listRead === 'fresh' || !this.#outbox.pending.some((one) => one.isInDoubt && isFirst(one))) return true
+    if (this.#listRead === 'due') void this.#readList()
+    return false
+  }
+
+  async #readList(): Promise<void> {
+    this.#listRead = 'running'
+    // The watch tells of a room that has ended, and of another history.
+    const list = await readList(this.#setup.room.store).catch(() => null)
+    if (list && this.#mayWrite) {
+      this.#listRead = 'fresh'
+      this.#noteDeleted(list)
+      this.#predictAll()
+      this.#serve()
+    }
+    this.#listRead = 'due'
   }
 
   /** Takes over an action of an earlier page. No dispatch waits for it, so `dropped` tells if it fails. */
@@ -447,6 +497,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     if (this.#online && (engine.hasGuests || formatOf(game.point.seed) > 2))
       this.#guestUsers ??= this.#watchGuests(this.#online)
     const expected = this.#outbox.settle(mirror.history.game).at(-1)?.predicted?.point ?? before
+    this.#noteDeleted(this.#follower.list)
     if (isResync) this.#outbox.repeat()
     // The page may be in another group now.
     if (isResync) for (const { resolve } of this.#outbox.take(({ action }) => action.kind === 'online')) resolve()
@@ -466,6 +517,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     else this.#predictAll()
     if (before) this.#announcer.tell(latest, before, game.point)
     else this.#announcer.begin(game)
+    // The next page has to know which game the dispatches from before the load were for.
+    if (!before) for (const one of this.#outbox.pending) if (isFirst(one) && !one.isInDoubt) this.#save(one)
     if (view.hasSpentCopy) void this.#review()
     this.#serve()
   }

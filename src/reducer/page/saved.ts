@@ -8,7 +8,8 @@ import { type Action, actionKinds, contentOf, idOf } from '../game/action.js'
 import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
 import type { Engine } from '../game/rules.js'
-import { unmarked } from '../game/seed.js'
+import { gameIdOf, unmarked } from '../game/seed.js'
+import type { DeletedList } from '../stored/deleted.js'
 import { authorSchema, natural, prefixOf } from '../stored/format.js'
 import type { Pending } from './outbox.js'
 
@@ -28,14 +29,20 @@ const recordSchema = v.object({
   savedAt: v.number(),
   /** The history that the page was in, if the room was ready. Release 0.5.0 has not saved it. */
   history: v.optional(v.string()),
+  /** Releases up to 0.6.0 neither save nor read it. */
+  lastDeletion: v.optional(v.string()),
 })
 
-export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history'> & { readonly savedAt: number }
+export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history' | 'lastDeletion'> & {
+  readonly savedAt: number
+}
 
 /** The beginning of the keys of all rooms and games. */
 const savedPrefix = 'comity:actions:'
 /** Most code units of all those keys and their values: a fifth of what Chromium and Firefox give a site. */
 const savedMax = 1024 * 1024
+/** Code units that one game may always take, also if abandoned games have taken `savedMax`: the largest action fits. */
+const ownShare = 80 * 1024
 /** The keys are measured again after so many code units, since other games and tabs save too: about 100 small actions. */
 const measureEvery = 32 * 1024
 
@@ -70,7 +77,7 @@ export class Saved {
 
   /** Reports the first failure after a success. */
   put(
-    { action, game, history }: Pick<SavedAction, 'action' | 'game' | 'history'>,
+    { action, game, history, lastDeletion }: Omit<SavedAction, 'sentAt' | 'savedAt'>,
     position: number,
     savedAt: number,
   ): void {
@@ -78,7 +85,7 @@ export class Saved {
     try {
       const storage = this.#storage()
       const key = this.#prefix + idOf(action)
-      const value = JSON.stringify({ ...action, bytes, game, position, savedAt, history })
+      const value = JSON.stringify({ ...action, bytes, game, position, savedAt, history, lastDeletion })
       if (storage) this.#reserve(storage, key.length + value.length)
       storage?.setItem(key, value)
       this.#hasFailed = false
@@ -114,26 +121,32 @@ export class Saved {
     this.#attempt((storage) => storage.removeItem(this.#prefix))
   }
 
+  /** Forgets the seed if its game has begun and was deleted, while no page of this browser saw it. */
+  forgetSeedOf({ deletions }: DeletedList): void {
+    const seed = this.#seed ?? this.#attempt((storage) => storage.getItem(this.#prefix))
+    if (seed && deletions.some(({ games }) => games.includes(gameIdOf(seed)))) this.forgetSeed()
+  }
+
   /** Throws a `RangeError` if so many more code units would leave the app too little of the storage. */
   #reserve(storage: TextStorage, size: number): void {
     if (this.#allowance !== null && size > this.#allowance) {
-      const keys = keysOf(storage).filter((key) => key.startsWith(savedPrefix))
-      const free = keys.reduce((left, key) => left - key.length - (storage.getItem(key)?.length ?? 0), savedMax)
+      const free = Math.max(savedMax - sizeOf(storage, savedPrefix), ownShare - sizeOf(storage, this.#prefix))
       this.#allowance = size > free ? null : Math.min(free, size + measureEvery)
     }
-    if (this.#allowance === null) throw new RangeError(`pending actions may take ${savedMax} characters in all`)
+    if (this.#allowance === null)
+      throw new RangeError(`pending actions may take ${savedMax} characters in all, or ${ownShare} in each game`)
     this.#allowance -= size
   }
 
   #read(key: string): SavedAction | undefined {
     return this.#attempt((storage) => {
-      const { game, position, savedAt, history, ...stamp } = v.parse(
+      const { game, position, savedAt, history, lastDeletion, ...stamp } = v.parse(
         recordSchema,
         JSON.parse(storage.getItem(key) ?? ''),
       )
       const action = { ...stamp, bytes: Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0)) }
       contentOf(action)
-      return { action, game, sentAt: position, savedAt, history }
+      return { action, game, sentAt: position, savedAt, history, lastDeletion }
     })
   }
 
@@ -150,4 +163,10 @@ export class Saved {
 
 function keysOf(storage: TextStorage): string[] {
   return Array.from({ length: storage.length }, (_, i) => storage.key(i) ?? '')
+}
+
+/** The code units of the keys with this prefix, and of their values. */
+function sizeOf(storage: TextStorage, prefix: string): number {
+  const keys = keysOf(storage).filter((key) => key.startsWith(prefix))
+  return keys.reduce((sum, key) => sum + key.length + (storage.getItem(key)?.length ?? 0), 0)
 }

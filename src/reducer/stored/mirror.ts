@@ -144,6 +144,11 @@ export class Mirror<S, A> {
     this.#oldChains = [...this.#points.keys()]
   }
 
+  /** Frees all points, once the page follows the game no longer. */
+  forgetPoints(): void {
+    this.#points.clear()
+  }
+
   #readBase(): Game<S> {
     const { engine, diverged } = this.#options
     const found = this.parts.get(headKey)?.value

@@ -1,0 +1,91 @@
+/** An action that was dispatched before its page knew a game does not outlive the deletion of that game. */
+import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../../test/thorough.js'
+import { type ReplicateOptions, replicate } from '../index.js'
+import { list, Table, words } from '../test-pages.js'
+
+const users = ['ada', 'ben', 'cy'] as const
+/** Times after the dispatch, ms. A message takes 20. */
+const instants = isThorough ? [0, 10, 20, 30, 40, 50, 60, 70, 80, 100, 120, 160] : [0, 20]
+
+describe.each(instants)('a first action stays out of the next game if, after %i ms,', (ms) => {
+  it.each([[[]], [['rematch']]])('its page closes, and that game has %j', async (rematch) => {
+    const table = new Table()
+    const [ada, , cy] = await table.seat(users, list)
+    cy.game.dispatch('first').catch(() => {})
+    if (ms > 0) await table.network.advance(ms)
+    cy.page.crash()
+    await table.play(ada, ['old'])
+    await table.run(ada.game.delete())
+    await table.play(ada, rematch)
+    const again = await table.open('cy', list, { until: 'local' })
+    await table.play(again, ['next'])
+    expect(ada.game.current).toEqual([...rematch, 'next'])
+    for (const { message } of again.game.dropped) expect(message).toContain('deleted')
+  })
+
+  it('its page closes, which had not loaded at the dispatch', async () => {
+    const table = new Table()
+    const [ada, , cy] = await table.seat(users, list)
+    await table.play(ada, ['old'])
+    cy.game.close()
+    const game = replicate(cy.room, 'game', list)
+    game.dispatch('first').catch(() => {})
+    await table.run(game.loaded)
+    await table.network.advance(ms)
+    cy.page.crash()
+    await table.network.advance(500)
+    await table.run(ada.game.delete())
+    await table.play(await table.open('cy', list), ['next'])
+    expect(ada.game.current).toEqual(['next'])
+  })
+
+  it('its page loses the network, and the deleted game had the action', async () => {
+    const table = new Table()
+    const [ada, , cy] = await table.seat(users, list)
+    const call = cy.game.dispatch('first').catch(() => {})
+    await table.network.advance(ms)
+    table.network.partition(['cy'])
+    await table.play(ada, ['old'])
+    const wasApplied = ada.game.current.includes('first')
+    await table.run(ada.game.delete())
+    // A peer keeps 1,024 changes, so Cy's watch misses that game.
+    const then = words(120).map((key) => ({ set: key, value: 0 }))
+    await table.run(Promise.all(words(9).map(() => ada.room.store.transact({ then }))))
+    await table.meet()
+    await table.run(call)
+    if (wasApplied) expect(ada.game.current).toEqual([])
+    expect(cy.game.current).toEqual(ada.game.current)
+  })
+})
+
+it('the saved first action of a rematch counts', async () => {
+  const table = new Table()
+  const [ada, , cy] = await table.seat(users, list)
+  await table.play(ada, ['old'])
+  await table.run(cy.game.delete())
+  cy.game.dispatch('first').catch(() => {})
+  cy.page.crash()
+  const other = replicate(ada.room, 'other', list)
+  await table.run(Promise.all([other.dispatch('x'), other.delete()]))
+  await table.play(await table.open('cy', list), ['next'])
+  expect(ada.game.current).toEqual(['first', 'next'])
+})
+
+it('the next game has other dice, although the browser that began the deleted one never saw it', async () => {
+  const rolls: ReplicateOptions<number[], null> = { initial: [], reduce: (all, _, { random }) => [...all, random()] }
+  const table = new Table()
+  const [ada, , cy] = await table.seat(users, rolls)
+  cy.game.dispatch(null).catch(() => {})
+  await table.network.advance(20)
+  table.network.partition(['cy'])
+  cy.page.crash()
+  await table.network.advance(500)
+  const [die] = ada.game.current
+  expect(die).toBeDefined()
+  await table.run(ada.game.delete())
+  table.network.heal()
+  await table.play(await table.open('cy', rolls), [null])
+  expect(ada.game.current).toHaveLength(1)
+  expect(ada.game.current).not.toContain(die)
+})
