@@ -1,5 +1,5 @@
 /** What a reducer keeps in the `localStorage` of a real browser. */
-import { expect, openTab, type Tab, test } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, test } from './kit.js'
 import type {} from './pages/reducer.js'
 
 async function openGame({ page }: Tab): Promise<void> {
@@ -94,6 +94,24 @@ test('a roll right after delete() begins the new game in each browser', async ({
   })
   expect([rolls.length, before.includes(rolls[0] ?? 0)]).toEqual([1, false])
   for (const tab of tabs) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
+})
+
+test('a saved first roll stays out of the game that follows a deletion', onlyInAll, async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const [other, player] = (await meadow.openAll(2)) as [Tab, Tab]
+  for (const tab of [other, player]) await openGame(tab)
+  await player.page.evaluate(async () => {
+    window.game.dispatch('roll').catch(() => {})
+    // The write begins in a microtask.
+    await Promise.resolve()
+    window.game.close()
+  })
+  await expect.poll(async () => (await viewOf(other)).rolls).toHaveLength(1)
+  await other.page.evaluate(() => window.game.delete())
+  await player.reload(meadow.room, meadow.options)
+  await openGame(player)
+  await expect.poll(() => viewOf(player)).toEqual({ rolls: [], pending: 0 })
+  expect(await player.page.evaluate(() => window.game.dropped[0]?.message)).toContain('deleted')
 })
 
 test('forget() deletes what a reducer has saved', async ({ meet }) => {

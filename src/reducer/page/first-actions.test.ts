@@ -72,20 +72,29 @@ it('the saved first action of a rematch counts', async () => {
   expect(ada.game.current).toEqual(['first', 'next'])
 })
 
-it('the next game has other dice, although the browser that began the deleted one never saw it', async () => {
-  const rolls: ReplicateOptions<number[], null> = { initial: [], reduce: (all, _, { random }) => [...all, random()] }
-  const table = new Table()
-  const [ada, , cy] = await table.seat(users, rolls)
-  cy.game.dispatch(null).catch(() => {})
-  await table.network.advance(20)
-  table.network.partition(['cy'])
-  cy.page.crash()
-  await table.network.advance(500)
-  const [die] = ada.game.current
-  expect(die).toBeDefined()
-  await table.run(ada.game.delete())
-  table.network.heal()
-  await table.play(await table.open('cy', rolls), [null])
-  expect(ada.game.current).toHaveLength(1)
-  expect(ada.game.current).not.toContain(die)
-})
+it.each(['online', 'offline'])(
+  'a browser that began the deleted game without seeing it, and returns %s, begins the next with other dice',
+  async (how) => {
+    const rolls: ReplicateOptions<number[], null> = { initial: [], reduce: (all, _, { random }) => [...all, random()] }
+    const table = new Table()
+    const [ada, , cy] = await table.seat(users, rolls)
+    // A learner hears of its action later than the voters.
+    await table.run(cy.room.setRole('learner'))
+    await table.network.advance(3_000)
+    cy.game.dispatch(null).catch(() => {})
+    await table.network.advance(40)
+    expect(cy.game.pending).toBe(1)
+    cy.page.crash()
+    await table.network.advance(3_000)
+    const [die] = ada.game.current
+    expect(die).toBeDefined()
+    await table.run(ada.game.delete())
+    if (how === 'offline') table.network.partition(['cy'])
+    const again = await table.open('cy', rolls, how === 'offline' ? { until: 'local' } : {})
+    await table.network.advance(500)
+    await table.meet()
+    expect(ada.game.current).toEqual([])
+    await table.play(again, [null])
+    expect(ada.game.current).not.toContain(die)
+  },
+)
