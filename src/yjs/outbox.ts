@@ -101,7 +101,7 @@ export class Outbox {
       })
       return true
     } catch (error) {
-      if (!(error instanceof LimitExceededError)) throw error
+      if (!isLimitError(error)) throw error
       this.#unsettled -= 1
       if (error.limit === 'messageBytes') this.#refuse(message, error, settled)
       else this.#pause()
@@ -125,4 +125,9 @@ export class Outbox {
       this.#sendWaiting()
     })
   }
+}
+
+/** By its code, since the room may come from another bundle than the provider, with its own copy of the class. */
+function isLimitError(error: unknown): error is LimitExceededError {
+  return (error as Partial<LimitExceededError> | null)?.code === 'limit-exceeded'
 }

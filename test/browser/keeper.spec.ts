@@ -213,3 +213,43 @@ test(
     await expect(week.visit(profile(), {}, '0.2.0')).rejects.toThrow(/IncompatiblePeerError/)
   },
 )
+
+test(
+  'a full keeper serves its part of a Yjs document, and says so after a restart',
+  onlyInAll,
+  async ({ profile, week }) => {
+    test.slow()
+    await week.begin(false)
+    // One file fits into the keeper. Two fit neither there nor into one message.
+    const size = 17 * 2 ** 20
+    const open = async (browser: Profile) => {
+      const tab = await week.visit(browser)
+      await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
+      await tab.page.evaluate(() => window.openNotes('user', { persist: false }))
+      return tab
+    }
+    const add = ({ page }: Tab) =>
+      page.evaluate((size) => {
+        window.notes.doc.getArray('files').push([new Uint8Array(size)])
+        return window.notes.provider.flush()
+      }, size)
+    const whenSynced = ({ page }: Tab) =>
+      page.evaluate(async () => {
+        const { provider, doc, errors } = window.notes
+        await new Promise((resolve) => provider.once('synced', resolve))
+        return { files: doc.getArray('files').length, error: errors[0] }
+      })
+    const error = expect.stringContaining('LimitExceededError')
+    const [ann, bob] = [profile(), profile()]
+    const a = await open(ann)
+    await add(a)
+    await expect(add(a)).rejects.toThrow('documentBytes')
+    const b = await open(bob)
+    expect(await whenSynced(b)).toEqual({ files: 2, error })
+    expect((await b.metrics()).bytesReceived).toBeLessThan(2.5 * size)
+    await goHome(bob, b)
+    await goHome(ann, a)
+    await week.night()
+    expect(await whenSynced(await open(profile()))).toEqual({ files: 1, error })
+  },
+)
