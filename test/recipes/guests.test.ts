@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { Doc } from 'yjs'
 import { type Guests, serveGuests, type TicketReason, type Visit } from '../../src/guests/index.js'
 import * as limits from '../../src/guests/limits.js'
+import { relayedMax } from '../../src/guests/member/seats.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { tableOf } from './blocks.js'
@@ -86,14 +87,7 @@ it('[U13] has the values of the limits', () => {
     ),
   )
   expect(numbers).toEqual([
-    ...[
-      limits.guestsMax,
-      limits.ticketsMax,
-      limits.usesMax,
-      limits.viewBytesMax,
-      limits.editBytesMax,
-      limits.documentBytesMax,
-    ],
+    ...[limits.guestsMax, relayedMax, limits.ticketsMax, limits.usesMax, limits.viewBytesMax, limits.documentBytesMax],
     ...[limits.namesMax, limits.guestRate.perSecond, limits.handshakeRate.perSecond, limits.handshakesMax],
   ])
 })

@@ -10,7 +10,7 @@ import type { Seat, Shares } from './shares/shares.js'
 import type { Guest, OnlineGuest } from './types.js'
 
 /** The most links of one browser on the relay: half of the 64 sockets that a server allows the devices of one Wi-Fi. */
-const relayedMax = 32
+export const relayedMax = 32
 /** A link waits this long for its end to be saved, ms. Its guest then asks again, and is told that it waits. */
 const savedWithin = 2_000
 
