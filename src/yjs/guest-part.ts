@@ -6,9 +6,7 @@ import type { ComityError } from '../client/errors.js'
 import { type Attaching, attachKey, type Part, type PartMessage, type PartPort } from '../guests/guest/part.js'
 
 /** A provider, as its visit sees it. */
-interface Turn extends Required<Pick<Part, 'linked' | 'unlinked' | 'receive' | 'end' | 'hurry' | 'isSending'>> {
-  stalled(isStalled: boolean): void
-}
+type Turn = Required<Pick<Part, 'linked' | 'unlinked' | 'stalled' | 'receive' | 'end' | 'hurry' | 'isSending'>>
 
 const partsOf = new WeakMap<Attaching, Map<string, DocumentPart>>()
 

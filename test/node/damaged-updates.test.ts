@@ -59,7 +59,7 @@ it(`[U8] a member outlives ${authors * rounds * documents} damaged updates with 
   const links = await Promise.all(
     Array.from({ length: authors }, (_, count) => eve.visit('relay', { browser: new Uint8Array(16).fill(count) })),
   )
-  const outcomes: Record<string, number> = {}
+  const outcomes = new Set<string>()
 
   for (let seed = 0; seed < documents; seed++) {
     const random = new Prng(`${seed}`)
@@ -86,10 +86,7 @@ it(`[U8] a member outlives ${authors * rounds * documents} damaged updates with 
         link.send({ type: 'edit', name, update, number: 1 })
       }
       await until(() => links.every((link) => link.all('receipt').length > 0))
-      for (const link of links) {
-        const outcome = link.all('receipt')[0]?.refusal ?? 'applied'
-        outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
-      }
+      for (const link of links) outcomes.add(link.all('receipt')[0]?.refusal ?? 'applied')
       typed += String.fromCharCode(0x4e00 + round)
       text.insert(draw(text.length + 1), typed.slice(-1))
     }
@@ -106,6 +103,5 @@ it(`[U8] a member outlives ${authors * rounds * documents} damaged updates with 
     for (const provider of [newcomer, own, bobs]) provider.destroy()
   }
 
-  console.log(outcomes)
-  expect(Object.keys(outcomes).sort()).toEqual(['again', 'applied', 'damaged'])
+  expect([...outcomes].sort()).toEqual(['again', 'applied', 'damaged'])
 }, 1_200_000)
