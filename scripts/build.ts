@@ -4,11 +4,12 @@
  * with `--unchecked`, for an installation from git, it looks at neither.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
+import { removeTree } from '../src/command/trees.js'
 import { writeCopies } from './copies.js'
 import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { writeInlined } from './inlined.js'
@@ -34,7 +35,7 @@ interface Size {
   readonly gzipped: number
 }
 
-rmSync(dist, { recursive: true, force: true })
+removeTree(dist)
 compile()
 writeModules(dist)
 writeCopies(dist)
