@@ -3,7 +3,6 @@
  * does not listen to the document's channel, since only the end of its stream makes a page's `flush()` reject. It can
  * still send there, so pages ask for the stored copy on `keeperChannel`.
  */
-import { whenAborted } from '../client/aborted.js'
 import type { ChannelPeer } from '../client/channels/channel.js'
 import type { PageChannels } from '../client/channels/page-channels.js'
 import { keeperChannel, type OpenRequest, type Refusal } from '../shared/documents.js'
@@ -85,11 +84,12 @@ export class KeptReaders {
     let settle = (_isDelivered: boolean): void => {}
     if (!reader || reader.hasCopy) return settle
     const download = new Promise<void>((resolve) => {
-      const stop = whenAborted(reader.peer.signal, () => settle(false))
+      const ended = (): void => settle(false)
+      reader.peer.signal.addEventListener('abort', ended)
       settle = (isDelivered) => {
         reader.hasCopy ||= isDelivered
         this.#downloads.delete(download)
-        stop()
+        reader.peer.signal.removeEventListener('abort', ended)
         resolve()
       }
     })

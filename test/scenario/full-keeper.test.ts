@@ -73,7 +73,7 @@ describe.each(hasRelease ? ['today', '0.6.0'] : ['today'])('with pages of %s, a 
     expect(await read(story, { Provider })).toEqual({ length: 2 * half + 1, errors: [] })
   })
 
-  it.each(isThorough ? [0, 100, 1_000, 3_000, 4_500, 5_000, 9_500, 10_000, 12_000, 30_000] : [0, 5_000])(
+  it.each(isThorough ? [0, 100, 1_000, 3_000, 4_500, 5_000, 9_500, 10_000, 12_000, 30_000] : [5_000])(
     'gives its half to a newcomer that comes %i ms after the refusal, if the author goes meanwhile',
     async (after) => {
       const { story, ann, overfill } = await nearlyFull(`serves ${after}`, Provider)
@@ -208,16 +208,20 @@ it('an export warns of the missing edits, and its import gives them up', async (
   expect(await read(story)).toEqual({ length: 1_000, errors: [] })
 })
 
-it('a newcomer gets a document that no message holds in two parts, each once', { timeout: 120_000 }, async () => {
-  const bytes = 17 * 2 ** 20
-  const { story, overfill } = await nearlyFull('two parts', ComityProvider, bytes)
-  await overfill()
-  const cy = new Editor(await newcomer(story))
-  await story.pass(40_000)
-  expect(cy.text.length).toBe(2 * bytes)
-  expect(cy.provider.synced).toBe(true)
-  expect(metricsOf(cy.tab).bytesReceived).toBeLessThan(2.1 * bytes)
-})
+it.runIf(isThorough)(
+  'a newcomer gets a document that no message holds in two parts, each once',
+  { timeout: 120_000 },
+  async () => {
+    const bytes = 17 * 2 ** 20
+    const { story, overfill } = await nearlyFull('two parts', ComityProvider, bytes)
+    await overfill()
+    const cy = new Editor(await newcomer(story))
+    await story.pass(40_000)
+    expect(cy.text.length).toBe(2 * bytes)
+    expect(cy.provider.synced).toBe(true)
+    expect(metricsOf(cy.tab).bytesReceived).toBeLessThan(2.1 * bytes)
+  },
+)
 
 it.runIf(hasRelease)('a page hears the refusal of a keeper of 0.6.0, which stores the trimmed document', async () => {
   const { story, keeper, ann, overfill } = await nearlyFull('old keeper', ComityProvider, 1_000)
