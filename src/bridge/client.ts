@@ -6,6 +6,7 @@
 import type { Reply } from '../contract/messages.js'
 import { chunk } from './chunk.js'
 import type { WorkerPort } from './port.js'
+import { noteStorageLoss } from './storage-loss.js'
 
 export type { WorkerPort } from './port.js'
 
@@ -21,7 +22,7 @@ export async function startWorker(locks: LockManager, make?: () => Worker): Prom
   try {
     const [module, from] = await Promise.all([loadStart(), make ?? loadSource()])
     starter = module
-    return await module.start(typeof from === 'function' ? from : from.default, locks)
+    return await module.start(typeof from === 'function' ? from : from.default, locks, noteStorageLoss)
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error)
     return { ok: false, failure: { code: 'worker-blocked', message, details: { directive: '' } } }

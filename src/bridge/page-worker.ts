@@ -5,7 +5,6 @@ import type { Failure } from '../shared/failure.js'
 import { completeWorkers, whenLateSource } from './late-script.js'
 import { LifeEndpoint } from './life-endpoint.js'
 import { WorkerPort } from './port.js'
-import { noteStorageLoss } from './storage-loss.js'
 
 /**
  * How long a worker stays after a host in it has lost its identity, ms. The host's last transaction
@@ -35,7 +34,7 @@ export class PageWorker {
   #browserId: string | undefined
 
   /** `locks` are the browser's own Web Locks. `onRetired` is called when the worker takes no more lives. */
-  constructor(worker: Worker, locks: LockManager, onRetired: () => void) {
+  constructor(worker: Worker, locks: LockManager, onRetired: () => void, onDataLoss?: (cause: string) => void) {
     this.#worker = worker
     this.#onRetired = onRetired
     const receive = ({ data }: MessageEvent<Envelope | WorkerNews | null>): void => {
@@ -43,7 +42,7 @@ export class PageWorker {
       if ('life' in data) this.#lives.get(data.life)?.deliver(data.message)
       else if (data.comity === 'running') this.#watch(locks, data.lock)
       else if (data.comity === 'late') void completeWorkers()
-      else if (data.comity === 'data-loss') noteStorageLoss(data.cause)
+      else if (data.comity === 'data-loss') onDataLoss?.(data.cause)
     }
     worker.addEventListener('message', receive)
     this.#retired.signal.addEventListener('abort', () => worker.removeEventListener('message', receive))

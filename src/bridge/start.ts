@@ -27,20 +27,25 @@ const workers = new Map<Origin, Promise<Reply<PageWorker>>>()
 
 /**
  * Begins a life in the worker of that origin, which starts unless it runs. `locks` are the browser's
- * own Web Locks. A failure names the cause and how to fix it.
+ * own Web Locks. A failure names the cause and how to fix it. `onDataLoss` hears if the browser tells a new
+ * worker that it has deleted the site's databases. It is passed in, since this chunk may share no module with the entry.
  */
-export async function start(from: Origin, locks: LockManager): Promise<Reply<WorkerPort>> {
+export async function start(
+  from: Origin,
+  locks: LockManager,
+  onDataLoss?: (cause: string) => void,
+): Promise<Reply<WorkerPort>> {
   let starting = workers.get(from)
   if (!starting) {
     const drop = (): void => void (workers.get(from) === starting && workers.delete(from))
-    starting = launch(from, (worker) => new PageWorker(worker, locks, drop))
+    starting = launch(from, (worker) => new PageWorker(worker, locks, drop, onDataLoss))
     starting.then(({ ok }) => ok || drop(), drop)
     workers.set(from, starting)
   }
   const started = await starting
   if (!started.ok) return started
   // Its last life may have ended meanwhile.
-  return started.value.isRetired ? start(from, locks) : { ok: true, value: started.value.open() }
+  return started.value.isRetired ? start(from, locks, onDataLoss) : { ok: true, value: started.value.open() }
 }
 
 /** Called in the task of the worker's first message, so that no later one is missed. */

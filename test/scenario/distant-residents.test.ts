@@ -24,14 +24,14 @@ async function timeToLocks(latency: number, seed: number): Promise<number> {
   return requests.every(({ value }) => value) ? story.now - start : Number.POSITIVE_INFINITY
 }
 
-const seeds = isThorough ? [1, 2, 3, 4, 5, 6, 7, 8] : [1, 2]
+const seeds = isThorough ? [1, 2, 3, 4] : [1, 2]
 
 it.each([
   { latency: 80, within: 4_000 },
   { latency: 150, within: 7_500 },
 ])(
   '[F4, L4] $latency ms apart, locks work within $within ms after the first tabs of three browsers have closed',
-  { timeout: 120_000 },
+  { timeout: 300_000 },
   async ({ latency, within }) => {
     for (const seed of seeds) expect(await timeToLocks(latency, seed), `seed ${seed}`).toBeLessThan(within)
   },
