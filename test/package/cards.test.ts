@@ -211,7 +211,6 @@ it(
     const { laptop, phones, link } = party
     const [ann, ben, cy, dee] = phones
     expect(laptop.logged).toContainEqual(expect.stringContaining('wake lock:'))
-    console.log(laptop.logged.filter((l) => l.includes('wake lock')))
     await freezeThree(party)
     await scanAgain(party, ben)
 
