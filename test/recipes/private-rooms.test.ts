@@ -1,4 +1,6 @@
 import { expect, it, vi } from 'vitest'
+import { serveGuests } from '../../src/guests/index.js'
+import { createParty } from '../../src/guests/test-party.js'
 import { createSecret, type Room, roomAddress } from '../../src/index.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
@@ -52,6 +54,21 @@ it('[K13] a move takes keys, counters and variables along, and the old room sees
   expect((await after.settle(next.store.get('title')))?.value).toBe('Minutes')
   expect([await after.settle(next.counter('votes').get()), next.variable('draft').current]).toEqual([3, 'text'])
   expect([room.status, await before.settle(removed.page.room.store.get('later'))]).toEqual(['left', undefined])
+})
+
+it("revoked tickets end the guests of the leaver's open tab, and admit no further one", async () => {
+  const { join, soon, network } = await createParty()
+  const [ann, bob] = [await join('ann'), await join('bob')]
+  const ticket = await soon(serveGuests(bob.room).invite())
+  const onError = vi.fn()
+  await soon(network.page().visit(ticket, { onError }))
+
+  await soon(evaluate(blockOf(manual, 'guests.revoke'), { guests: serveGuests(ann.room) }))
+  await soon(ann.room.leave())
+  await network.settle()
+
+  expect(onError).toHaveBeenCalledWith(expect.objectContaining({ name: 'TicketError' }))
+  await expect(soon(network.page().visit(ticket))).rejects.toMatchObject({ name: 'TicketError' })
 })
 
 itRunsEveryBlock(manual)
