@@ -5,7 +5,12 @@ import { build, normalizePath, type Rolldown } from 'vite'
 import { root } from './tree.js'
 
 /** The modules that an open room does not wait for. Any other `import()` counts, so that a new one is not missed. */
-const notAwaited = ['bridge/late-worker-source.js', 'network/signal-seal.js', 'client/page/network/meeting.js']
+const notAwaited = [
+  'bridge/late-worker-source.js',
+  'network/signal-seal.js',
+  'client/page/network/meeting.js',
+  'client/page/network/server-admission.js',
+]
 /** The module that only a room with signaling loads. */
 const network = 'client/page/network/network.js'
 

@@ -14,6 +14,7 @@ import {
   type Missing,
   NoQuorumError,
   OutcomeUnknownError,
+  RemovedError,
   RoomAuthError,
   RoomLeftError,
   SignalingError,
@@ -51,6 +52,7 @@ function classified({ code, message, details = {} }: Failure): ComityError {
     case 'room-left':
       return new RoomLeftError(message)
     case 'room-auth':
+      if (details['reason'] === 'removed') return new RemovedError(message)
       return new RoomAuthError(message, details['reason'] === 'incarnation' ? 'identity' : 'token')
     case 'incompatible-peer':
       return new IncompatiblePeerError(message)

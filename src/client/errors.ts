@@ -48,6 +48,18 @@ export class RoomAuthError extends ComityError {
 }
 
 /**
+ * The signaling server has removed this page's user from the room, and the room has ended here. `forget` deletes this
+ * browser's copy.
+ */
+export class RemovedError extends ComityError {
+  override readonly name = 'RemovedError'
+
+  constructor(message: string) {
+    super('room-auth', message)
+  }
+}
+
+/**
  * A peer of the room has a version of the protocol that this one does not know, or cannot apply the
  * room's log.
  */

@@ -25,6 +25,14 @@ export interface JoinOptions<P = Value> {
   /** Returns the token for a signaling server that requires one. Called for each connection. */
   token?: () => string | Promise<string>
   /**
+   * What may introduce another browser to this page.
+   *
+   * - `any` (the default): a server, a transport or a linked peer.
+   * - `server`: only the one server in `signaling`, which needs `userOf`. Its `removeUser` can then end
+   *   a person's links. While it is down, direct links go on and no new one forms.
+   */
+  admission?: 'any' | 'server'
+  /**
    * `auto` (the default) connects tabs of one browser by BroadcastChannel, and browsers by WebRTC.
    * `webrtc` uses data channels between tabs too.
    */
@@ -155,6 +163,7 @@ export interface Joining {
   readonly urls: readonly string[]
   readonly transports: readonly SignalingTransport[]
   readonly token: (() => string | Promise<string>) | null
+  readonly admission: 'any' | 'server'
   readonly links: 'auto' | 'webrtc'
   readonly iceServers: NonNullable<JoinOptions['iceServers']>
   /** Whether the page gave `iceServers`, even an empty list. */
@@ -189,6 +198,7 @@ const notYet = ['answersBallots'] as const
 const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   signaling: true,
   token: true,
+  admission: true,
   secret: true,
   links: true,
   iceServers: true,
@@ -228,10 +238,15 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     throw new TypeError("options.continueAfter: expected partition: 'continue' beside it")
   warnOfUnknown(given)
   warnOfLookalike(room)
+  const signaling = parseSignaling(given['signaling'])
+  const admission = oneOf(given, 'admission', ['any', 'server'])
+  if (admission === 'server' && (signaling.urls.length > 1 || signaling.transports.length > 0))
+    throw new TypeError('options.admission: expected one signaling server, and no transport')
   return {
     room,
     keys: null,
-    ...parseSignaling(given['signaling']),
+    ...signaling,
+    admission,
     token: functionOf(given, 'token') as Joining['token'],
     links: oneOf(given, 'links', ['auto', 'webrtc']),
     iceServers: iceServersOf(given['iceServers']),

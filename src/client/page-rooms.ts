@@ -168,6 +168,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       partition,
       more.continueAfter,
       more.user,
+      more.admission,
     ])
   }
   // After `setRole` both the role of the first `join` and the present one fit.
@@ -188,6 +189,7 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.storage !== undefined && first.storage !== second.storage) throw new OptionsMismatchError('storage')
   if (given.role !== undefined && first.learnerOnly !== second.learnerOnly) throw new OptionsMismatchError('role')
   if (given.user !== undefined && first.user !== second.user) throw new OptionsMismatchError('user')
+  if (given.admission !== undefined && first.admission !== second.admission) throw new OptionsMismatchError('admission')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
   if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
   if (second.continueAfter && first.continueAfter !== second.continueAfter)

@@ -8,6 +8,7 @@ import type { NoteStore } from '../client/page/life/goodbye-note.js'
 import { Meeting } from '../client/page/network/meeting.js'
 import { PageNetwork } from '../client/page/network/network.js'
 import type { NetworkPlatform } from '../client/page/network/network-platform.js'
+import { ServerAdmission } from '../client/page/network/server-admission.js'
 import type { Obstacle } from '../client/page/network/unreached.js'
 import type { OpenLinks, PagePlatform, StartedWorker } from '../client/page/platform.js'
 import { randomAuthor } from '../client/variables/author.js'
@@ -96,6 +97,7 @@ export class NodePlatform implements PagePlatform, ServingPlatform {
     if (!hasSignaling) return { port, links: null }
     const seal = joining.keys && new SignalSeal(joining.keys.signalKey)
     const Transports = joining.transports.length > 0 ? Meeting : null
+    const Admission = joining.admission === 'server' ? ServerAdmission : undefined
     const open: OpenLinks = (present, claimed, connection, events) =>
       new PageNetwork(
         present,
@@ -103,7 +105,7 @@ export class NodePlatform implements PagePlatform, ServingPlatform {
         port,
         connection,
         events,
-        { seal, Transports },
+        { seal, Transports, Admission },
         { ...networkWith(rtc), ...keeper },
       )
     return { port, links: Promise.resolve(open) }

@@ -9,6 +9,7 @@ export type {
   SignalingMetrics,
   StunOptions,
   TokenOptions,
+  UserOf,
 } from './public.js'
 export type { KeepMetrics, KeepOptions } from './server/keeping.js'
 export type { KeepLimits, SignalingLimits } from './server/limit-types.js'

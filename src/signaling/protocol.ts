@@ -112,6 +112,8 @@ const clientMessageSchema = /* @__PURE__ */ (() =>
       shares: s.optional(s.boolean),
       /** Whether this client understands the message `unkept`. */
       knowsUnkept: s.optional(s.boolean),
+      /** Whether this client has `admission: 'server'`, and so understands each `AdmissionMessage`. */
+      admission: s.optional(s.boolean),
       /**
        * The client takes no seat, and asks the server to forget that the room has a keeper (M7): any keeper, or only the
        * one with this browser id. The server closes the connection with a `Freeing` as its reason.
@@ -199,6 +201,21 @@ const serverMessageSchema = s.variant('type', {
 })
 export type ServerMessage = s.Of<typeof serverMessageSchema>
 export type SignalingPeer = s.Of<typeof peerSchema>
+
+/** The links of a removed user are to be cut after `ms`. `user` is the server's key of that user. */
+export interface Removal {
+  readonly user: string
+  readonly ms: number
+}
+
+/**
+ * What a server with `userOf` also sends (W6). It adds `user` to each peer too, and all `removals` of the room to
+ * `entered`. The schema has none of this, since only `server-admission.ts` of a page reads it.
+ */
+export type AdmissionMessage =
+  | ({ readonly type: 'removal' } & Removal)
+  /** The user of this client is removed, and has `ms` to leave. */
+  | { readonly type: 'removed'; readonly ms: number }
 
 export type Parsed<M> =
   | { ok: true; message: M }

@@ -16,6 +16,11 @@ export interface AuthorizeRequest {
   readonly token: string | undefined
 }
 export type Authorize = (request: AuthorizeRequest, room: string) => boolean | Promise<boolean>
+/** The id of the person that makes this request, such as that of an account. Null or undefined without a login. */
+export type UserOf = (
+  request: AuthorizeRequest,
+  room: string,
+) => string | null | undefined | Promise<string | null | undefined>
 
 export interface TokenOptions {
   /** The server's key: at least 32 bytes of UTF-8. Outer white space does not count. */

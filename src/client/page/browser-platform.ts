@@ -25,6 +25,7 @@ const linking = 'the script that connects browsers'
 const loadNetwork = /* @__PURE__ */ chunk(linking, 'PageNetwork', () => import('./network/network.js'))
 const loadSeal = /* @__PURE__ */ chunk(linking, 'SignalSeal', () => import('../../network/signal-seal.js'))
 const loadTransports = /* @__PURE__ */ chunk(linking, 'Meeting', () => import('./network/meeting.js'))
+const loadAdmission = /* @__PURE__ */ chunk(linking, 'ServerAdmission', () => import('./network/server-admission.js'))
 
 const peers = new Set<PagePeer>()
 
@@ -58,18 +59,19 @@ export const browserPlatform: PagePlatform = {
     // Open rooms do not load it, so that their import maps need no cipher.
     const sealing = loading && keys && loadSeal().then((m) => new m.SignalSeal(keys.signalKey))
     const meeting = transports.length > 0 ? loadTransports() : null
+    const admitting = given.admission === 'server' ? loadAdmission().then((m) => m.ServerAdmission) : undefined
     // A failed load is reported below.
-    for (const extra of [sealing, meeting]) extra?.catch(() => {})
+    for (const extra of [sealing, meeting, admitting]) extra?.catch(() => {})
     let early: EarlyNetwork | undefined
     let isLoading = true
     loading
       ?.then(async ({ EarlyNetwork, mayDialEarly, PageNetwork, prepareNetwork }) => {
         prepareNetwork(urls)
-        const [isNew, seal] = await Promise.all([mayDialEarly(given), sealing])
+        const [isNew, seal, Admission] = await Promise.all([mayDialEarly(given), sealing, admitting])
         if (!isNew || !isLoading || ended.aborted) return
         early = new EarlyNetwork(
           (identity, port, events, platform) =>
-            new PageNetwork(given, identity, port, connection, events, { seal, Transports: null }, platform),
+            new PageNetwork(given, identity, port, connection, events, { seal, Transports: null, Admission }, platform),
           ended,
         )
       })
@@ -79,13 +81,14 @@ export const browserPlatform: PagePlatform = {
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
     if (!loading) return { port, links: null }
-    const opening = Promise.all([loading, sealing, meeting]).then(
-      ([{ PageNetwork }, seal, met]): OpenLinks => {
+    const opening = Promise.all([loading, sealing, meeting, admitting]).then(
+      ([{ PageNetwork }, seal, met, Admission]): OpenLinks => {
         return (joining, claimed, connection, events) =>
           early?.adopt(joining, claimed, port, events) ??
           new PageNetwork(joining, claimed, port, connection, events, {
             seal,
             Transports: met?.Meeting ?? null,
+            Admission,
           })
       },
       ({ message }: Error) => {

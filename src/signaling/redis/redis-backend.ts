@@ -4,8 +4,10 @@ import type { Packet } from '../packet.js'
 import type { Freeing } from '../protocol.js'
 import type { RedisOptions } from '../public.js'
 import type { BackendListener, BackendMember, RoomBackend } from '../rooms/backend.js'
+import type { StoredRemoval } from '../rooms/removals.js'
 import { RedisAddress, type RedisError } from './redis-address.js'
 import { RedisRooms } from './redis-rooms.js'
+import type { ScriptCall } from './redis-script.js'
 import { defaultRedisTiming, RedisSession, type SessionOptions } from './redis-session.js'
 
 /** The pause between two dials, ms. It is well below the settling time, within which members must be back (N1). */
@@ -75,9 +77,16 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
   }
 
   async free(room: string, browserId: string | undefined): Promise<Freeing> {
-    if (!this.#session || !this.#rooms) throw this.#options.address.fault('is not connected')
     const names = { room: JSON.stringify(room), browserId: browserId && JSON.stringify(browserId) }
-    return (await this.#session.ask({ call: 'free', ...names })) as Freeing
+    return (await this.#ask({ call: 'free', ...names })) as Freeing
+  }
+
+  async remove(room: string, user: string): Promise<void> {
+    await this.#ask({ call: 'remove', room: JSON.stringify(room), user })
+  }
+
+  async removalsOf(room: string): Promise<StoredRemoval[]> {
+    return JSON.parse(String((await this.#ask({ call: 'removals', room: JSON.stringify(room) })) ?? '[]'))
   }
 
   leave(member: M, isGoodbye: boolean): void {
@@ -108,6 +117,11 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
     clearTimeout(this.#redialTimer)
     this.#dropRooms()
     await this.#session?.close()
+  }
+
+  #ask(call: ScriptCall): Promise<unknown> {
+    if (!this.#session || !this.#rooms) throw this.#options.address.fault('is not connected')
+    return this.#session.ask(call)
   }
 
   #dropRooms(): void {

@@ -4,9 +4,10 @@
  */
 
 import type { Packet } from '../packet.js'
-import type { SignalingPeer } from '../protocol.js'
+import type { Refusal, SignalingPeer } from '../protocol.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomMessage } from '../rooms/backend.js'
 import { foundAgainAfter, keptMessage } from '../rooms/kept-names.js'
+import { removedMessage } from '../rooms/removals.js'
 import { type RoomLimits, refusalMessage, replacedMessage } from '../rooms/rooms.js'
 import type { Encoded, RoomEvent, Seat } from './redis-script.js'
 import type { RedisSession } from './redis-session.js'
@@ -61,7 +62,7 @@ export class RedisRooms<M extends BackendMember> {
     const local = { id: `${process} ${this.#seats}`, member, room: null }
     this.#byId.set(local.id, local)
     this.#byMember.set(member, local)
-    const { browserId, keeperAddress: address } = member
+    const { browserId, keeperAddress: address, user, lifts } = member
     const seat: Seat = {
       id: local.id,
       process,
@@ -71,7 +72,7 @@ export class RedisRooms<M extends BackendMember> {
       keeper: address === undefined ? undefined : { browserId: JSON.stringify(browserId), address },
     }
     const fromOtherLife = lastServerId !== undefined && lastServerId !== serverId
-    this.#session.call({ call: 'enter', room: JSON.stringify(member.room), seat, fromOtherLife })
+    this.#session.call({ call: 'enter', room: JSON.stringify(member.room), seat, fromOtherLife, user, lifts })
   }
 
   register(member: M, { roomId, existing }: { roomId: string; existing: boolean }): void {
@@ -153,7 +154,11 @@ export class RedisRooms<M extends BackendMember> {
       case 'refused':
         if (!asker) break
         if (event.reason === 'out-of-memory') this.#refuse(asker, 'server-full', "the server's Redis is out of memory")
+        else if (event.reason === 'removed') this.#refuse(asker, 'unauthorized', removedMessage)
         else this.#refuse(asker, event.reason, refusalMessage(event.reason, this.#limits))
+        break
+      case 'removed':
+        this.#listener.removed(JSON.parse(event.room), event.user)
         break
       case 'wait':
         if (asker) this.#listener.tell(asker.member, { type: 'wait', ms: event.ms })
@@ -179,7 +184,14 @@ export class RedisRooms<M extends BackendMember> {
     this.#lookInTime(event)
   }
 
-  #onEntered({ room: name, seat, seats = [], roomId, isKept }: Extract<RoomEvent, { type: 'entered' }>): void {
+  #onEntered({
+    room: name,
+    seat,
+    seats = [],
+    roomId,
+    isKept,
+    removals = [],
+  }: Extract<RoomEvent, { type: 'entered' }>): void {
     const occupant = occupantOf(seat)
     const local = this.#byId.get(seat.id)
     const room = this.#rooms.get(name) ?? (local && this.#addRoom(name, seats))
@@ -199,6 +211,7 @@ export class RedisRooms<M extends BackendMember> {
         peers,
         roomId: JSON.parse(roomId ?? 'null'),
         ...(isKept && { kept: true }),
+        ...(local.member.user && { removals: removals.map(({ user, ms }) => ({ user, ms })) }),
       })
     }
     this.#tellAll(room, { type: 'peer-entered', ...occupant.peer }, local)
@@ -224,7 +237,7 @@ export class RedisRooms<M extends BackendMember> {
     for (const local of room?.members ?? []) if (local !== skipped) this.#listener.tell(local.member, message)
   }
 
-  #refuse(local: Local<M>, reason: Parameters<typeof refusalMessage>[0], message: string): void {
+  #refuse(local: Local<M>, reason: Refusal, message: string): void {
     this.#remove(local)
     this.#listener.refused(local.member, reason, message)
   }

@@ -6,6 +6,7 @@
  * Texts of clients arrive as JSON and are never decoded: Redis's decoder throws for a lone surrogate.
  */
 import { waitMsMax } from '../protocol.js'
+import { leaveWithinMs, removalsMax, type StoredRemoval } from '../rooms/removals.js'
 import { bringMs, earlierLifeWaitsMs, restartFactor } from '../rooms/rooms.js'
 
 /** A text of a client, as JSON. */
@@ -31,7 +32,17 @@ export type ScriptCall =
   /** Returns a `Renewal`. */
   | { call: 'renew' }
   | { call: 'close' }
-  | { call: 'enter'; room: Encoded; seat: Seat; fromOtherLife: boolean }
+  | {
+      call: 'enter'
+      room: Encoded
+      seat: Seat
+      fromOtherLife: boolean
+      user: string | undefined
+      lifts: number | undefined
+    }
+  | { call: 'remove'; room: Encoded; user: string }
+  /** Returns the JSON of a list of `StoredRemoval`, or null for an empty one. */
+  | { call: 'removals'; room: Encoded }
   | { call: 'register'; room: Encoded; id: string; roomId: Encoded; existing: boolean }
   | { call: 'leave'; room: Encoded; id: string; isGoodbye: boolean }
   /** Returns a `Freeing`. */
@@ -44,8 +55,9 @@ export type Renewal = readonly [hasMore: number, isFull: number]
 
 /** `forgetInMs`: when the room's id is to be forgotten. Absent while the room has a holder, or no id. */
 export type RoomEvent = { room: Encoded; forgetInMs?: number } & (
-  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded; isKept?: boolean }
-  | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' }
+  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded; isKept?: boolean; removals?: StoredRemoval[] }
+  | { type: 'removed'; user: string }
+  | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' | 'removed' }
   | { type: 'registered'; id: string; roomId: Encoded; isNew: boolean }
   | { type: 'wait'; id: string; ms: number }
   | { type: 'kept'; id: string }
@@ -65,6 +77,7 @@ export const keyNames = [
   'kept',
   'keptOrder',
   'keptCounts',
+  'removals',
 ] as const
 /** What the script publishes to a process that has renewed its members. */
 export const renewedNote = 'renewed'
@@ -89,6 +102,7 @@ local seats = KEYS[6]     -- sorted set, by text: "SEAT_ID ROOM"
 local kept = KEYS[7]      -- hash: name -> JSON of { browserId, address, place }
 local keptOrder = KEYS[8] -- sorted set, by text: the places "ADDRESS NUMBER ROOM", with numbers that rise
 local keptCounts = KEYS[9] -- sorted set: addresses, by the number of their kept names
+local removals = KEYS[10] -- hash: name -> JSON of a list of { user, endsAt }, the oldest first
 local request, settings, caller = cjson.decode(ARGV[1]), cjson.decode(ARGV[2]), ARGV[3]
 local clock = redis.call('TIME')
 local now = tonumber(ARGV[4]) or clock[1] * 1000 + math.floor(clock[2] / 1000)
@@ -165,6 +179,30 @@ local function addKept(name, keeper)
   end
   local oldest = redis.call('ZRANGE', keptOrder, '[' .. address .. ' ', '(' .. address .. '!', 'BYLEX', 'LIMIT', 0, 1)[1]
   if oldest then deleteKept(string.match(oldest, '^%S+ %S+ (.*)$')) end
+end
+
+-- The room's removals without that of this user, and that one.
+local function splitRemovals(name, user)
+  local list = cjson.decode(redis.call('HGET', removals, name) or '[]')
+  for index, removal in ipairs(list) do
+    if removal.user == user then return list, table.remove(list, index) end
+  end
+  return list
+end
+
+-- Nil for none, since Redis's encoder writes an empty list as an object.
+local function removalsOf(name)
+  local list = splitRemovals(name)
+  for _, removal in ipairs(list) do removal.ms = math.max(0, math.ceil(removal.endsAt - now)) end
+  return list[1] and list
+end
+
+local function admit(name, user, lifts)
+  local others, own = splitRemovals(name, user)
+  if not own then return true end
+  if own.endsAt ~= lifts then return false end
+  if others[1] then redis.call('HSET', removals, name, cjson.encode(others)) else redis.call('HDEL', removals, name) end
+  return true
 end
 
 local function find(room, field, value)
@@ -265,7 +303,8 @@ function calls.enter()
   local room, seat = load(request.room), request.seat
   local replaced, index = find(room, 'peerId', seat.peerId)
   local reason
-  if replaced then reason = keepsOut(room, replaced, seat) and 'replaced'
+  if request.user and not admit(room.name, request.user, request.lifts) then reason = 'removed'
+  elseif replaced then reason = keepsOut(room, replaced, seat) and 'replaced'
   elseif #room.seats >= settings.peersPerRoom then reason = 'room-full'
   elseif #room.seats == 0 and not room.roomId then
     reason = isFull and 'out-of-memory' or not makeSpace() and 'server-full'
@@ -282,6 +321,7 @@ function calls.enter()
   redis.call('ZADD', seats, 0, seat.id .. ' ' .. room.name)
   save(room)
   local event = { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId, isKept = isKept(room.name) }
+  event.removals = request.user and removalsOf(room.name)
   publish(caller, room, event)
 end
 
@@ -320,6 +360,22 @@ function calls.free()
   end
   deleteKept(request.room)
   return 'freed'
+end
+
+function calls.remove()
+  local room, list = load(request.room), splitRemovals(request.room, request.user)
+  table.insert(list, { user = request.user, endsAt = now + ${leaveWithinMs} })
+  if #list > ${removalsMax} then table.remove(list, 1) end
+  redis.call('HSET', removals, room.name, cjson.encode(list))
+  -- Also to processes without a member in the room, since the user may be at its guests' address there.
+  for _, process in ipairs(redis.call('ZRANGE', processes, 0, -1)) do
+    publish(process, room, { type = 'removed', user = request.user })
+  end
+end
+
+function calls.removals()
+  local list = removalsOf(request.room)
+  return list and cjson.encode(list)
 end
 
 function calls.look()

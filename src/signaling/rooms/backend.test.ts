@@ -62,6 +62,7 @@ const listener: BackendListener<TestMember> = {
   founded: () => {
     foundings += 1
   },
+  removed: () => {},
   lost: () => {},
 }
 
@@ -371,6 +372,18 @@ describe.for(['in memory', 'on Redis'])('rooms %s', (where) => {
     expect(await kept('real', 'a', 'b', 'c', 'd')).toEqual(['real', 'a', 'b', 'd'])
     await keepAndBreak(here, 'later', '192.0.2.10')
     expect(await kept('real', 'later', 'a', 'b', 'd')).toEqual(['real', 'later', 'a', 'd'])
+  })
+
+  test('[W6] remembers the last 1,000 removals of a room, each user once', async () => {
+    const [here, there] = await open()
+    await Promise.all(Array.from({ length: 1_001 }, (_, user) => here.remove('room', String(user))))
+    now = 5_000
+    await here.remove('room', '7')
+    const removals = await there.removalsOf('room')
+    expect(removals).toHaveLength(1_000)
+    expect(removals[0]).toEqual({ user: '1', endsAt: 4_000, ms: 0 })
+    expect(removals.at(-1)).toEqual({ user: '7', endsAt: 9_000, ms: 4_000 })
+    expect(await there.removalsOf('other')).toEqual([])
   })
 
   test('makes space by dropping the empty room that is forgotten first, never one in use', async () => {

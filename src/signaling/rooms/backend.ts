@@ -4,7 +4,8 @@
  * of its events in the same order. With promises, an answer could overtake the events around it.
  */
 import type { Packet } from '../packet.js'
-import type { Freeing, Refusal, ServerMessage, SignalingPeer } from '../protocol.js'
+import type { Freeing, Refusal, Removal, ServerMessage, SignalingPeer } from '../protocol.js'
+import type { StoredRemoval } from './removals.js'
 import type { RoomMember } from './rooms.js'
 
 /** One connection of a peer. A peer that connects again is another member. */
@@ -13,6 +14,10 @@ export interface BackendMember extends RoomMember {
   readonly room: string
   /** Whether packets are passed on to and from it. */
   readonly relays: boolean
+  /** The key of its user, at a server with `userOf` (W5). */
+  readonly user?: string | undefined
+  /** The `endsAt` of the removal of that user that its entry takes back. Any other removal refuses it (W6). */
+  readonly lifts?: number | undefined
 }
 
 /** The answer to `enter`. `peers` are the others in the room. */
@@ -22,6 +27,8 @@ export interface Entered {
   readonly roomId: string | null
   /** Set if a keeper has stored the room (M7). */
   readonly kept?: true
+  /** Set for a member with a user. */
+  readonly removals?: readonly Removal[]
 }
 
 export type RoomMessage = Extract<
@@ -39,6 +46,8 @@ export interface BackendListener<M> {
   deliver(member: M, packet: Packet): void
   /** A member of this process has given its room an id. */
   founded(): void
+  /** Any process has removed this user from the room. */
+  removed(room: string, user: string): void
   /** The backend has become unavailable, and has dropped all members of this process. */
   lost(): void
 }
@@ -56,6 +65,10 @@ export interface RoomBackend<M extends BackendMember> {
   register(member: M, request: { roomId: string; existing: boolean }): void
   /** Forgets that the room has a keeper: any, or only the one with this browser id. Rejects if the backend is lost. */
   free(room: string, browserId: string | undefined): Promise<Freeing>
+  /** Stores the removal of a user, and tells the listeners of all processes. Rejects if the backend is lost. */
+  remove(room: string, user: string): Promise<void>
+  /** The room's removals, the oldest first. Rejects if the backend is lost. */
+  removalsOf(room: string): Promise<StoredRemoval[]>
   /** Also allowed before the answer to `enter`. Does nothing for a member that was refused or replaced. */
   leave(member: M, isGoodbye: boolean): void
   /** False if the room has no such peer. */
@@ -72,6 +85,11 @@ export interface RoomBackend<M extends BackendMember> {
 }
 
 /** What the other peers learn of a member. */
-export function peerOf({ peerId, browserId, relays }: Omit<BackendMember, 'room' | 'incarnation'>): SignalingPeer {
-  return { peerId, browserId, ...(relays && { relays }) }
+export function peerOf({
+  peerId,
+  browserId,
+  relays,
+  user,
+}: Omit<BackendMember, 'room' | 'incarnation'>): SignalingPeer {
+  return { peerId, browserId, ...(relays && { relays }), ...(user && { user }) }
 }

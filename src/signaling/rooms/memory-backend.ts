@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { Packet } from '../packet.js'
 import type { Freeing } from '../protocol.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
+import { Removals, removedMessage, type StoredRemoval } from './removals.js'
 import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
 import type { SavedRooms } from './state-file.js'
 
@@ -24,6 +25,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   readonly #now: () => number
   readonly #onChange: () => void
   readonly #rooms: Rooms<M>
+  readonly #removals: Removals
   readonly #roomOf = new Map<M, Room<M>>()
   /** For rooms whose peers wait for others that had the room: fires when the room's id is to be forgotten. */
   readonly #forgetTimers = new Map<Room<M>, NodeJS.Timeout>()
@@ -32,6 +34,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   constructor({ limits, settleMs, saved, onChange = () => {}, now }: MemoryBackendOptions) {
     this.#now = now ?? (() => performance.now())
     this.#onChange = onChange
+    this.#removals = new Removals(saved?.removed)
     this.#rooms = new Rooms({ limits, settleMs, ...saved, now: this.#now() })
   }
 
@@ -40,6 +43,11 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   }
 
   enter(member: M, lastServerId: string | undefined): void {
+    if (member.user && !this.#removals.admit(member.room, member.user, member.lifts)) {
+      this.#listener.refused(member, 'unauthorized', removedMessage)
+      return
+    }
+    if (member.lifts !== undefined) this.#onChange()
     const fromOtherLife = lastServerId !== undefined && lastServerId !== this.#serverId
     const result = this.#rooms.enter(member.room, member, { now: this.#now(), fromOtherLife })
     if (result.type === 'refused') {
@@ -54,7 +62,10 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     }
     const peers = [...room.members.values()].filter((other) => other !== member).map(peerOf)
     const kept = this.#rooms.isKept(room.name) && { kept: true as const }
-    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId, ...kept })
+    const removals = member.user && {
+      removals: this.#removals.of(room.name, this.#now()).map(({ user, ms }) => ({ user, ms })),
+    }
+    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId, ...kept, ...removals })
     this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
     this.#forgetInTime(room)
   }
@@ -78,6 +89,15 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     const outcome = this.#rooms.free(room, browserId)
     if (outcome === 'freed') this.#onChange()
     return outcome
+  }
+
+  async remove(room: string, user: string): Promise<void> {
+    this.#removals.add(room, user, this.#now())
+    this.#listener.removed(room, user)
+  }
+
+  async removalsOf(room: string): Promise<StoredRemoval[]> {
+    return this.#removals.of(room, this.#now())
   }
 
   leave(member: M, isGoodbye: boolean): void {
@@ -109,7 +129,8 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
 
   /** What the server's next run has to know. */
   save(): SavedRooms {
-    return { ids: this.#rooms.ids(this.#now()), kept: this.#rooms.kept }
+    const removed = this.#removals.saved
+    return { ids: this.#rooms.ids(this.#now()), kept: this.#rooms.kept, ...(removed.length > 0 && { removed }) }
   }
 
   count(): { rooms: number; peers: number } {

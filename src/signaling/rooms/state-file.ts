@@ -1,6 +1,6 @@
 /**
  * The room ids on the disk, so that a restarted server knows its rooms. The file contains only
- * names of rooms, their ids and their keepers, never pages, signals or tokens.
+ * names of rooms, their ids, their keepers and the keys of their removed users, never pages, signals or tokens.
  */
 import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
@@ -8,10 +8,12 @@ import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
 import { idLengthMax, roomLengthMax } from '../protocol.js'
 import type { KeptName } from './kept-names.js'
+import type { SavedRemovals } from './removals.js'
 
 export interface SavedRooms {
   readonly ids: readonly (readonly [name: string, roomId: string])[]
   readonly kept: readonly KeptName[]
+  readonly removed?: SavedRemovals | undefined
 }
 
 /** The least time between two writes, ms. Many rooms founded at once then cause few writes. */
@@ -23,6 +25,8 @@ const fileSchema = v.object({
   rooms: v.array(v.tuple([name(roomLengthMax), name(idLengthMax)])),
   /** Absent if there is none. Releases up to 0.4.0 neither write nor read it. */
   kept: v.optional(v.array(v.tuple([name(roomLengthMax), name(idLengthMax), v.string()])), []),
+  /** Absent if there is none. Releases up to 0.6.0 neither write nor read it. */
+  removed: v.optional(v.array(v.tuple([name(roomLengthMax), v.array(name(idLengthMax))]))),
 })
 
 export class StateFile {
@@ -62,13 +66,18 @@ export class StateFile {
     }, writeEveryMs).unref()
   }
 
+  /** Writes now. Rejects with Node's own error if that fails. */
+  flush(): Promise<void> {
+    return new Promise((resolve, reject) => this.#save(reject).then(resolve))
+  }
+
   /** Writes for the last time. Never rejects. */
   close(): Promise<void> {
     if (this.#timer) clearTimeout(this.#timer)
     return this.#save()
   }
 
-  #save(): Promise<void> {
+  #save(onError?: (error: unknown) => void): Promise<void> {
     this.#last = this.#last.then(async () => {
       const text = format(this.#read())
       if (text === this.#written) return
@@ -80,6 +89,7 @@ export class StateFile {
         // The server continues without the file. The next change tries again.
         if (this.#mayWarn) process.emitWarning(`comity signaling: the state file could not be written: ${error}`)
         this.#mayWarn = false
+        onError?.(error)
       }
     })
     return this.#last
@@ -105,14 +115,16 @@ export async function readStateFile(path: string): Promise<SavedRooms | null> {
 function parse(text: string): SavedRooms | undefined {
   try {
     const parsed = v.safeParse(fileSchema, JSON.parse(text))
-    return parsed.success ? { ids: parsed.output.rooms, kept: parsed.output.kept } : undefined
+    if (!parsed.success) return undefined
+    const { rooms, kept, removed } = parsed.output
+    return { ids: rooms, kept, removed }
   } catch {
     return undefined
   }
 }
 
-function format({ ids, kept }: SavedRooms): string {
-  return `${JSON.stringify({ comitySignaling: 1, rooms: ids, ...(kept.length > 0 && { kept }) })}\n`
+function format({ ids, kept, removed }: SavedRooms): string {
+  return `${JSON.stringify({ comitySignaling: 1, rooms: ids, ...(kept.length > 0 && { kept }), removed })}\n`
 }
 
 /** Replaces the whole file or nothing, even if the machine stops meanwhile. */

@@ -8,6 +8,7 @@ import type { RawData, WebSocket } from 'ws'
 import { TokenBucket } from '../bucket.js'
 import { type Packet, readPacket, writePacket } from '../packet.js'
 import {
+  type AdmissionMessage,
   type ClientMessage,
   closeCodes,
   type Enter,
@@ -146,7 +147,7 @@ export class Connection {
     this.#state = { name: 'seated', member }
   }
 
-  send(message: ServerMessage): void {
+  send(message: ServerMessage | AdmissionMessage): void {
     this.#write(JSON.stringify(message))
   }
 

@@ -6,12 +6,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
+import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { addressKey } from '../address.js'
-import { settleMsDefault, waitMsMax } from '../protocol.js'
-import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions } from '../public.js'
+import { roomLengthMax, settleMsDefault, waitMsMax } from '../protocol.js'
+import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions, UserOf } from '../public.js'
 import { RedisBackend } from '../redis/redis-backend.js'
 import { MemoryBackend } from '../rooms/memory-backend.js'
 import { readStateFile, type SavedRooms, StateFile } from '../rooms/state-file.js'
@@ -54,6 +55,12 @@ export interface SignalingServerOptions {
    * such a hook.
    */
   authorize?: Authorize
+  /**
+   * Names the user of each page, so that `removeUser` can end its links. The server then refuses each page without a
+   * user or without `admission: 'server'`, except for guests. Needs `authorize`, and a place for the removals: `redis`,
+   * `stateFile`, or `keep`, whose directory then gets the state file. If the hook throws, the page tries again later.
+   */
+  userOf?: UserOf
   /**
    * The file in which the server keeps the ids and the keepers of its rooms, so that it knows them after a restart.
    * Created if missing; its folder must be writable. Without it, members bring the ids back, and
@@ -109,6 +116,15 @@ export interface SignalingServer {
    */
   close(): Promise<void>
   metrics(): SignalingMetrics
+  /**
+   * Ends the part of a user in one room. `room` is the name of an open room or the address of a private one, and `user`
+   * is a result of `userOf`. Make `authorize` refuse that user first. The user's pages have 4 s to leave, and end with
+   * `RemovedError`. Then all other pages cut their links to that user, and the promise resolves.
+   *
+   * Rejects with TypeError for a bad argument or a server without `userOf`, and with Error on a closed server. Rejects
+   * with the error of the disk or of Redis if the removal is not stored: call it again then.
+   */
+  removeUser(room: string, user: string): Promise<void>
 }
 
 /**
@@ -142,7 +158,8 @@ export async function createSignalingServer(options: SignalingServerOptions = {}
 }
 
 /** As `createSignalingServer`. With a `site`, the server listens with the site's https server, and closes it. */
-export async function startServer(options: SignalingServerOptions, site: Site | null): Promise<SignalingServer> {
+export async function startServer(given: SignalingServerOptions, site: Site | null): Promise<SignalingServer> {
+  const options = given.userOf === undefined ? given : withPlaceForRemovals(given)
   const { stateFile } = options
   if (options.redis !== undefined && stateFile !== undefined) {
     throw new TypeError('redis: expected no stateFile, since Redis has the ids of the rooms')
@@ -162,6 +179,16 @@ export async function startServer(options: SignalingServerOptions, site: Site | 
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
+}
+
+/** Checks the options that go with `userOf`. A server that forgot a removal would leave the links of absent pages uncut. */
+function withPlaceForRemovals(options: SignalingServerOptions): SignalingServerOptions {
+  const { userOf, authorize, redis, stateFile, keep } = options
+  if (typeof userOf !== 'function') throw new TypeError(`userOf: expected a function, got ${typeof userOf}`)
+  if (!authorize) throw new TypeError('userOf: expected authorize beside it, which keeps a removed user out')
+  if (redis !== undefined || stateFile !== undefined) return options
+  if (typeof keep?.directory === 'string') return { ...options, stateFile: join(keep.directory, 'signaling.json') }
+  throw new TypeError('userOf: expected stateFile, redis or keep beside it, so that removals outlive a restart')
 }
 
 class WebSocketSignalingServer implements SignalingServer {
@@ -233,6 +260,7 @@ class WebSocketSignalingServer implements SignalingServer {
       limits: this.#limits,
       backend: this.#redis ?? memory,
       authorize: options.authorize,
+      userOf: options.userOf,
       relays: relay,
       ice: () => {
         const servers = offer.issue()
@@ -264,10 +292,14 @@ class WebSocketSignalingServer implements SignalingServer {
   async keep(options: KeepOptions): Promise<void> {
     try {
       const { startKeeper } = await import('../../node/keep-server.js')
-      this.#service.keeper = await startKeeper(options, (socket, room) => {
-        const handshake = { url: '/', headers: {}, address: `keeper of ${room}`, isKeeper: true } as const
-        this.#service.accept(socket as unknown as WebSocket, handshake)
-      })
+      this.#service.keeper = await startKeeper(
+        options,
+        (socket, room) => {
+          const handshake = { url: '/', headers: {}, address: `keeper of ${room}`, isKeeper: true } as const
+          this.#service.accept(socket as unknown as WebSocket, handshake)
+        },
+        this.#service.users ? { admission: 'server' } : {},
+      )
     } catch (error) {
       await this.#service.close()
       throw error
@@ -318,6 +350,16 @@ class WebSocketSignalingServer implements SignalingServer {
 
   metrics(): SignalingMetrics {
     return { ...this.#service.metrics(), stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
+  }
+
+  async removeUser(room: string, user: string): Promise<void> {
+    const { users } = this.#service
+    if (!users) throw new TypeError('removeUser: expected a server with userOf')
+    if (typeof room !== 'string' || room === '' || room.length > roomLengthMax)
+      throw new TypeError('room: expected the name of an open room, or the roomAddress of a private one')
+    if (typeof user !== 'string' || user === '') throw new TypeError('user: expected a string that userOf returns')
+    if (this.#closing) throw new Error('removeUser: the server is closed')
+    await users.remove(room, user, async () => this.#state?.flush())
   }
 
   async #shutDown(): Promise<void> {

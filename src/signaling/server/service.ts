@@ -15,7 +15,7 @@ import {
   refusals,
   type ServerMessage,
 } from '../protocol.js'
-import type { Authorize, RefusalReason, SignalingMetrics } from '../public.js'
+import type { Authorize, RefusalReason, SignalingMetrics, UserOf } from '../public.js'
 import type { BackendListener, Entered, RoomBackend } from '../rooms/backend.js'
 import { foundAgainAfter } from '../rooms/kept-names.js'
 import { KeeperStun } from '../stun/stun-keeper.js'
@@ -25,6 +25,7 @@ import type { RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
 import { RelayQuotas } from './relay-quotas.js'
 import { SharedSocket } from './shared-socket.js'
+import { refuseAsUnauthorized, refusedTokenMessage, Users } from './users.js'
 
 /** How long a client has to answer a close frame before its socket is cut, ms. */
 export const closeTimeoutMs = 1_000
@@ -48,6 +49,7 @@ export interface ServiceOptions {
   /** The service closes it. */
   readonly backend: RoomBackend<Member>
   readonly authorize: Authorize | undefined
+  readonly userOf?: UserOf | undefined
   readonly relays: boolean
   /** The STUN and TURN servers for one client, or null if there are none. */
   readonly ice: () => Ice | null
@@ -56,6 +58,8 @@ export interface ServiceOptions {
 export class SignalingService implements ConnectionListener {
   /** Set before the first connection, if the server keeps rooms. */
   keeper: RoomKeeper | null = null
+  /** Null without `userOf`. */
+  readonly users: Users | null
   readonly #limits: SignalingLimits
   readonly #authorize: Authorize | undefined
   readonly #backend: RoomBackend<Member>
@@ -84,7 +88,9 @@ export class SignalingService implements ConnectionListener {
   #onDrained = () => {}
 
   constructor(options: ServiceOptions) {
-    const { limits, backend } = options
+    const { limits, backend, userOf } = options
+    const roomOfGuests = (address: string) => this.keeper?.roomOfGuests(address)
+    this.users = userOf ? new Users({ userOf, backend, roomOfGuests }) : null
     this.#limits = limits
     this.#authorize = options.authorize
     this.#quotas = options.relays ? new RelayQuotas(limits) : null
@@ -164,6 +170,7 @@ export class SignalingService implements ConnectionListener {
     // The keeper's goodbyes need the connections.
     if (this.keeper) await this.keeper.close()
     this.#closing = true
+    this.users?.close()
     clearInterval(this.#pingTimer)
     for (const connection of this.#sockets) connection.close(closeCodes.shutdown, 'the server is closing')
     await Promise.all([this.#backend.close(), this.#drain()])
@@ -244,6 +251,7 @@ export class SignalingService implements ConnectionListener {
 
   closed(connection: Connection): void {
     this.keeper?.leave(connection)
+    this.users?.closed(connection)
     this.#keeperStun.leave(connection)
     clearInterval(this.#iceTimers.get(connection))
     this.#iceTimers.delete(connection)
@@ -294,8 +302,13 @@ export class SignalingService implements ConnectionListener {
 
   #createBackendListener(): BackendListener<Member> {
     return {
-      entered: (member, answer) => this.#onEntered(member, answer),
-      refused: ({ connection }, reason, message) => connection.refuse(reason, message),
+      entered: (member, answer) => {
+        this.users?.entered(member)
+        this.#onEntered(member, answer)
+      },
+      refused: ({ connection }, reason, message) =>
+        reason === 'unauthorized' ? refuseAsUnauthorized(connection, message) : connection.refuse(reason, message),
+      removed: (room, user) => void this.users?.removed(room, user),
       tell: ({ connection, knowsForgotten }, message) => {
         if (message.type !== 'forgotten' || knowsForgotten) connection.send(message)
       },
@@ -325,14 +338,15 @@ export class SignalingService implements ConnectionListener {
       },
     }
     try {
-      const granted = await authorize(request, message.room)
+      const refusal = this.users && (await this.users.check(connection, message, request, authorize))
+      const granted = this.users ? refusal === null : await authorize(request, message.room)
       if (hasReadHeaders && connection.isLaterStream) {
         connection.refuse('socket-full', 'the server checks the headers of this room on a socket of its own')
         return
       }
       // Only `true` lets the client in: a hook without a return value must not open the room.
       if (granted === true) await this.#keepThenSeat(connection, message)
-      else connection.refuse('unauthorized', 'the server refused this token for this room')
+      else refuseAsUnauthorized(connection, refusal ?? refusedTokenMessage)
     } catch {
       // An error in the hook is not a refusal, so the client may try again. The text of the error
       // stays on the server.
@@ -378,6 +392,7 @@ export class SignalingService implements ConnectionListener {
       knowsIce: message.knowsIce === true,
       knowsUnkept: message.knowsUnkept === true,
       relays: this.#quotas !== null && message.relays === true,
+      ...this.users?.of(connection, message),
     }
     connection.seat(member)
     // The keeper needs its STUN server before it hears of this page.

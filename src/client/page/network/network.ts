@@ -25,6 +25,7 @@ import {
   type NetworkPlatform,
   prepareSocket,
 } from './network-platform.js'
+import type { ServerAdmission } from './server-admission.js'
 import { PageServerRelay } from './server-relay.js'
 import { SilenceWatch } from './silence.js'
 import { TabSignaling } from './tab-signaling.js'
@@ -46,10 +47,11 @@ export interface PageNetworkEvents {
   forgotten(): void
 }
 
-/** The parts that only some rooms load: a private one, and one with transports. */
+/** The parts that only some rooms load: a private one, one with transports, and one with `admission: 'server'`. */
 export interface NetworkExtras {
   readonly seal: SignalSeal | null
   readonly Transports: typeof Meeting | null
+  readonly Admission?: typeof ServerAdmission | undefined
 }
 
 /** The pages whose last life has ended while transports stood in for the servers. The next life does not wait for those again. */
@@ -99,7 +101,7 @@ export class PageNetwork {
     port: LinksPort,
     connection: RoomConnection,
     events: PageNetworkEvents,
-    { seal, Transports }: NetworkExtras,
+    { seal, Transports, Admission }: NetworkExtras,
     platform: NetworkPlatform = browserNetwork,
   ) {
     this.#platform = platform
@@ -114,10 +116,11 @@ export class PageNetwork {
     this.#unreached = this.#createUnreached()
     this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())
     this.#unlistenOnline = platform.whenOnline(() => this.#silence.online())
-    this.#signaling = joining.urls.length > 0 || Transports ? this.#createSignaling(Transports) : null
+    this.#signaling = joining.urls.length > 0 || Transports ? this.#createSignaling(Transports, Admission) : null
     this.#tabs = joining.links === 'webrtc' ? this.#createTabs() : null
     this.#unlisten = connection.listen({
-      signal: (from, text) => this.#receiveSignal(from, text),
+      // A signal through a peer would make a link whose user the server has not named (W5).
+      signal: (from, text) => Admission || this.#receiveSignal(from, text),
       status: (status) => {
         this.#silence.setStatus(status)
         this.#tellMeeting()
@@ -307,7 +310,9 @@ export class PageNetwork {
     handOver(control, bulk, (handed) => this.#port.connect({ peerId, connectionId, ...handed }), transfer)
   }
 
-  #createSignaling(Transports: NetworkExtras['Transports']): SignalingClient {
+  #createSignaling(Transports: NetworkExtras['Transports'], Admission: NetworkExtras['Admission']): SignalingClient {
+    const admission = Admission && new Admission(this.#mesh, this.#connection)
+    const { createSocket } = this.#platform
     const { urls, transports, room, keys, token } = this.#joining
     const { peerId, browserId, incarnation } = this.#claimed
     const page = {
@@ -328,7 +333,7 @@ export class PageNetwork {
       ...(token && { token: () => (this.#joining.token ?? token)() }),
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
       hasWaited: withoutServers.delete(this.#connection),
-      createSocket: this.#platform.createSocket,
+      createSocket: admission ? (url) => admission.guard(createSocket(url)) : createSocket,
       onEvent: (event) => this.#onSignaling(event),
     })
   }

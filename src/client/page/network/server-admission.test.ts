@@ -1,0 +1,102 @@
+import { expect, it, vi } from 'vitest'
+import { SignalingClient, type SignalingEvent } from '../../../signaling/client/client.js'
+import { FakePlatform } from '../../../signaling/test-kit.js'
+import { ServerAdmission } from './server-admission.js'
+
+const peer = (peerId: string, user?: string) => ({ peerId, browserId: 'browser', relays: true, user })
+
+/** A page that has entered beside Bob's peer `b`. Its mesh has a link to each peer. */
+function enter() {
+  const platform = new FakePlatform()
+  const cut: string[] = []
+  const events: SignalingEvent[] = []
+  const connection = {
+    clock: { after: (ms: number, run: () => void) => ({ cancel: platform.setTimer(run, ms) }) },
+    call: () => new Promise(() => {}),
+    loseHolds: vi.fn(),
+    fail: vi.fn(),
+  }
+  const mesh = { removePeer: (peerId: string) => cut.push(peerId), findingsOf: () => ({}) as never }
+  const admission = new ServerAdmission(mesh, connection as never)
+  const client = new SignalingClient({
+    ...platform,
+    urls: ['ws://localhost'],
+    room: 'room',
+    peerId: 'a',
+    browserId: 'a',
+    relay: { routesChanged() {}, packet() {} },
+    createSocket: (url) => admission.guard(platform.createSocket(url)),
+    onEvent: (event) => events.push(event),
+  })
+  const hear = (frame: unknown) => platform.last.receiveText(JSON.stringify(frame))
+  client.connect()
+  platform.last.open()
+  hear({ type: 'entered', serverId: 's', roomId: null, peers: [peer('b', 'bob')], removals: [] })
+  function isHeard(from: string): boolean {
+    events.length = 0
+    hear({ type: 'signal', from, data: '' })
+    return events.length > 0 || client.routes.has(from)
+  }
+  return { platform, client, connection, cut, hear, isHeard }
+}
+
+it('[W5] takes nothing from a client without a user, also under the id of a known peer', () => {
+  const { hear, isHeard, cut } = enter()
+  expect(isHeard('b')).toBe(true)
+  for (const peerId of ['b', 'c']) {
+    hear({ type: 'peer-entered', ...peer(peerId) })
+    expect(isHeard(peerId)).toBe(false)
+  }
+  hear({ type: 'removal', user: 'bob', ms: 4_000 })
+  hear({ type: 'removal', user: 'bob', ms: 0 })
+  expect(cut).toEqual(['b'])
+})
+
+it('[W5] a link does not pass to the next user with its peer id', () => {
+  const { hear, cut, isHeard } = enter()
+  hear({ type: 'peer-entered', ...peer('b', 'bob') })
+  expect(cut).toEqual([])
+  hear({ type: 'peer-entered', ...peer('b', 'cy') })
+  expect(cut).toEqual(['b'])
+  expect(isHeard('b')).toBe(true)
+})
+
+it('[W6] cuts in time although the server has gone since its notice', () => {
+  const { platform, hear, cut } = enter()
+  hear({ type: 'removal', user: 'bob', ms: 4_000 })
+  platform.last.fail()
+  platform.advance(3_999)
+  expect(cut).toEqual([])
+  platform.advance(1)
+  expect(cut).toEqual(['b'])
+})
+
+it('[W6] hears nothing of a cut peer that the server still seats, until the server introduces it again', () => {
+  const { platform, hear, isHeard } = enter()
+  hear({ type: 'removal', user: 'bob', ms: 4_000 })
+  platform.advance(4_000)
+  expect(isHeard('b')).toBe(false)
+  hear({ type: 'peer-entered', ...peer('b', 'bob') })
+  hear({ type: 'removal', user: 'bob', ms: 0 })
+  expect(isHeard('b')).toBe(true)
+})
+
+it('[W6] a removed page loses its holds at once, and stops before the cut if its room does not answer', () => {
+  const { platform, hear, connection } = enter()
+  hear({ type: 'removed', ms: 4_000 })
+  expect(connection.loseHolds).toHaveBeenCalled()
+  expect(connection.fail).not.toHaveBeenCalled()
+  platform.advance(3_999)
+  expect(connection.fail).toHaveBeenCalledOnce()
+})
+
+it('cuts no link for a malformed frame', () => {
+  const odd = [null, 7, { toString: 1 }, [null]]
+  for (const type of ['entered', 'peer-entered', 'peer-left', 'signal', 'removal', null]) {
+    for (const value of odd) {
+      const { hear, cut } = enter()
+      hear(type && { type, peers: value, removals: value, peerId: value, from: value, user: value, ms: value })
+      expect(cut).toEqual([])
+    }
+  }
+})
