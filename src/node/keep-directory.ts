@@ -4,11 +4,13 @@ import { join, resolve } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
+import type { Keeping } from '../guests/member/context.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
+import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
 import { KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
-import { type DeletedRoom, deletedKeyOf, deletedPrefix, keptKeyOf, placeInDirectory } from './place.js'
+import { type DeletedRoom, deletedKeyOf, deletedPrefix, guestsKeyOf, keptKeyOf, placeInDirectory } from './place.js'
 import { loadWebRtc, webRtcFault } from './webrtc.js'
 
 interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
@@ -73,11 +75,45 @@ export class KeeperDirectory {
   }
 
   /** Never rejects: a disk that fails this write fails the room too, and the next run writes it again. */
-  async add(address: string): Promise<void> {
-    if (this.has(address)) return
+  async add(address: string, guestAddress?: string): Promise<void> {
+    if (this.has(address) && (!guestAddress || this.roomOfGuests(guestAddress))) return
     const key = keptKeyOf(address)
     this.#stored.add(keyPartOf(address))
-    await this.#directory.transact(key, (records) => records.put(key, true)).catch(() => {})
+    await this.#directory
+      .transact(key, (records) => {
+        records.put(key, guestAddress ?? true)
+        if (guestAddress) records.put(guestsKeyOf(guestAddress), address)
+      })
+      .catch(() => {})
+  }
+
+  /** The address of the stored room whose guests meet at this address (W2). It is read from the disk, and takes no memory. */
+  roomOfGuests(guestAddress: string): string | undefined {
+    try {
+      const address = this.#directory.read((records) => records.get<string>(guestsKeyOf(guestAddress)))
+      return address !== undefined && this.has(address) ? address : undefined
+    } catch {
+      // A damaged record is written again when its room next opens.
+      return undefined
+    }
+  }
+
+  /** Where the keeper notes the access that it has ended in a room (W4). */
+  endsOf(localName: string): Keeping['ends'] {
+    const key = [...roomKeyOf(localName), 'guest-ends']
+    const fail = (error: unknown): never => {
+      throw errorOf(storageFailure(error, 'the keeper cannot use its list of ended tickets'))
+    }
+    return {
+      read: () => {
+        try {
+          return this.#directory.read((records) => records.get(key) ?? [])
+        } catch (error) {
+          return fail(error)
+        }
+      },
+      write: (ends) => this.#directory.transact(key, (records) => records.put(key, ends)).catch(fail),
+    }
   }
 
   /** The kept rooms that `forget` has deleted, and of which the servers have not heard. Throws a `StorageFault`. */

@@ -1,10 +1,14 @@
 /** What the rooms of one keeper share for their Yjs documents: the package `yjs`, the limits and the counts. */
+import { checkText } from '../client/arguments.js'
+import { StorageError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
+import { nameMax } from '../guests/limits.js'
 import { loadFaultOf, requireFeatures } from '../shared/optional-package.js'
 import type { Directory } from '../storage/lmdb/directory.js'
 import { countDocuments, LmdbDocuments } from '../storage/lmdb/documents.js'
 import { type DocumentLimits, documentBytesMax, type KeeperYjs } from '../yjs/kept-document.js'
 import { KeptDocuments, type KeptDocumentsOptions } from '../yjs/kept-documents.js'
+import { type HeldDocument, KeptProvider, type KeptProviderOptions } from '../yjs/kept-provider.js'
 
 /** One export holds the documents of a room at these limits, beside a large store. */
 export const defaultDocumentLimits: DocumentLimits = { documents: 1_000, documentBytes: documentBytesMax }
@@ -18,6 +22,14 @@ export interface DocumentMetrics {
   readonly keptDocuments: number
   readonly keptOpenDocuments: number
   readonly keptRefusedDocuments: number
+}
+
+/** The documents of one peer of the keeper. */
+export interface PeerDocuments {
+  /** As `ServedRoom.document`. */
+  open(name: string): Promise<KeptProvider>
+  /** Ends the keeping. Resolves after the last writes. */
+  close(): Promise<void>
 }
 
 export class KeeperDocuments {
@@ -40,8 +52,8 @@ export class KeeperDocuments {
     return { keptDocuments: this.#stored, keptOpenDocuments: open, keptRefusedDocuments: this.#refused }
   }
 
-  /** Keeps the documents of the peer's room. Returns a function that ends this, and resolves after the last writes. */
-  serve({ connection, localName }: PagePeer, log: (text: string) => void): () => Promise<void> {
+  /** Keeps the documents of the peer's room. */
+  serve({ connection, localName }: PagePeer, log: (text: string) => void): PeerDocuments {
     const room = new KeptDocuments({
       ...this.#options,
       channels: connection.channels,
@@ -52,7 +64,23 @@ export class KeeperDocuments {
       onRefused: () => this.#refused++,
     })
     this.#rooms.add(room)
-    return () => room.close().finally(() => this.#rooms.delete(room))
+    const providers = new WeakMap<HeldDocument, KeptProvider>()
+    const open = async (name: string): Promise<KeptProvider> => {
+      checkText(name, 'name', 'documentName', nameMax)
+      const protocol = await loadAwareness()
+      const held = protocol && (await room.hold(name))
+      if (!held)
+        throw new StorageError(
+          'document() needs an open room and two packages: run `npm install yjs y-protocols`',
+          'unavailable',
+        )
+      const { channels, clock } = connection
+      const fail = ({ message }: Error): void => log(`reports: ${message}`)
+      const provider = providers.get(held) ?? new KeptProvider(held, { name, protocol, channels, clock, fail })
+      providers.set(held, provider)
+      return provider
+    }
+    return { open, close: () => room.close().finally(() => this.#rooms.delete(room)) }
   }
 
   /** Runs when a page first opens a document, so that other apps need no `yjs` and hear nothing of it. */
@@ -66,5 +94,14 @@ export class KeeperDocuments {
       this.#options.log(`Yjs documents are not kept: ${remedy}, and start the keeper again`)
       return null
     }
+  }
+}
+
+/** Null without the package. A bundler accepts a missing one only inside `try`. */
+async function loadAwareness(): Promise<KeptProviderOptions['protocol'] | null> {
+  try {
+    return await import('y-protocols/awareness')
+  } catch {
+    return null
   }
 }

@@ -6,6 +6,7 @@ import { createRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
 import type { KeeperDirectory } from './keep-directory.js'
+import type { PeerDocuments } from './keep-documents.js'
 import { NodePeer } from './peer.js'
 import { NodePlatform, type NodeSettings } from './platform.js'
 
@@ -16,6 +17,13 @@ const partWithin = 250
 /** A silent voter is removed at most this long after its lease, ms: two reviews of an idle room, and a write. */
 const removedWithin = 3_000
 
+/** What the app's code gets of a peer that has its room. */
+export interface RunningPeer {
+  /** A further handle of the peer. It has to be left before the room closes or starts again. */
+  join(): Promise<Room>
+  readonly document: PeerDocuments['open']
+}
+
 export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
   readonly directory: Pick<KeeperDirectory, 'path' | 'documents'>
   readonly name: string
@@ -24,16 +32,20 @@ export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
   readonly log: (text: string) => void
   /** Called when the peer first has the room, from its disk or from a member. */
   readonly onStored?: () => void
-  /** Called when the peer has stopped. `failure` has the cause. */
-  readonly onFailed?: () => void
+  /** Called once for each peer, when it runs and has the room. */
+  readonly onRunning?: (peer: RunningPeer) => void
+  /** Called when the peer has stopped. */
+  readonly onFailed?: (failure: Error) => void
 }
 
 export class KeptRoom {
   readonly #options: KeptRoomOptions
   #room: Room | null = null
   #starting: Promise<void> = Promise.resolve()
-  /** Ends the keeping of documents for the present peer. */
-  #closeDocuments: () => Promise<void> = async () => {}
+  /** Those of the present peer. */
+  #documents: PeerDocuments | undefined
+  /** The present peer, until `onRunning` has had it. */
+  #unannounced: RunningPeer | null = null
   #restart: NodeJS.Timeout | undefined
   #isStored = false
   #isClosed = false
@@ -88,7 +100,7 @@ export class KeptRoom {
     await this.#starting
     if (this.#room && this.hasCompany) await this.#outwait(this.#room)
     await this.#room?.leave()
-    await this.#closeDocuments()
+    await this.#documents?.close()
   }
 
   /**
@@ -111,21 +123,23 @@ export class KeptRoom {
       webrtc: undefined,
       keeper: createSocket ? { createSocket } : {},
     }
+    let keys: ReturnType<typeof keysOf> | undefined
     let read: Promise<void> | undefined
     const rooms = createRooms({
       require: () => {},
-      keysOf,
+      // A further handle has to reach the peer within this task, or it could start a peer of its own after `close`.
+      keysOf: (name, secret) => (keys ??= keysOf(name, secret)),
       createPeer: (joining, onClosed) => {
         const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
         read = this.#follow(peer)
-        this.#closeDocuments = directory.documents.serve(peer, log)
+        this.#documents = directory.documents.serve(peer, log)
         return peer
       },
       forgetRoom: async () => {},
     })
     await this.#room?.leave()
-    await this.#closeDocuments()
-    const room: Room = await rooms.join(name, {
+    await this.#documents?.close()
+    const options: JoinOptions = {
       ...join,
       create: false,
       until: 'local',
@@ -134,7 +148,8 @@ export class KeptRoom {
         if (reason === 'no-quorum' && missing.length > 0) log(`has no quorum, and waits for ${missing.join(', ')}`)
         else if (message) log(`cannot reach a member: ${message}`)
       },
-    })
+    }
+    const room: Room = await rooms.join(name, options)
     this.#room = room
     room.addEventListener('error', ({ detail }) => detail === room.error || log(`reports: ${detail.message}`))
     await read
@@ -143,6 +158,15 @@ export class KeptRoom {
     this.#hasRead = true
     this.#failure = null
     room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
+    this.#unannounced = { join: () => rooms.join(name, options), document: (this.#documents as PeerDocuments).open }
+    this.#announce()
+  }
+
+  #announce(): void {
+    const peer = this.#unannounced
+    if (!peer || !this.#isStored || this.#isClosed || this.#failure) return
+    this.#unannounced = null
+    this.#options.onRunning?.(peer)
   }
 
   /** Logs when the list stops being empty. The subscription also spares the console the warning for pages. */
@@ -163,6 +187,7 @@ export class KeptRoom {
           if (members.length > 0 && !this.#isStored) {
             this.#isStored = true
             this.#options.onStored?.()
+            this.#announce()
           }
           resolve()
         },
@@ -175,7 +200,7 @@ export class KeptRoom {
     if (this.#isClosed) return
     this.#failure = failure
     this.#options.log(`has stopped, and starts again in ${restartAfter / 1_000} s: ${failure.message}`)
-    this.#options.onFailed?.()
+    this.#options.onFailed?.(failure)
     clearTimeout(this.#restart)
     this.#restart = setTimeout(() => void this.start().catch(() => {}), restartAfter)
   }

@@ -1,7 +1,12 @@
-/** The keeper of a signaling server: it opens a room for its first page, and closes it after the last. */
-import { IncompatiblePeerError, StorageError } from '../client/errors.js'
+/** The keeper of a signaling server: it opens a room for its first page, guest or call of `withRoom`, and closes it after the last. */
+import { whenAborted } from '../client/aborted.js'
+import { checkMembers, checkSignal } from '../client/arguments.js'
+import { IncompatiblePeerError, LimitExceededError, RoomLeftError, StorageError } from '../client/errors.js'
 import { keysOf } from '../client/secret.js'
+import { addressOf, membersKeyOf } from '../guests/ticket.js'
 import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
+import type { ServedRoom, WithRoomOptions } from '../signaling/server/served-room.js'
+import { KeptApp, serveWithin } from './keep-app.js'
 import { KeeperDirectory } from './keep-directory.js'
 import { defaultDocumentLimits } from './keep-documents.js'
 import { KeptRoom } from './keep-room.js'
@@ -21,6 +26,8 @@ const timerMax = 2 ** 31 - 1
  * enter within one dial and hear why they wait. The founder of a new room would miss its keeper.
  */
 const openWithin = { stored: 2_500, new: 5_000 } as const
+/** A guest that is not admitted keeps its room open for this long, ms: the wait for `serve`, and a slow handshake. */
+const admittedWithin = serveWithin + 5_000
 /** A line is logged again after this long, ms, and at most so many lines within that time. Pages choose the names. */
 const repeatAfter = 60_000
 const linesMax = 100
@@ -32,13 +39,24 @@ interface Identified {
   readonly name: string
   readonly localName: string
   readonly secret?: string
+  readonly guestAddress?: string
+}
+
+/** The options of `join` that the server sets for all its rooms. */
+interface ServerJoin {
+  readonly admission?: 'server'
 }
 
 interface OpenRoom {
   readonly address: string
   readonly localName: string
   readonly room: KeptRoom
+  readonly guestAddress: string | undefined
+  readonly app: KeptApp
+  /** What keeps the room open: pages, guests that have just come, calls of `withRoom`, and `app` while it has guests. */
   readonly pages: Set<object>
+  /** The guests that are connected to the server. */
+  readonly guests: Map<object, { readonly timer: NodeJS.Timeout; sendAway(): void }>
   /** Resolves when the server has the keeper as a peer, and its id of the room. */
   readonly seated: Promise<void>
   timer?: NodeJS.Timeout
@@ -51,17 +69,20 @@ interface OpenRoom {
 export async function startKeeper(
   options: KeepOptions,
   accept: (socket: ServerEnd, room: string) => void,
+  join: ServerJoin = {},
 ): Promise<RoomKeeper> {
   if (typeof options?.directory !== 'string' || options.directory === '')
     throw new TypeError('keep.directory: expected a path')
-  for (const name of ['secretOf', 'log'] as const)
+  for (const name of ['secretOf', 'serve', 'log'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw new TypeError(`keep.${name}: expected a function`)
+  if (typeof (options.trustStoredTickets ?? false) !== 'boolean')
+    throw new TypeError('keep.trustStoredTickets: expected a boolean')
   const limits = limitsOf(options.limits)
   const { log = (line) => console.warn(`comity keeper: ${line}`) } = options
   const directory = await KeeperDirectory.open(options.directory, { limits, log })
   await dropDeleted(directory)
-  return new ServerKeeper(directory, { ...options, log }, limits, accept)
+  return new ServerKeeper(directory, { ...options, log }, limits, accept, join)
 }
 
 /** This server asks the directory itself, so the names of deleted rooms are free already. */
@@ -105,6 +126,7 @@ class ServerKeeper implements RoomKeeper {
   readonly #options: KeepOptions
   readonly #limits: KeepLimits
   readonly #accept: (socket: ServerEnd, room: string) => void
+  readonly #join: ServerJoin
   /** By address. */
   readonly #open = new Map<string, OpenRoom>()
   readonly #closing = new Map<string, Promise<void>>()
@@ -124,7 +146,9 @@ class ServerKeeper implements RoomKeeper {
     options: KeepOptions,
     limits: KeepLimits,
     accept: (socket: ServerEnd, room: string) => void,
+    join: ServerJoin,
   ) {
+    this.#join = join
     this.#directory = directory
     this.#options = options
     this.#limits = limits
@@ -132,6 +156,77 @@ class ServerKeeper implements RoomKeeper {
   }
 
   async enter(page: object, address: string): Promise<string | null> {
+    const obstacle = await this.#take(page, address)
+    await this.#roomOf.get(page)?.seated
+    return obstacle
+  }
+
+  /** The guest is answered while its room opens, and sees the keeper enter. */
+  async enterGuest(guest: object, guestAddress: string, sendAway: () => void): Promise<string | null> {
+    const address = this.#options.serve && this.roomOfGuests(guestAddress)
+    if (!address) return null
+    const obstacle = await this.#take(guest, address)
+    const open = this.#roomOf.get(guest)
+    open?.guests.set(guest, { sendAway, timer: setTimeout(() => this.#release(open, guest), admittedWithin).unref() })
+    return obstacle
+  }
+
+  roomOfGuests(guestAddress: string): string | undefined {
+    if (this.#isClosed) return undefined
+    return (
+      this.#directory.roomOfGuests(guestAddress) ??
+      [...this.#open.values()].find((open) => open.guestAddress === guestAddress)?.address
+    )
+  }
+
+  async withRoom<T>(
+    address: string,
+    use: (served: ServedRoom) => T | PromiseLike<T>,
+    options?: WithRoomOptions,
+  ): Promise<T> {
+    if (typeof address !== 'string' || address === '')
+      throw new TypeError('address: expected the roomAddress of a private room, or the name of an open one')
+    if (typeof use !== 'function') throw new TypeError('use: expected a function')
+    const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
+    signal?.throwIfAborted()
+    const call = {}
+    let unlisten: (() => void) | undefined
+    try {
+      return await new Promise<T>((resolve, reject) => {
+        if (signal) unlisten = whenAborted(signal, () => reject(signal.reason))
+        this.#servedFor(call, address)
+          .then((served) => (signal?.aborted ? Promise.reject(signal.reason) : use(served)))
+          .then(resolve, reject)
+      })
+    } finally {
+      unlisten?.()
+      this.leave(call)
+    }
+  }
+
+  async #servedFor(call: object, address: string): Promise<ServedRoom> {
+    const unkept = (why: string) =>
+      new StorageError(`a keeper does not keep the room ${JSON.stringify(address)}: ${why}`, 'unavailable')
+    const isKnown = this.#directory.has(address) || this.#open.has(address)
+    const obstacle = isKnown ? await this.#take(call, address) : null
+    if (this.#isClosed) throw new RoomLeftError('the server is closed')
+    if (obstacle !== null) throw new LimitExceededError(obstacle, 'openRooms', this.#limits.openRooms)
+    const open = this.#roomOf.get(call)
+    if (!open) throw unkept(this.#declinedFor.get(call) ?? 'a page has to join it first')
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(
+        () => open.room.isStored || reject(unkept('no member has given it to the keeper yet')),
+        serveWithin,
+      )
+      void open.app
+        .served()
+        .then(resolve, reject)
+        .finally(() => clearTimeout(timer))
+    })
+  }
+
+  /** Opens the room if it can be kept, and keeps it open for `page`. Resolves as `enter` does, but does not wait for the peer. */
+  async #take(page: object, address: string): Promise<string | null> {
     this.#roomOf.set(page, null)
     const identified = this.#open.has(address) ? null : await this.#identify(address)
     if (this.#isClosed) return 'the server is closing'
@@ -143,11 +238,18 @@ class ServerKeeper implements RoomKeeper {
       if (limit !== null) return this.#decline(page, address, limit, true)
       open = this.#openRoom(address, identified)
     }
+    this.#hold(open, page)
+    this.#roomOf.set(page, open)
+    return null
+  }
+
+  #hold(open: OpenRoom, page: object): void {
     clearTimeout(open.timer)
     open.pages.add(page)
-    this.#roomOf.set(page, open)
-    await open.seated
-    return null
+  }
+
+  #release(open: OpenRoom, page: object): void {
+    if (open.pages.delete(page) && open.pages.size === 0) this.#closeLater(open)
   }
 
   objectionToFounding(address: string): string | null {
@@ -157,6 +259,8 @@ class ServerKeeper implements RoomKeeper {
   }
 
   whenUnkept(page: object, tell: (why: string) => void): void {
+    // A guest is not told of the room's faults, since it may have no ticket.
+    if (this.#roomOf.get(page)?.guests.has(page)) return
     this.#tellers.set(page, tell)
     this.#tellIfUnkept(page)
   }
@@ -171,7 +275,10 @@ class ServerKeeper implements RoomKeeper {
   leave(page: object): void {
     const open = this.#roomOf.get(page)
     this.#roomOf.delete(page)
-    if (open?.pages.delete(page) && open.pages.size === 0) this.#closeLater(open)
+    if (!open) return
+    clearTimeout(open.guests.get(page)?.timer)
+    open.guests.delete(page)
+    this.#release(open, page)
   }
 
   metrics(): KeepMetrics {
@@ -200,7 +307,8 @@ class ServerKeeper implements RoomKeeper {
       if (!found) return null
       const keys = await keysOf(found.name, found.secret)
       if (keys.address !== address) throw new Error('it gave the secret of another room')
-      return { name: found.name, secret: found.secret, localName: keys.localName }
+      const guestAddress = addressOf(membersKeyOf(keys).publicKey)
+      return { name: found.name, secret: found.secret, localName: keys.localName, guestAddress }
     } catch (error) {
       this.#log(address, `lets no page in, since its secret could not be looked up: ${(error as Error)?.message}`)
       throw error
@@ -231,14 +339,18 @@ class ServerKeeper implements RoomKeeper {
     return refuses ? obstacle : null
   }
 
-  #openRoom(address: string, { name, secret, localName }: Identified): OpenRoom {
+  #openRoom(address: string, identified: Identified): OpenRoom {
+    const { name, secret, localName, guestAddress } = identified
+    const app: KeptApp = this.#createApp(address, identified, (hasGuests) =>
+      hasGuests ? this.#hold(open, app) : this.#release(open, app),
+    )
     const server = { hasPeer: false, hasId: false }
     const pages = new Set<object>()
     let look = (): void => {}
     const room = new KeptRoom({
       directory: this.#directory,
       name,
-      join: { signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
+      join: { ...this.#join, signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
       createSocket: () => {
         const socket = new LocalSocket()
         socket.on('message', ({ data }) => {
@@ -252,8 +364,10 @@ class ServerKeeper implements RoomKeeper {
         return socket
       },
       log: (text) => this.#log(address, text),
-      onStored: () => void this.#directory.add(address),
-      onFailed: () => {
+      onStored: () => void this.#directory.add(address, guestAddress),
+      onRunning: (peer) => app.start(peer),
+      onFailed: (failure) => {
+        app.stop(failure)
         for (const page of pages) this.#tellIfUnkept(page)
       },
     })
@@ -273,9 +387,31 @@ class ServerKeeper implements RoomKeeper {
         look()
       }, end)
     })
-    const open = { address, localName, room, pages, seated }
+    const open: OpenRoom = { address, localName, guestAddress, room, app, pages, guests: new Map(), seated }
     this.#open.set(address, open)
     return open
+  }
+
+  #createApp(
+    address: string,
+    { name, localName, guestAddress }: Identified,
+    onGuests: (hasGuests: boolean) => void,
+  ): KeptApp {
+    const { serve, trustStoredTickets } = this.#options
+    return new KeptApp({
+      address,
+      name,
+      isPrivate: guestAddress !== undefined,
+      serve,
+      ends: trustStoredTickets ? this.#directory.endsOf(localName) : undefined,
+      createSocket: () => {
+        const socket = new LocalSocket()
+        this.#accept(socket.serverEnd, guestAddress ?? address)
+        return socket
+      },
+      log: (text) => this.#log(address, text),
+      onGuests,
+    })
   }
 
   #closeLater(open: OpenRoom): void {
@@ -284,9 +420,11 @@ class ServerKeeper implements RoomKeeper {
     open.timer = setTimeout(close, this.#limits.lingerMs)
   }
 
-  #closeRoom({ address, localName, room, timer }: OpenRoom): void {
+  #closeRoom({ address, localName, room, app, guests, timer }: OpenRoom): void {
     clearTimeout(timer)
     this.#open.delete(address)
+    app.stop(new RoomLeftError('the keeper has closed the room'))
+    if (!this.#isClosed) for (const { sendAway } of guests.values()) sendAway()
     const closed: Promise<void> = room
       .close()
       .then(() => (this.#directory.has(address) ? undefined : this.#directory.discard(localName)))

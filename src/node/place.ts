@@ -34,6 +34,11 @@ export function keptKeyOf(address: string): Key {
   return ['kept', keyPartOf(address)]
 }
 
+/** The key that has a kept room's address, by the address of its guests. That one is the value of the room's `keptKeyOf`. */
+export function guestsKeyOf(guestAddress: string): Key {
+  return ['guests', keyPartOf(guestAddress)]
+}
+
 /** A kept room that was deleted. Servers remember its keeper until they are told (M7). */
 export interface DeletedRoom {
   /** The name by which servers know the room. */
@@ -98,6 +103,8 @@ function placeOf(directory: Directory, room: string, leftovers: Place['leftovers
       await identities.forgetRoom()
       if (!key || !deleted) return
       await directory.transact(key, (records) => {
+        const guestAddress = records.get(key)
+        if (typeof guestAddress === 'string') records.delete(guestsKeyOf(guestAddress))
         records.delete(key)
         records.put(deletedKeyOf(deleted), deleted)
       })

@@ -2,19 +2,16 @@
  * Shares awareness over a channel of its own, so that cursors do not wait behind a document. A page
  * sends only its own state and those of its guests. An empty message asks the receiver for its state.
  */
-import {
-  type Awareness,
-  applyAwarenessUpdate,
-  encodeAwarenessUpdate,
-  modifyAwarenessUpdate,
-  removeAwarenessStates,
-} from 'y-protocols/awareness'
+import type * as protocol from 'y-protocols/awareness'
+import type { Awareness } from 'y-protocols/awareness'
 import { ChannelError } from '../client/errors.js'
 import { guestOrigin } from '../shared/guest-documents.js'
 import type { Timer } from '../shared/instant.js'
 import type { Context } from './context.js'
 import type { PeerChannel } from './peer-channel.js'
 
+/** A document's channel for awareness is named by this and the document's name. */
+export const awarenessPrefix = 'yjs/awareness/'
 /** The shortest time between two states, ms: as for presence. */
 const sendEvery = 50
 
@@ -23,6 +20,8 @@ type Changes = Readonly<Record<'added' | 'updated' | 'removed', readonly number[
 interface AwarenessContext extends Context {
   /** The provider, which is the origin of all changes that come from other pages. */
   readonly origin: object
+  /** A keeper loads `y-protocols` late, so this file does not import it. */
+  readonly protocol: Pick<typeof protocol, `${'apply' | 'encode' | 'modify'}AwarenessUpdate` | 'removeAwarenessStates'>
 }
 
 /** The clock of the last state that was sent for each document. Other pages ignore states up to it. */
@@ -54,6 +53,7 @@ export class AwarenessSync {
     this.#awareness = awareness
     this.#tellPage = tellPage
     const { signal } = context
+    const { encodeAwarenessUpdate } = context.protocol
     const own = awareness.meta.get(awareness.clientID)
     // A new `Awareness` of the same document counts from 0.
     if (own) own.clock = Math.max(own.clock, lastClocks.get(awareness.doc) ?? 0)
@@ -80,6 +80,7 @@ export class AwarenessSync {
 
   receive(update: Uint8Array, from: string): void {
     const { name, origin, fail } = this.#context
+    const { applyAwarenessUpdate, modifyAwarenessUpdate } = this.#context.protocol
     try {
       if (update.length === 0 && ArrayBuffer.isView(update)) this.#repeat()
       // Reads all of it, so that nothing of a damaged update is applied.
@@ -114,6 +115,7 @@ export class AwarenessSync {
   }
 
   #sendOwn(): void {
+    const { encodeAwarenessUpdate } = this.#context.protocol
     this.#isDue = this.#pause !== null
     if (this.#isDue) return
     this.#pause = this.#context.clock.after(sendEvery, () => {
@@ -133,6 +135,6 @@ export class AwarenessSync {
   }
 
   #remove(clients: number[]): void {
-    removeAwarenessStates(this.#awareness, clients, this.#context.origin)
+    this.#context.protocol.removeAwarenessStates(this.#awareness, clients, this.#context.origin)
   }
 }

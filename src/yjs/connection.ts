@@ -1,9 +1,15 @@
 /** One stretch of time in which a provider exchanges its document and its awareness, and the flushes of that time. */
-import type { Awareness } from 'y-protocols/awareness'
+import {
+  type Awareness,
+  applyAwarenessUpdate,
+  encodeAwarenessUpdate,
+  modifyAwarenessUpdate,
+  removeAwarenessStates,
+} from 'y-protocols/awareness'
 import { ComityError } from '../client/errors.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { Audience, type Flushed } from './audience.js'
-import { AwarenessSync } from './awareness-sync.js'
+import { AwarenessSync, awarenessPrefix } from './awareness-sync.js'
 import { contentOf, frozenContentOf } from './content.js'
 import { yjs } from './packages.js'
 import { PeerChannel } from './peer-channel.js'
@@ -21,8 +27,7 @@ export interface ConnectionOptions {
   tellPage(update: Uint8Array): void
 }
 
-/** A document's channel for awareness is named by this and the document's name. */
-const awarenessPrefix = 'yjs/awareness/'
+const protocol = { applyAwarenessUpdate, encodeAwarenessUpdate, modifyAwarenessUpdate, removeAwarenessStates }
 /** The longest flush of a destroyed provider, ms. It outlasts the 10 s for which a silent page keeps its stream. */
 const lastFlushWithin = 15_000
 
@@ -47,7 +52,7 @@ export class Connection {
       const content = contentOf(yjs, awareness.doc, origin)
       this.document = new Audience({ ...shared, yjs, content, signal: this.#ends.document.signal }, peer, show)
       const cursors = new PeerChannel<Uint8Array>(channels, awarenessPrefix + name, signal)
-      this.awareness = new AwarenessSync({ ...shared, origin, signal }, cursors, awareness, tellPage)
+      this.awareness = new AwarenessSync({ ...shared, origin, signal, protocol }, cursors, awareness, tellPage)
     } catch (error) {
       this.close(error)
       throw error

@@ -37,7 +37,8 @@ export const documentBytesMax: number = messageBytesMax - 2 * 1024 * 1024
 const logShare = 0.25
 
 export interface KeptDocumentListener {
-  changed(): void
+  /** `own` is the update if the app or a guest has made it, so that the pages lack it. */
+  changed(own: Uint8Array | null): void
   /** The document has to be closed. With a fault the keeper cannot store it, and without one it has to be read again. */
   stopped(fault: Fault | null): void
 }
@@ -60,6 +61,8 @@ export class KeptDocument {
   #isSound = true
   /** True after a fault: the document takes no further update, so that the limits also bound the memory. */
   #isRefused = false
+  /** True once the app may have observers on the document. */
+  #isLent = false
   /** An item that the last deletion has removed. */
   #deleted: DocumentGap['deleted'] = null
 
@@ -83,6 +86,25 @@ export class KeptDocument {
     }
     if (this.wasDamaged) this.#write()
     else if (this.#fillsGap()) this.#written = options.gaps.end(name).then(() => null)
+  }
+
+  /** False after Yjs has thrown, or the app has destroyed the document. */
+  get isSound(): boolean {
+    return this.#isSound
+  }
+
+  /** The document for the app and its guests. Until `signal` aborts, their edits are stored as those of pages are. */
+  lend(signal: AbortSignal): Y.Doc {
+    this.#isLent = true
+    this.#doc.on('destroy', () => signal.aborted || this.#break())
+    this.#doc.on('update', (update: Uint8Array, origin: unknown, _doc: Y.Doc, { deleteSet }: Y.Transaction) => {
+      if (origin === this || signal.aborted || this.#isRefused) return
+      this.#noteDeletion(deleteSet)
+      this.#unwritten.push(update)
+      this.#write()
+      this.#listener.changed(update)
+    })
+    return this.#doc
   }
 
   /** The error for a page with this state vector, if the page and the keeper together lack refused edits. Else null. */
@@ -111,7 +133,7 @@ export class KeptDocument {
     const fault = await this.#written
     // A full disk leaves the log as it is.
     if (!fault && this.#isSound && storage.sizeOf(this.#name)?.log) await this.#compact().catch(() => {})
-    this.#doc.destroy()
+    attempt(() => this.#doc.destroy())
   }
 
   #guarded<T>(read: () => T, otherwise: T): T {
@@ -133,19 +155,27 @@ export class KeptDocument {
     if (!this.#isSound || this.#isRefused) return
     const doc = this.#doc
     let hasChanged = false
+    let isDamaged = false
     const changed = (_update: Uint8Array, _origin: unknown, _doc: Y.Doc, { deleteSet }: Y.Transaction): void => {
       hasChanged = true
-      for (const [client, [range]] of deleteSet.clients) if (range) this.#deleted = { client, clock: range.clock }
+      this.#noteDeletion(deleteSet)
     }
     doc.on('update', changed)
     try {
       content.apply(update, (cause) => {
+        isDamaged = true
         throw cause
       })
     } catch (cause) {
-      damaged(cause)
-      this.#break()
-      return
+      // Yjs ends a transaction whose observer throws, and tells of its update.
+      if (isDamaged || !this.#isLent || !hasChanged) {
+        damaged(cause)
+        this.#break()
+        return
+      }
+      this.#options.log(
+        `reports: an observer of the Yjs document ${JSON.stringify(this.#name)} has thrown: ${(cause as Error)?.message}`,
+      )
     } finally {
       doc.off('update', changed)
     }
@@ -153,7 +183,11 @@ export class KeptDocument {
     if (!hasChanged && !doc.store.pendingStructs && !doc.store.pendingDs) return
     this.#unwritten.push(update)
     this.#write()
-    if (hasChanged) this.#listener.changed()
+    if (hasChanged) this.#listener.changed(null)
+  }
+
+  #noteDeletion({ clients }: Y.Transaction['deleteSet']): void {
+    for (const [client, [range]] of clients) if (range) this.#deleted = { client, clock: range.clock }
   }
 
   /** Updates that come during a write share the next one. */
@@ -265,7 +299,7 @@ export function readStored(
 }
 
 /** Leaves out each update on which Yjs throws, or else all but the state, or all. */
-function load(yjs: KeeperYjs, updates: readonly Uint8Array[]): { doc: Y.Doc; isWhole: boolean } {
+export function load(yjs: KeeperYjs, updates: readonly Uint8Array[]): { doc: Y.Doc; isWhole: boolean } {
   const isReadable = (update: Uint8Array): boolean => attempt(() => yjs.decodeUpdate(update)) !== null
   const from = (chosen: readonly Uint8Array[]): Y.Doc | null =>
     attempt(() => {

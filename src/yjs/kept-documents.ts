@@ -1,6 +1,7 @@
 /**
  * The Yjs documents of a keeper in one room. The keeper opens a document when a page listens to its
- * channel, takes part in the exchange like a page, and closes it after the last page.
+ * channel, takes part in the exchange like a page, and closes it after the last page. A document that the
+ * app's code has asked for stays open until the room closes.
  */
 import type { PageChannels } from '../client/channels/page-channels.js'
 import { channelsMax } from '../shared/channel.js'
@@ -16,9 +17,11 @@ import {
   KeptDocument,
   type KeptDocumentOptions,
   limitRefusal,
+  load,
   readStored,
 } from './kept-document.js'
 import { KeptGaps } from './kept-gaps.js'
+import type { HeldDocument } from './kept-provider.js'
 import { KeptReaders, pagesAmong } from './kept-readers.js'
 import { documentPrefix, nameMax } from './message.js'
 import { PeerChannel } from './peer-channel.js'
@@ -42,6 +45,10 @@ interface Entry {
   /** Set if the last try has met a limit: the fingerprint of the pages at its start, and the room's free bytes at its end. */
   overflow: { readonly fingerprint: string; readonly free: number } | null
   readonly readers: KeptReaders
+  /** What the app has last been given. */
+  held?: HeldDocument
+  /** Drops the copy that the app has of a refused document. */
+  standIn?: AbortController
   /** How often Yjs has thrown on this document since its last flush. */
   breaks: number
   /** The steps that have not ended. */
@@ -62,6 +69,8 @@ const openMax = channelsMax - 1
 export class KeptDocuments {
   readonly #options: KeptDocumentsOptions
   readonly #entries = new Map<string, Entry>()
+  /** The names that the app has asked for. */
+  readonly #held = new Set<string>()
   readonly #end = new AbortController()
   readonly #gaps: KeptGaps
   /** Null until the first document opens. */
@@ -83,6 +92,43 @@ export class KeptDocuments {
   /** The documents in memory. */
   get openCount(): number {
     return this.#openCount
+  }
+
+  /** The document for the app's code (W1). Resolves with null without `yjs`, and after `close`. */
+  hold(name: string): Promise<HeldDocument | null> {
+    this.#held.add(name)
+    return this.#step(name, async (entry) => {
+      if (this.#end.signal.aborted) return null
+      if (!entry.refused) await this.#open(name, entry)
+      if (entry.held?.signal.aborted === false) return entry.held
+      const [yjs, refusal] = [this.#yjs, entry.refused?.refusal]
+      if (!yjs) return null
+      entry.held = entry.open ? lend(yjs, entry, entry.open) : this.#standIn(yjs, name, entry, refusal as Fault)
+      return entry.held
+    })
+  }
+
+  /** The stored state of a refused document, so that guests can still read it. No page may be there to ask for a retry. */
+  #standIn(yjs: KeeperYjs, name: string, entry: Entry, fault: Fault): HeldDocument {
+    const { storage, clock, channels } = this.#options
+    const { doc } = load(yjs, attempt(() => storage.read(name).updates) ?? [])
+    entry.standIn = new AbortController()
+    const { signal } = entry.standIn
+    const retry = (): void => {
+      timer = clock.after(firstPause, retry)
+      if (channels.peers(documentPrefix + name).length === 0) entry.overflow = null
+      this.#review(name)
+    }
+    let timer = clock.after(firstPause, retry)
+    // What the app or a guest has now may fit.
+    doc.on('update', () => {
+      entry.overflow = null
+    })
+    signal.addEventListener('abort', () => {
+      timer.cancel()
+      queueMicrotask(() => attempt(() => doc.destroy()))
+    })
+    return { yjs, doc, signal, stored: async () => fault }
   }
 
   /** Resolves when all documents are written. Never rejects. */
@@ -146,6 +192,7 @@ export class KeptDocuments {
   /** Other keepers do not count, or two of them would keep a document open for each other. */
   #isWanted(name: string): boolean {
     const { channels } = this.#options
+    if (this.#held.has(name)) return !this.#end.signal.aborted
     return !this.#end.signal.aborted && pagesAmong(channels.peers(documentPrefix + name), channels).length > 0
   }
 
@@ -184,6 +231,9 @@ export class KeptDocuments {
     const { fingerprint } = readers
     const openLimit = Math.min(limits.documents, openMax)
     if (this.#openCount >= openLimit) return this.#refuse(entry, limitRefusal(name, 'documents', openLimit))
+    // The app's channels and the cursors of its documents count too.
+    if (channels.usage.listening.length >= channelsMax)
+      return this.#refuse(entry, limitRefusal(name, 'channels', channelsMax))
     const end = new AbortController()
     let sync: DocumentSync | undefined
     let document: KeptDocument
@@ -192,7 +242,7 @@ export class KeptDocuments {
         name,
         { ...this.#options, yjs, gaps: this.#gaps },
         {
-          changed: () => sync?.changed(null),
+          changed: (own) => sync?.changed(own),
           stopped: (fault) => {
             if (fault) sync?.freeze(document.content)
             this.#stopped(name, end, fault, fingerprint === readers.fingerprint ? fingerprint : null)
@@ -202,6 +252,7 @@ export class KeptDocuments {
     } catch (error) {
       return this.#refuse(entry, faultOf(name, error, log))
     }
+    entry.standIn?.abort()
     entry.open = { document, end }
     this.#openCount += 1
     if (document.wasDamaged) {
@@ -251,6 +302,7 @@ export class KeptDocuments {
   }
 
   async #close(entry: Entry): Promise<void> {
+    entry.standIn?.abort()
     const { open } = entry
     if (!open) return
     open.end.abort()
@@ -311,4 +363,15 @@ export class KeptDocuments {
   get #now(): number {
     return this.#options.clock.now().monotonic
   }
+}
+
+function lend(yjs: KeeperYjs, entry: Entry, { document, end: { signal } }: NonNullable<Entry['open']>): HeldDocument {
+  const stored: HeldDocument['stored'] = async () => {
+    const wasDropped = signal.aborted
+    const fault = await document.stored()
+    if (fault || wasDropped || !document.isSound) return fault ?? 'dropped'
+    if (!signal.aborted) entry.refused = null
+    return null
+  }
+  return { yjs, doc: document.lend(signal), signal, stored }
 }

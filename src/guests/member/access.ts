@@ -43,6 +43,8 @@ export class Access {
   /** The tickets that are being written, and those that are being deleted, by their ids. */
   readonly #inviting = new Map<string, TicketRecord>()
   readonly #deleting = new Set<string>()
+  /** True once `#stored` has this member's copy of the store. */
+  #hasStore = false
   #hasRead = false
   #isReading = false
   #mending: Timer | undefined
@@ -56,6 +58,7 @@ export class Access {
     this.#events = events
     // After an `import` into a room with another secret, the old tickets are under another prefix.
     this.#prefix = `comity:guests/${address.slice(0, 8)}/`
+    for (const [key, end] of context.keeping?.ends?.read() ?? []) this.#note(key, end)
     this.#saved = new SavedEnds(context, this.#prefix, (ends) => {
       for (const [key, value] of ends) this.#note(key, value)
       this.#review()
@@ -81,6 +84,7 @@ export class Access {
 
   /** True once this member has its saved ends, and the tickets of a majority. Before that it may have last night's. */
   get isCurrent(): boolean {
+    if (this.#context.keeping?.ends) return this.#hasStore && this.#saved.isLoaded
     return this.#hasRead && this.#saved.isLoaded
   }
 
@@ -166,6 +170,8 @@ export class Access {
         ...deletions,
         ...Object.entries(keys).map(([key, value]) => store.set(this.#prefix + key, value)),
       ])
+      // A disk learns only with the next write that an entry is committed. This one changes nothing (W4).
+      if (this.#context.keeping?.ends) await store.delete(this.#prefix)
     } finally {
       this.#inviting.delete(id)
     }
@@ -216,6 +222,9 @@ export class Access {
       await this.#save()
       throw error
     }
+    const isNeeded = ([key, end]: [string, End]): boolean =>
+      !this.#hasStore || ticketsOf(key, end).some((id) => this.#stored.has(`ticket/${id}`))
+    await this.#context.keeping?.ends?.write([...this.#ends].filter(isNeeded))
   }
 
   /** The ends that would be lost with this page. */
@@ -252,6 +261,7 @@ export class Access {
   }
 
   #take(all: ReadonlyMap<string, { readonly value: unknown; readonly revision: number }>): void {
+    this.#hasStore = true
     const before = this.#stored
     this.#stored = new Map([...all].map(([key, found]) => [key.slice(this.#prefix.length), found]))
     for (const [key, found] of this.#stored) if (found !== before.get(key)) this.#note(key, found.value)

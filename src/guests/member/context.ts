@@ -4,6 +4,18 @@ import type { Room } from '../../client/room.js'
 import type { Clock } from '../../shared/instant.js'
 import type { KeyPair } from '../noise.js'
 import type { GuestPlatform } from '../platform.js'
+import type { End } from './ends.js'
+
+/** What differs for the guests of a server's keeper. */
+export interface Keeping extends Pick<GuestPlatform, 'createSocket'> {
+  /**
+   * Set if the keeper admits guests without a majority (W4): the ends that it has made, on its own disk. After a crash
+   * its log may have an end without knowing that it was committed. Both fail with `StorageError`.
+   */
+  readonly ends: { read(): [string, End][]; write(ends: [string, End][]): Promise<void> } | undefined
+  /** A guest has been admitted, or has gone. */
+  onGuests(hasGuests: boolean): void
+}
 
 /** What `serveGuests` needs of a room, whatever the types of its states. */
 export type ServingRoom = Pick<Room, 'status' | 'error' | 'store' | 'channel' | 'dismiss'> & EventTarget
@@ -16,6 +28,7 @@ export interface MemberContext {
   readonly platform: GuestPlatform
   readonly key: KeyPair
   readonly address: string
+  readonly keeping?: Keeping | undefined
   /** Aborts when the member stops serving. */
   readonly signal: AbortSignal
   /** Calls the app's `onError`. Never throws. */

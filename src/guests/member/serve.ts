@@ -15,7 +15,7 @@ import { Ways } from '../places/ways.js'
 import { browserPlatform, type ServingPlatform } from '../platform.js'
 import { addressOf, membersKeyOf, newSecret, readTicket, ticketIdOf, writeTicket } from '../ticket.js'
 import { Access } from './access.js'
-import type { MemberContext, ServingRoom } from './context.js'
+import type { Keeping, MemberContext, ServingRoom } from './context.js'
 import { Door } from './door.js'
 import type { TicketRecord } from './ends.js'
 import { GameShare } from './games/game-share.js'
@@ -55,6 +55,18 @@ type ServingPeer = PagePeer & { [guestsKey]?: RoomGuests | undefined }
  * `conflict` if this page serves the room's guests already.
  */
 export function serveGuests(room: ServingRoom, options?: ServeOptions): Guests {
+  return serveGuestsAs(undefined, room, options)
+}
+
+/** A keeper meets no guest before `openDoor`, so that none hears `not-shared` while the app's `serve` runs (W3). */
+export interface KeeperGuests extends Guests {
+  /** Resolves when this member can judge tickets. */
+  readonly whenCurrent: Promise<void>
+  openDoor(): void
+}
+
+/** As `serveGuests`. With `keeping` the member is the keeper of a signaling server. */
+export function serveGuestsAs(keeping: Keeping | undefined, room: ServingRoom, options?: ServeOptions): KeeperGuests {
   const peer = (room as unknown as Record<symbol, ServingPeer | undefined> | null)?.[Symbol.for('comity.peer')]
   if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
   if (room.status === 'left' || room.status === 'failed') throw room.error ?? new RoomLeftError()
@@ -64,11 +76,12 @@ export function serveGuests(room: ServingRoom, options?: ServeOptions): Guests {
       'this page serves the guests of this room already: use that result of serveGuests(), or close() it first',
     )
   peer[guestsKey]?.close()
-  peer[guestsKey] = new RoomGuests(room, peer, checkMembers(options, 'options'))
+  peer[guestsKey] = new RoomGuests(room, peer, checkMembers(options, 'options'), keeping)
   return peer[guestsKey]
 }
 
-class RoomGuests implements Guests {
+class RoomGuests implements KeeperGuests {
+  readonly whenCurrent: Promise<void>
   readonly online: Observable<readonly OnlineGuest[]>
   readonly tickets: Loadable<readonly Ticket[]>
   readonly #context: MemberContext
@@ -80,9 +93,10 @@ class RoomGuests implements Guests {
   readonly #seats: Seats
   /** Null while the page is suspended, and after the end. */
   #door: Door | null = null
+  #mayOpenDoor: boolean
   #stuckTimer: Timer | null = null
 
-  constructor(room: ServingRoom, peer: PagePeer, options: ServeOptions) {
+  constructor(room: ServingRoom, peer: PagePeer, options: ServeOptions, keeping: Keeping | undefined) {
     const { joining } = peer
     const { onError = (error): void => console.error(error) } = options
     if (!joining.keys)
@@ -97,7 +111,9 @@ class RoomGuests implements Guests {
         report(thrown)
       }
     }
-    const platform = (peer.platform as Partial<ServingPlatform>).guestPlatform?.() ?? browserPlatform()
+    const own = (peer.platform as Partial<ServingPlatform>).guestPlatform?.() ?? browserPlatform()
+    const platform = keeping ? { ...own, createSocket: keeping.createSocket } : own
+    this.#mayOpenDoor = !keeping
     const {
       signaling = [...joining.urls, ...joining.transports],
       token = joining.token ?? undefined,
@@ -114,6 +130,7 @@ class RoomGuests implements Guests {
       platform,
       key,
       address: addressOf(key.publicKey),
+      keeping,
       signal,
       fail,
     }
@@ -123,12 +140,22 @@ class RoomGuests implements Guests {
       () => this.#seats.guests,
       (key, end) => this.#access.learn(key, end),
     )
+    let becameCurrent: () => void
+    this.whenCurrent = new Promise((resolve) => {
+      becameCurrent = resolve
+    })
     this.#access = new Access(context, {
-      changed: () => this.#seats.review(),
+      changed: () => {
+        this.#seats.review()
+        if (this.#access.isCurrent) becameCurrent()
+      },
       ended: (key, end) => this.#roster.tellEnd(key, end),
     })
     this.#shares = new Shares(context, () => this.#seats.review())
-    this.#seats = new Seats(context, this.#access, this.#shares, () => this.#roster.changed())
+    this.#seats = new Seats(context, this.#access, this.#shares, () => {
+      this.#roster.changed()
+      keeping?.onGuests(this.#seats.guests.length > 0)
+    })
     this.online = this.#roster.online
     this.tickets = this.#access.tickets
     const follow = (): void => this.#follow()
@@ -232,6 +259,11 @@ class RoomGuests implements Guests {
     await this.#access.remove(user)
   }
 
+  openDoor(): void {
+    this.#mayOpenDoor = true
+    if (this.isServing) this.#follow()
+  }
+
   close(): void {
     this.#closeDoor()
     this.#stuckTimer?.cancel()
@@ -261,7 +293,7 @@ class RoomGuests implements Guests {
     }
     // A page that closes is suspended first, so its guests move on at once.
     if (status === 'suspended') this.#closeDoor()
-    else this.#door ??= new Door(this.#context, this.#ways, this.#seats)
+    else if (this.#mayOpenDoor) this.#door ??= new Door(this.#context, this.#ways, this.#seats)
     this.#seats.setQuorum(status === 'ready')
     if (status === 'ready') this.#access.catchUp()
     this.#watchStuck()

@@ -1,4 +1,5 @@
 /** The server's option `keep`, and what the service needs of a keeper. `src/node/keep-server.ts` has the keeper. */
+import type { ServedRoom, WithRoomOptions } from './served-room.js'
 
 export interface KeepLimits {
   /** Rooms in the directory. Default 10,000. */
@@ -7,7 +8,7 @@ export interface KeepLimits {
   openRooms: number
   /** No further room or Yjs document is kept once the directory has so many bytes. Kept rooms still grow. Default 10 GiB. */
   bytes: number
-  /** How long a room stays open after its last page, ms. Default 30,000. */
+  /** How long a room stays open after its last page, guest or call of `withRoom`, ms. Default 30,000. */
   lingerMs: number
   /** Yjs documents of one room. Default 1,000. At most 1,023 of them are open at once. */
   documents: number
@@ -23,6 +24,16 @@ export interface KeepOptions {
    * The keeper reads all of such a room. If the hook throws, the page tries again later.
    */
   secretOf?(address: string): Promise<{ name: string; secret: string } | null> | { name: string; secret: string } | null
+  /**
+   * The app's code, which runs each time the keeper opens a room. With it a guest opens its room as a page does, and waits
+   * up to 10 s for the result. If it throws or rejects, `log` says so, and the room is still kept.
+   */
+  serve?(served: ServedRoom): unknown
+  /**
+   * True: the keeper admits guests by the tickets on its disk, also while the room has no majority. That is safe if the
+   * app ends access only through `withRoom`. Default: after a room has opened, guests wait until it has had a majority.
+   */
+  trustStoredTickets?: boolean
   limits?: Partial<KeepLimits>
   /** Gets a line for each room that is not kept, waits or fails. Default: `console.warn`. */
   log?(line: string): void
@@ -45,11 +56,17 @@ export interface KeepMetrics {
 export interface RoomKeeper {
   /** Resolves with null when the page may be answered, or with the reason why it has to be refused. */
   enter(page: object, room: string): Promise<string | null>
+  /** As `enter`, at a guests' address. `sendAway` makes the guest dial again, if its room closes while it waits. */
+  enterGuest(guest: object, address: string, sendAway: () => void): Promise<string | null>
+  /** The address of the kept room whose guests meet at this address. */
+  roomOfGuests(address: string): string | undefined
+  /** As `SignalingServer.withRoom`. */
+  withRoom<T>(address: string, use: (served: ServedRoom) => T | PromiseLike<T>, options?: WithRoomOptions): Promise<T>
   /** Why no page may found this room, as a sentence for the page. Null unless the keeper has the room. */
   objectionToFounding(room: string): string | null
   /** Calls `tell` with a sentence whenever the room of this page is not kept: now, or after a later failure. */
   whenUnkept(page: object, tell: (why: string) => void): void
-  /** The page's connection has ended. */
+  /** The connection of a page or a guest has ended. */
   leave(page: object): void
   metrics(): KeepMetrics
   /** Says goodbye in all rooms, and frees the directory. */

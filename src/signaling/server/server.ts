@@ -23,6 +23,7 @@ import type { KeepOptions } from './keeping.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
+import type { ServedRoom, WithRoomOptions } from './served-room.js'
 import { closeTimeoutMs, SignalingService } from './service.js'
 import { isFromThisMachine, type Site } from './site.js'
 
@@ -116,6 +117,15 @@ export interface SignalingServer {
    */
   close(): Promise<void>
   metrics(): SignalingMetrics
+  /**
+   * Opens a kept room, waits for its `keep.serve`, and keeps it open while `use` runs. Settles as `use` does. `address` is
+   * the `roomAddress` of a private room, or the name of an open one.
+   *
+   * Rejects with `TypeError` for a bad argument or a server without `keep`, with `StorageError` if the keeper does not
+   * have the room or its secret or cannot open it, with `LimitExceededError` at the limit `openRooms`, with
+   * `RoomLeftError` on a closed server, with the error of `secretOf`, and with the reason of `signal`.
+   */
+  withRoom<T>(address: string, use: (served: ServedRoom) => T | PromiseLike<T>, options?: WithRoomOptions): Promise<T>
   /**
    * Ends the part of a user in one room. `room` is the name of an open room or the address of a private one, and `user`
    * is a result of `userOf`. Make `authorize` refuse that user first. The user's pages have 4 s to leave, and end with
@@ -360,6 +370,16 @@ class WebSocketSignalingServer implements SignalingServer {
     if (typeof user !== 'string' || user === '') throw new TypeError('user: expected a string that userOf returns')
     if (this.#closing) throw new Error('removeUser: the server is closed')
     await users.remove(room, user, async () => this.#state?.flush())
+  }
+
+  async withRoom<T>(
+    address: string,
+    use: (served: ServedRoom) => T | PromiseLike<T>,
+    options?: WithRoomOptions,
+  ): Promise<T> {
+    const { keeper } = this.#service
+    if (!keeper) throw new TypeError('withRoom: expected a server with the option keep')
+    return keeper.withRoom(address, use, options)
   }
 
   async #shutDown(): Promise<void> {

@@ -358,7 +358,11 @@ export class SignalingService implements ConnectionListener {
   async #keepThenSeat(connection: Connection, message: Enter): Promise<void> {
     try {
       const opens = connection.open && !message.frees && !meetsGuests(message.browserId)
-      const obstacle = this.keeper && opens ? await this.keeper.enter(connection, message.room) : null
+      let obstacle = this.keeper && opens ? await this.keeper.enter(connection, message.room) : null
+      if (this.keeper && connection.open && message.browserId === 'guest') {
+        const sendAway = (): void => connection.close(closeCodes.shutdown, 'the keeper has closed the room')
+        obstacle = await this.keeper.enterGuest(connection, message.room, sendAway)
+      }
       if (obstacle !== null) connection.refuse('server-full', obstacle)
     } catch {
       connection.refuse('server-error', 'the keeper could not open the room')

@@ -1,0 +1,36 @@
+/** What the app's code gets of a kept room, in `keep.serve` and in `withRoom`. */
+import type { Room } from '../../client/room.js'
+import type { Guests, SharedProvider } from '../../guests/member/types.js'
+
+/** The keeper's own copy of a Yjs document. `D` is `Y.Doc`, which is not named here since Yjs is optional. */
+export interface ServedDocument<D extends object = object> extends SharedProvider {
+  /** Its edits reach the pages and the disk. While the keeper refuses the document, it has the last stored state. */
+  readonly doc: D
+  /**
+   * Resolves when all that `doc` has now is on the keeper's disk. Rejects with `LimitExceededError` or `StorageError`
+   * if the keeper refuses the document, and with the code `conflict` if it has closed this copy.
+   */
+  flush(): Promise<void>
+}
+
+export interface ServedRoom {
+  /** The name by which the server knows the room: the `roomAddress` of a private room, else its name. */
+  readonly address: string
+  readonly name: string
+  /** The keeper's own member. It may have no majority. Its locks, games and subscriptions end with `signal`. */
+  readonly room: Room
+  /** Reading this throws a `TypeError` in an open room. */
+  readonly guests: Guests
+  /**
+   * Opens a Yjs document from the keeper's disk, until the room closes. Rejects with `TypeError` or `LimitExceededError`
+   * for a wrong name, with `StorageError` without the packages `yjs` and `y-protocols`, and with the reason of `signal`.
+   */
+  readonly document: <D extends object = object>(name: string) => Promise<ServedDocument<D>>
+  /** Aborts when the room closes. Also aborts when a fault replaces the peer or a document, and then `serve` runs again. */
+  readonly signal: AbortSignal
+}
+
+export interface WithRoomOptions {
+  /** Ends the wait, as for a majority. A write that has begun may still take effect. */
+  readonly signal?: AbortSignal | undefined
+}
