@@ -41,22 +41,20 @@ for (const isDeaf of [false, true]) {
       authorize: ({ url }) => team.has(url),
       userOf: ({ url }) => url,
     })
-    async function open(browser: Profile, user: string, role: 'voter' | 'learner' = 'voter'): Promise<Tab> {
+    async function open(browser: Profile, user: string): Promise<Tab> {
       const tab = await browser.open()
       if (isDeaf && user === 'bob') await deafen(tab)
-      const options = { signaling: `${server.url}/?${user}`, admission: 'server', role }
+      const options = { signaling: `${server.url}/?${user}`, admission: 'server' }
       await tab.join(name, options)
       return tab
     }
     try {
       const [anns, bobs] = [profile(), profile()]
       const ann = await open(anns, 'ann')
-      // Tabs that keep no rule would also keep their majority.
-      if (isDeaf) await open(anns, 'ann')
-      const [bob, second] = [await open(bobs, 'bob'), await open(bobs, 'bob', isDeaf ? 'learner' : 'voter')]
+      const [bob, second] = [await open(bobs, 'bob'), await open(bobs, 'bob')]
       await until('links to both tabs', async () => (await directLinksOf(ann)) === 2)
-      await until('three voters', () =>
-        ann.page.evaluate(() => window.kit.room.members.current.filter(({ role }) => role === 'voter').length === 3),
+      await until('a voter in each browser', () =>
+        ann.page.evaluate(() => window.kit.room.members.current.filter(({ role }) => role === 'voter').length === 2),
       )
       await bob.page.evaluate(async () => void (await window.kit.room.locks.acquire('title')))
 
