@@ -115,7 +115,7 @@ export const layers: readonly Layer[] = [
     name: 'signaling, server side',
     files: signalingServer,
     may: ['signaling/**', 'node/keep-server.ts', 'shared/**'],
-    mayTypes: [],
+    mayTypes: ['client/room.ts', 'guests/member/types.ts'],
     packages: ['ws', 'valibot', '@redis/client', 'node:'],
   },
   {
@@ -243,7 +243,7 @@ export const layers: readonly Layer[] = [
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],
-    packages: ['node:', 'ws', 'node-datachannel', 'yjs'],
+    packages: ['node:', 'ws', 'node-datachannel', 'yjs', 'y-protocols'],
   },
   {
     name: 'command',
