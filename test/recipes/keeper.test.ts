@@ -2,7 +2,15 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createSecret, join, type NodeJoinOptions, type Room, roomAddress } from '../../src/node/index.js'
+import { Doc } from 'yjs'
+import {
+  createSecret,
+  join,
+  type NodeJoinOptions,
+  type Room,
+  roomAddress,
+  visit as visitAsGuest,
+} from '../../src/node/index.js'
 import {
   createSignalingServer,
   createToken,
@@ -10,6 +18,7 @@ import {
   type SignalingServer,
   type SignalingServerOptions,
 } from '../../src/signaling/index.js'
+import { GuestProvider } from '../../src/yjs/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const block = (quote: string) => blockOf('docs/servers/keeper.md', quote)
@@ -41,6 +50,24 @@ it('the server keeps a private room, and its page sees that', async () => {
   const { url } = await evaluate<SignalingServer>(block('findPrivateRoom'), given, 'server')
   const room = await visit({ signaling: url, secret, token: () => createToken({ key, room: address, ttl: 600_000 }) })
   await vi.waitFor(async () => expect(await evaluate(block('isKept'), { room }, 'isKept')).toBe(true), patiently)
+})
+
+it('[W1] the backend makes a link that shows the room after its page has left', async () => {
+  const secret = await createSecret('minutes')
+  const secretOf = () => ({ name: 'minutes', secret })
+  const given = { createSignalingServer: serve, authorize: () => true, directory: makeFolder(), secretOf }
+  const server = await evaluate<SignalingServer>(block('async serve'), given, 'server')
+  const room = await visit({ signaling: server.url, secret })
+  await room.variable('title').set('Minutes', { acks: 1 })
+  await room.leave()
+  const address = await roomAddress('minutes', secret)
+  const ticket = await evaluate<string>(block('withRoom'), { server, address }, 'ticket')
+  const guest = await visitAsGuest(ticket, { signaling: server.url, webrtc: false })
+  onTestFinished(() => guest.leave())
+  const { doc } = new GuestProvider(guest, 'text', new Doc())
+  await expect.poll(() => doc.getMap('status').get('isShared'), patiently).toBe(true)
+  await expect.poll(() => guest.observe('title').current, patiently).toBe('Minutes')
+  doc.destroy()
 })
 
 itRunsEveryBlock('docs/servers/keeper.md')

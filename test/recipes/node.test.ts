@@ -123,4 +123,33 @@ it('[U9] a page gives its server the secret, which then serves guests without an
   table.leave()
 })
 
+it('[U9] a document that the keeper refuses is logged, and is no uncaught error of the serving process', async () => {
+  const secret = await createSecret('minutes')
+  const keep = {
+    directory: temporaryPath(),
+    secretOf: () => ({ name: 'minutes', secret }),
+    limits: { documentBytes: 100 },
+    log: () => {},
+  }
+  const server = await createSignalingServer({ host: '127.0.0.1', port: 0, keep })
+  onTestFinished(() => server.close())
+  const signaling = server.url
+  const room = await createNodeRooms().join('minutes', { signaling, secret, webrtc: false })
+  onTestFinished(() => room.leave())
+  const logged: unknown[] = []
+  const console = { error: (_name: string, error: unknown) => logged.push(error) }
+  const given = { join, serveGuests, ComityProvider, Doc, signaling, directory: temporaryPath(), console, secret }
+  const served = await evaluate<{ room: Room }>(
+    blockOf(page, 'function serveRoom'),
+    given,
+    "serveRoom('minutes', secret)",
+  )
+  onTestFinished(() => served.room.leave())
+  const provider = new ComityProvider(room, 'text', new Doc())
+  provider.on('error', () => {})
+  provider.doc.getText().insert(0, 'x'.repeat(200))
+  await expect.poll(() => logged[0], { timeout: 60_000 }).toMatchObject({ limit: 'documentBytes' })
+  provider.disconnect()
+})
+
 itRunsEveryBlock(page)
