@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
-import { RemovedError, type Room } from './index.js'
+import { type Lock, RemovedError, type Room } from './index.js'
 import { ignore, Office, pass, until } from './test-office.js'
 
 /** From the leaver's `join` to the call, ms. They are dense where an entry has its many steps. */
@@ -22,21 +22,21 @@ class Turns {
   readonly acknowledged: string[] = []
   overlaps = 0
   isOver = false
-  readonly #holders = new Set<AbortSignal>()
+  readonly #holders = new Set<Lock>()
 
   /** Ends with the first error. */
   async take(room: Room): Promise<void> {
     while (!this.isOver) {
       await room.locks.request('title', async (fence) => {
         if (this.isOver) return
-        if ([...this.#holders].some(({ aborted }) => !aborted)) this.overlaps += 1
-        this.#holders.add(fence.signal)
+        if ([...this.#holders].some(({ state }) => state === 'held')) this.overlaps += 1
+        this.#holders.add(fence)
         try {
           await room.store.set(`turn ${fence.token}`, true, { fence })
           this.acknowledged.push(`turn ${fence.token}`)
           await pass(100)
         } finally {
-          this.#holders.delete(fence.signal)
+          this.#holders.delete(fence)
         }
       })
     }

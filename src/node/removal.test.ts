@@ -1,8 +1,9 @@
 /** Removing a person in place, with real sockets and WebRTC. `Office` calls `useQuickTime()`. */
 import { expect, it, onTestFinished } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
-import { serveGuests } from '../guests/index.js'
+import { guestAddress, serveGuests } from '../guests/index.js'
 import { createSignalingServer } from '../signaling/index.js'
+import { enterMessage, RawClient } from '../signaling/test-kit.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { forget, RemovedError, visit } from './index.js'
 import { ignore, linkOf, name, Office, pass, until, votersOf } from './test-office.js'
@@ -43,14 +44,14 @@ it('[W5] [W6] a leaver that ignores all notices loses each path, also those of a
   const smuggled = await office.join('eve', { admission: 'any', signaling: ownServer, create: false, role: 'learner' })
   await until(() => linkOf(ann, direct) === 'webrtc' && linkOf(ann, relayed) && linkOf(ann, smuggled))
   const held = await direct.locks.acquire('title')
-  const wasLostFirst = ann.locks.request('title', () => held.signal.aborted)
+  const stateAtHandOver = ann.locks.request('title', () => held.state)
   line.setUp(false)
 
   await office.remove('bob')
 
   line.setUp(true)
   await office.expectApart([ann, cy], [direct, relayed, smuggled])
-  expect(await office.hurry(wasLostFirst)).toBe(true)
+  expect(await office.hurry(stateAtHandOver)).toBe('unsure')
 })
 
 it('[W5] [W6] an outage of the server cuts no link, and a page that has missed a removal hears of it after a restart', async () => {
@@ -97,6 +98,26 @@ it('[W6] a guest of the leaver moves to another member, and offline edits arrive
 
   await until(() => client.observe('title').current === 'written offline')
   expect(bob.error).toBeInstanceOf(RemovedError)
+})
+
+it("[W6] a keeper's server takes no removed user as a member at the guests' address, also if that is open to all", async () => {
+  const office = await Office.open({ isKept: true })
+  await office.join('ann')
+  const address = await guestAddress({ name, secret: office.secret })
+  async function serveAs(token: string): Promise<RawClient> {
+    const client = new RawClient(office.server.url)
+    await client.opened
+    client.send(enterMessage(address, token, { browserId: 'member', token }))
+    return client
+  }
+  const [bob, cy] = [await serveAs('bob'), await serveAs('cy')]
+  await Promise.all([bob.take('entered'), cy.take('entered')])
+
+  await office.hurry(office.remove('bob'))
+
+  await bob.closed
+  expect((await (await serveAs('bob')).closed).reason).toContain('has removed this user')
+  await cy.settle()
 })
 
 it.runIf(isThorough).for([

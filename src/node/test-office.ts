@@ -35,7 +35,7 @@ export interface Line {
 
 export class Office {
   readonly hurry: Hurry = useQuickTime()
-  /** The users that `authorize` refuses. */
+  /** The users that `authorize` refuses in the room. The guests' address is open to all. */
   readonly gone = new Set<string>()
   secret = ''
   address = ''
@@ -60,7 +60,7 @@ export class Office {
       ...this.#options,
       host: '127.0.0.1',
       port: this.server ? Number(new URL(this.server.url).port) : 0,
-      authorize: ({ token = '' }) => !this.gone.has(token),
+      authorize: ({ token = '' }, room) => room !== this.address || !this.gone.has(token),
       userOf: ({ token }) => token,
     })
   }
