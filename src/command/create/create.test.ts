@@ -27,7 +27,9 @@ it.each([
   ['_My "App" 2', 'my-app-2'],
   ['会议', 'app'],
 ])('gives the app in %s a name that npm accepts, and a version for each package', (folder, name) => {
-  const manifest = manifestOf(folder, 'react', 'vendor/comity.tgz')
-  expect(manifest).toMatchObject({ name, dependencies: { comity: 'file:vendor/comity.tgz' } })
-  expect(JSON.stringify(manifest)).not.toMatch(/\^\D/)
+  for (const template of ['plain', 'react', 'team'] as const) {
+    const manifest = manifestOf(folder, template, 'vendor/comity.tgz')
+    expect(manifest).toMatchObject({ name, dependencies: { comity: 'file:vendor/comity.tgz' } })
+    expect(JSON.stringify(manifest)).not.toMatch(/\^\D/)
+  }
 })

@@ -8,7 +8,7 @@ import { manifestOf, type Template } from './manifest.js'
 import { runNpm } from './npm.js'
 import { packageRoot, packInto } from './own-package.js'
 
-const flags = { react: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
+const flags = { react: { type: 'boolean' }, team: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
 
 const help = `comity create FOLDER [options]
 
@@ -16,6 +16,7 @@ Makes a Vite app with a private room in FOLDER, which has to be new or empty, an
 its packages with npm. The app gets this copy of Comity, as a tarball in its folder vendor.
 
   --react   uses React   default plain TypeScript
+  --team    makes a team's app in React, with a server: logins, documents, photos, view-only links
   --help
 `
 
@@ -27,9 +28,12 @@ export async function create(args: readonly string[]): Promise<void> {
   const folder = resolve(given)
   process.stdout.write(`Packing Comity for an app in ${folder}\n`)
   // PowerShell drops the `--` of `npm run create -- FOLDER --react`. npm then passes the flag on as a setting.
-  const isReact = values.react || process.env['npm_config_react'] === 'true'
-  writeApp(folder, isReact ? 'react' : 'plain')
+  const isChosen = (flag: 'team' | 'react') => values[flag] || process.env[`npm_config_${flag}`] === 'true'
+  const template = (['team', 'react'] as const).find(isChosen) ?? 'plain'
+  writeApp(folder, template)
   process.stdout.write('Installing its packages\n')
+  if (template === 'team')
+    process.stdout.write('If npm has to compile SQLite, that takes minutes, and needs Python and a C++ compiler\n')
   runNpm(['install', '--include=dev', '--no-audit', '--no-fund'], folder, 'The app is written: run npm install in it')
   process.stdout.write(`
 The app is ready. Start it:
@@ -37,7 +41,7 @@ The app is ready. Start it:
   cd ${quoted(given)}
   npm run dev
 
-For a phone in your Wi-Fi: npm run lan
+${template === 'team' ? 'On a server: npm run build, and then npm start' : 'For a phone in your Wi-Fi: npm run lan'}
 `)
 }
 
@@ -55,7 +59,8 @@ function writeApp(folder: string, template: Template): void {
   mkdirSync(folder, { recursive: true })
   // Packing comes first: if it fails, the folder is still empty, and the command can be repeated.
   const tarball = packInto(join(folder, 'vendor'))
-  for (const part of ['common', template]) copyTree(join(packageRoot, 'starter', part), folder)
+  const parts = template === 'team' ? [template] : ['common', template]
+  for (const part of parts) copyTree(join(packageRoot, 'starter', part), folder)
   for (const file of readdirSync(folder)) {
     if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
   }

@@ -2,15 +2,78 @@
 import { readOwnManifest } from './own-package.js'
 
 /** A folder of `starter`. */
-export type Template = 'plain' | 'react'
+export type Template = 'plain' | 'react' | 'team'
+
+/** Packages that only a team's app has, at the versions that it is tested with. better-sqlite3 12 is the last for Node 20. */
+const teamVersions: Readonly<Record<string, string>> = {
+  '@types/better-sqlite3': '9.6.0',
+  '@types/express': '5.0.6',
+  'better-auth': '1.7.30',
+  'better-sqlite3': '12.11.1',
+  express: '5.3.0',
+  tsx: '4.23.16',
+  'vite-plugin-pwa': '2.0.0',
+}
+
+const plain = {
+  scripts: {
+    dev: 'node dev.js',
+    lan: 'node dev.js --lan',
+    test: 'vitest run',
+    build: 'tsc && vite build',
+    preview: 'vite preview',
+  },
+  packages: ['qr'],
+  tools: ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vitest'],
+}
+
+const react = {
+  scripts: plain.scripts,
+  packages: [...plain.packages, 'react', 'react-dom'],
+  tools: [...plain.tools, '@types/react', '@types/react-dom'],
+}
+
+const team = {
+  scripts: {
+    dev: 'tsx watch server/main.ts --dev',
+    build: 'tsc && tsc -p server && vite build',
+    start: 'node dist/server/main.js',
+  },
+  packages: [
+    '@codemirror/commands',
+    '@codemirror/state',
+    '@codemirror/view',
+    'better-auth',
+    'better-sqlite3',
+    'express',
+    'lmdb',
+    'node-datachannel',
+    'react',
+    'react-dom',
+    'y-codemirror.next',
+    'y-indexeddb',
+    'y-protocols',
+    'yjs',
+  ],
+  tools: [
+    '@types/better-sqlite3',
+    '@types/express',
+    '@types/node',
+    '@types/react',
+    '@types/react-dom',
+    'tsx',
+    'typescript',
+    'vite',
+    'vite-plugin-pwa',
+  ],
+}
 
 /** `tarball` is Comity's, as a path in the app. Other packages begin at the versions that Comity is tested with. */
 export function manifestOf(folderName: string, template: Template, tarball: string): object {
-  const tested = readOwnManifest().devDependencies
-  const ranges = (always: string[], ofReact: string[]): Record<string, string> => {
-    const names = template === 'react' ? [...always, ...ofReact] : always
-    return Object.fromEntries(names.sort().map((name) => [name, `^${tested[name]}`]))
-  }
+  const tested = { ...teamVersions, ...readOwnManifest().devDependencies }
+  const ranges = (names: string[]): Record<string, string> =>
+    Object.fromEntries([...names].sort().map((name) => [name, `^${tested[name]}`]))
+  const { scripts, packages, tools } = { plain, react, team }[template]
   return {
     name:
       folderName
@@ -19,17 +82,8 @@ export function manifestOf(folderName: string, template: Template, tarball: stri
         ?.join('-') ?? 'app',
     private: true,
     type: 'module',
-    scripts: {
-      dev: 'node dev.js',
-      lan: 'node dev.js --lan',
-      test: 'vitest run',
-      build: 'tsc && vite build',
-      preview: 'vite preview',
-    },
-    dependencies: { comity: `file:${tarball}`, ...ranges(['qr'], ['react', 'react-dom']) },
-    devDependencies: ranges(
-      ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vitest'],
-      ['@types/react', '@types/react-dom'],
-    ),
+    scripts,
+    dependencies: { comity: `file:${tarball}`, ...ranges(packages) },
+    devDependencies: ranges(tools),
   }
 }

@@ -1,0 +1,36 @@
+/** The app's one process: pages, routes and rooms on one port. */
+import { createServer } from 'node:http'
+import { fileURLToPath } from 'node:url'
+import express from 'express'
+import { createApi } from './api.ts'
+import { database } from './records.ts'
+import { answerRefusal } from './refusals.ts'
+import { openRooms } from './rooms.ts'
+import { dataFolder, host, isDevelopment, origin, port, proxies } from './settings.ts'
+
+/** A page loads nothing from other sites, whatever a member writes. CodeMirror needs inline styles. */
+const policy = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
+
+const app = express().disable('x-powered-by').set('trust proxy', proxies)
+const http = createServer(app)
+const rooms = await openRooms(http)
+
+app.use((_request, response, next) => {
+  response.set('X-Content-Type-Options', 'nosniff')
+  if (!isDevelopment) response.set('Content-Security-Policy', policy)
+  next()
+})
+app.use('/api', createApi(rooms))
+if (isDevelopment) {
+  const vite = await import('vite')
+  app.use((await vite.createServer({ server: { middlewareMode: true, hmr: { server: http } } })).middlewares)
+} else {
+  app.use(express.static(fileURLToPath(new URL('../pages', import.meta.url))))
+}
+app.use(answerRefusal)
+http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))
+
+await new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve))
+await rooms.close()
+database.close()
+process.exit()

@@ -1,0 +1,118 @@
+/**
+ * All that the server does with Comity. Each document is one private room. The server introduces its members to each
+ * other, keeps a copy of it on disk, and shows it to guests. Connected members go on while the server is down.
+ */
+import { randomUUID } from 'node:crypto'
+import type { Server } from 'node:http'
+import { join } from 'node:path'
+import { createSecret, roomAddress } from 'comity'
+import { guestAddress } from 'comity/guests'
+import { type AuthorizeRequest, createSignalingServer, type ServedRoom } from 'comity/signaling'
+import { loginOf } from './logins.ts'
+import { isSame, passFor, passMs } from './passes.ts'
+import {
+  addDocument,
+  barMember,
+  type DocumentRecord,
+  deleteMember,
+  findDocument,
+  isMember,
+  swapTicket,
+} from './records.ts'
+import { Refusal } from './refusals.ts'
+import { dataFolder, origin, proxies, stun } from './settings.ts'
+import type { Cover } from './shapes.ts'
+
+export interface Rooms {
+  /** Returns the new document's id. The first page that opens the document founds its room. */
+  create(title: string, owner: string): Promise<string>
+  /** Resolves after about 4 s, when the user's pages are cut off. */
+  remove(record: DocumentRecord, user: string): Promise<void>
+  /** Makes the view-only link, unless there is one. Refuses with `room-waits` without a majority. */
+  startLink(record: DocumentRecord): Promise<void>
+  /** Ends the view-only link, and cuts its guests off. */
+  endLink(record: DocumentRecord): Promise<void>
+  close(): Promise<void>
+}
+
+/** How long a request waits for a room's majority, ms, so that the user gets an answer. */
+const majorityMs = 15_000
+
+/** Answers WebSockets at `/signal` of this HTTP server. */
+export async function openRooms(http: Server): Promise<Rooms> {
+  const server = await createSignalingServer({
+    server: http,
+    origins: [origin],
+    trustProxy: proxies,
+    stun,
+    // An office has one address, and a socket for each open document.
+    limits: { connectionsPerAddress: 512 },
+    userOf: async (request) => (await loginOf(request))?.id ?? null,
+    authorize,
+    keep: {
+      directory: join(dataFolder, 'rooms'),
+      secretOf(address) {
+        const record = findDocument('address', address)
+        return record ? { name: record.id, secret: record.secret } : null
+      },
+      serve,
+      // Links work without a majority. That is safe because only this server ends them.
+      trustStoredTickets: true,
+    },
+  })
+  const withRoom = <T>(address: string, work: (served: ServedRoom) => Promise<T>): Promise<T> =>
+    server.withRoom(address, work, { signal: AbortSignal.timeout(majorityMs) })
+
+  return {
+    async create(title, owner) {
+      const id = randomUUID()
+      const secret = await createSecret(id)
+      const addresses = {
+        address: await roomAddress(id, secret),
+        guestAddress: await guestAddress({ name: id, secret }),
+      }
+      addDocument({ id, title, secret, owner, ...addresses, ticket: null })
+      return id
+    },
+    async remove({ id, address }, user) {
+      // `authorize` has to refuse the user before the cut, or the user's page would come back.
+      barMember(id, user)
+      await server.removeUser(address, user)
+      deleteMember(id, user)
+    },
+    async startLink({ id, address, ticket }) {
+      if (ticket) return
+      const made = await withRoom(address, ({ guests }) => guests.invite({ role: 'reader' })).catch((cause) => {
+        throw new Refusal('room-waits', { cause })
+      })
+      swapTicket(id, null, made)
+    },
+    async endLink({ id, address, ticket }) {
+      if (!ticket) return
+      swapTicket(id, ticket, null)
+      // `revoke` cuts guests off even if it then finds no majority, and `authorize` keeps them out.
+      await withRoom(address, ({ guests }) => guests.revoke(ticket)).catch(console.warn)
+    },
+    close: () => server.close(),
+  }
+}
+
+/** A member enters by its login. A guest needs the ticket in our records, so a ticket that a member has made is useless. */
+async function authorize(request: AuthorizeRequest, address: string): Promise<boolean> {
+  const visited = findDocument('guestAddress', address)
+  if (visited) return isSame(request.token, visited.ticket)
+  const user = await loginOf(request)
+  const record = findDocument('address', address)
+  return user !== null && record !== undefined && isMember(record.id, user.id)
+}
+
+/** Runs each time the server opens a room. A guest sees only what is shared here. */
+async function serve({ name: id, room, guests, document, signal }: ServedRoom): Promise<void> {
+  const title = { current: findDocument('id', id)?.title ?? '', subscribe: () => () => {} }
+  const renewal = setInterval(() => guests.refresh(), passMs / 3)
+  signal.addEventListener('abort', () => clearInterval(renewal))
+
+  guests.share('cover', title, { view: (title): Cover => ({ id, title, pass: passFor(id) }) })
+  guests.share('summary', room.store.observe('summary'), { view: (found) => found?.value ?? '' })
+  guests.shareDocument('content', await document('content'))
+}

@@ -1,0 +1,102 @@
+import { useObservable, useRoom } from 'comity/react'
+import { type ReactNode, useCallback, useEffect, useState } from 'react'
+import type { Entry, Person, Sharing } from '../server/shapes.ts'
+import { useAction } from './action.tsx'
+import { api } from './api.ts'
+
+/** The people of a document. Its owner invites and removes them, and makes the view-only link. */
+export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolean }): ReactNode {
+  const path = `/documents/${entry.id}`
+  const [sharing, setSharing] = useState<Sharing>()
+  const [invitation, setInvitation] = useState('')
+  const { run, isBusy, alert } = useAction()
+  const here = useObservable(useRoom().members, (members) =>
+    members
+      .filter(({ connected }) => connected)
+      .map(({ user }) => user)
+      .join(' '),
+  )
+  const load = useCallback(() => api<Sharing>('GET', `${path}/sharing`).then(setSharing), [path])
+  // A page that comes or goes may be that of a new or removed colleague.
+  useEffect(() => void load().catch(console.warn), [load, here])
+
+  const change = (method: 'POST' | 'DELETE', part: string): void => run(() => api(method, `${path}/${part}`).then(load))
+
+  async function invite(): Promise<void> {
+    setInvitation('')
+    setInvitation((await api<{ code: string }>('POST', `${path}/invitations`)).code)
+  }
+
+  function remove({ id, name }: Person): void {
+    if (!confirm(`Remove ${name} from this document? Unused invitation links end too.`)) return
+    setInvitation('')
+    change('DELETE', `people/${id}`)
+  }
+
+  return (
+    <aside>
+      {alert}
+      <section className="card">
+        <h2>People</h2>
+        {!sharing && <p className="muted">Waiting for the server…</p>}
+        {sharing?.people.map((person) => (
+          <div key={person.id} className="row">
+            <p>
+              {person.name} {here.includes(person.id) && <span className="badge">here</span>}
+              <small className="muted">{person.email}</small>
+            </p>
+            {person.id === entry.owner ? (
+              <small className="muted">Owner</small>
+            ) : (
+              isOwner && (
+                <button
+                  type="button"
+                  aria-label={`Remove ${person.name}`}
+                  disabled={isBusy}
+                  onClick={() => remove(person)}
+                >
+                  Remove
+                </button>
+              )
+            )}
+          </div>
+        ))}
+        {isOwner && sharing && (
+          <button type="button" disabled={isBusy} onClick={() => run(invite)}>
+            Invite a colleague
+          </button>
+        )}
+        {invitation && <Link label="Invitation link" hash={`join/${invitation}`} />}
+        {invitation && <small className="muted">This link admits one person, within a week.</small>}
+      </section>
+      {isOwner && sharing && (
+        <section className="card">
+          <h2>View-only link</h2>
+          <small className="muted">A client can read this document at any time, without an account.</small>
+          {sharing.ticket && <Link label="View-only link" hash={`view/${sharing.ticket}`} />}
+          <button type="button" disabled={isBusy} onClick={() => change(sharing.ticket ? 'DELETE' : 'POST', 'link')}>
+            {sharing.ticket ? 'End the link' : 'Make a link'}
+          </button>
+        </section>
+      )}
+    </aside>
+  )
+}
+
+function Link({ label, hash }: { label: string; hash: string }): ReactNode {
+  const [word, setWord] = useState('Copy')
+  const link = `${location.origin}/#${hash}`
+  const copy = (): unknown =>
+    navigator.clipboard.writeText(link).then(
+      () => setWord('Copied'),
+      () => setWord('Not copied'),
+    )
+  return (
+    <div className="row">
+      <input aria-label={label} value={link} readOnly onFocus={({ target }) => target.select()} />
+      <button type="button" className="primary" onClick={copy}>
+        {word}
+      </button>
+    </div>
+  )
+}
