@@ -115,7 +115,7 @@ export const layers: readonly Layer[] = [
     name: 'signaling, server side',
     files: signalingServer,
     may: ['signaling/**', 'node/keep-server.ts', 'shared/**'],
-    mayTypes: ['client/room.ts', 'guests/member/types.ts'],
+    mayTypes: [],
     packages: ['ws', 'valibot', '@redis/client', 'node:'],
   },
   {

@@ -1,9 +1,18 @@
 import { checkObject } from '../client/arguments.js'
 import { UnsupportedError } from '../client/errors.js'
+import type { Room } from '../client/room.js'
 import type { Visit, VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
+import type { Guests } from '../guests/member/types.js'
 import { guestPlatformWith } from './platform.js'
 import { installWebRtc, loadWebRtc, webRtcFault } from './webrtc.js'
+
+declare module '../signaling/server/served-room.js' {
+  interface MemberTypes {
+    room: Room
+    guests: Guests
+  }
+}
 
 export interface NodeVisitOptions extends VisitOptions {
   /** As for `join`. True: a direct link is required to be possible. False: the server relays all frames, encrypted. */

@@ -2,8 +2,16 @@
 /** The public types of `serveGuests`. */
 import type { ComityError } from '../../client/errors.js'
 import type { Loadable, Observable, Subscription } from '../../client/observable.js'
+import type { Room } from '../../client/room.js'
 import type { Replicated } from '../../reducer/replicated.js'
 import type { MeetingOptions } from '../places/ways.js'
+
+declare module '../../signaling/server/served-room.js' {
+  interface MemberTypes {
+    room: Room
+    guests: Guests
+  }
+}
 
 /** A guest, as `view`, `mayEdit` and `mayAct` get it. The guest cannot choose either field. */
 export interface Guest {
