@@ -45,6 +45,10 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'write such a file into a room',
     load: async () => (await import('./backup.js')).importRoom,
   },
+  restore: {
+    summary: "prepare a backup of a keeper's directory for its first start",
+    load: async () => (await import('./restore.js')).restore,
+  },
   demo: {
     summary: 'watch a room at work in this terminal',
     load: async () => (await import('./demo/demo.js')).demo,

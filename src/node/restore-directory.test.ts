@@ -1,0 +1,121 @@
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join as joinPath } from 'node:path'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
+import { createSignalingServer } from '../signaling/index.js'
+import { join, type Room } from './index.js'
+import { restoreDirectory } from './restore-directory.js'
+
+const patiently = { timeout: 60_000 }
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
+
+/** A server that keeps its rooms, and members with disks of their own. */
+async function createSite() {
+  const folder = mkdtempSync(joinPath(tmpdir(), 'comity-restore-'))
+  const [directory, copy] = [joinPath(folder, 'rooms'), joinPath(folder, 'copy')]
+  const start = (port: number) =>
+    createSignalingServer({
+      port,
+      host: '127.0.0.1',
+      stateFile: joinPath(folder, 'state'),
+      keep: { directory, log: () => {} },
+    })
+  let server = await start(0)
+  const { url } = server
+  const rooms: Room[] = []
+  const ended = new AbortController()
+  onTestFinished(async () => {
+    ended.abort()
+    for (const room of rooms) await room.leave()
+    await server.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  async function whileStopped(work: () => unknown): Promise<void> {
+    await server.close()
+    await work()
+    server = await start(Number(new URL(url).port))
+  }
+  async function open(member: string, name = 'minutes', webrtc = false): Promise<Room> {
+    const own = { directory: joinPath(folder, member), signal: ended.signal, onWaiting: () => {} }
+    const room = await join(name, { signaling: url, webrtc, iceServers: [], ...own })
+    rooms.push(room)
+    return room
+  }
+  return {
+    open,
+    async write(member: string, key: string, name?: string): Promise<void> {
+      const room = await open(member, name)
+      await room.store.set(key, member)
+      await room.leave()
+    },
+    backUp: () => whileStopped(() => cpSync(directory, copy, { recursive: true })),
+    restore: (times = 1) =>
+      whileStopped(async () => {
+        rmSync(directory, { recursive: true })
+        cpSync(copy, directory, { recursive: true })
+        for (let i = 0; i < times; i++) await restoreDirectory(directory)
+      }),
+  }
+}
+
+async function expectKeys(rooms: readonly Room[], wanted: Record<string, string>): Promise<void> {
+  await vi.waitFor(async () => {
+    for (const room of rooms)
+      for (const [key, value] of Object.entries(wanted)) expect((await room.store.get(key))?.value, key).toBe(value)
+  }, patiently)
+}
+
+it('[F2, N3] a member brings back what it wrote after the backup, and gets what was written after the restore', async () => {
+  const site = await createSite()
+  await site.write('ann', 'before')
+  await site.backUp()
+  await site.write('ann', 'between')
+  await site.restore()
+  await site.write('bob', 'after')
+
+  await expectKeys([await site.open('ann'), await site.open('bob')], { before: 'ann', between: 'ann', after: 'bob' })
+})
+
+it('each room works without the members that voted at the backup, and tokens rise, also after a second run', async () => {
+  const site = await createSite()
+  await site.write('ann', 'before', 'agenda')
+  const ann = await site.open('ann')
+  await ann.store.set('before', 'ann')
+  await site.backUp()
+  const token = await ann.locks.request('pen', (lock) => lock.token)
+  await ann.leave()
+  await site.restore(2)
+
+  const bob = await site.open('bob')
+  await expectKeys([bob, await site.open('bob', 'agenda')], { before: 'ann' })
+  expect(await bob.locks.request('pen', (lock) => lock.token)).toBeGreaterThan(token)
+})
+
+it.each(isThorough ? [1, 2, 3] : [2])('%i members that stay open lose nothing, and are kept again', async (count) => {
+  const site = await createSite()
+  await site.write('ann', 'before')
+  await site.backUp()
+  const members: Room[] = []
+  for (const name of ['ann', 'bob', 'cy'].slice(0, count)) members.push(await site.open(name, 'minutes', true))
+  const [ann] = members as [Room]
+  await ann.store.set('between', 'ann')
+  const lost = ann.members.current.find(({ keeper }) => keeper)?.peerId
+  await site.restore()
+  await vi.waitFor(() => {
+    expect(ann.leader).not.toBe(lost)
+    expect(ann.members.current.find(({ peerId }) => peerId === ann.leader)?.keeper).toBe(true)
+  }, patiently)
+  await ann.store.set('after', 'ann')
+  for (const member of members) await member.leave()
+
+  await expectKeys([await site.open('dee')], { before: 'ann', between: 'ann', after: 'ann' })
+})
+
+it('refuses a path without a database, and does not create it', async () => {
+  const path = joinPath(tmpdir(), `comity-${crypto.randomUUID()}`)
+  const refusal = { name: 'StorageError', message: expect.stringContaining('has no rooms.mdb') }
+  await expect(restoreDirectory(path)).rejects.toMatchObject(refusal)
+  expect(existsSync(path)).toBe(false)
+})

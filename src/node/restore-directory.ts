@@ -1,0 +1,52 @@
+/** Makes a copy of a directory safe to start from: each room gets a new peer id and a new history. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { errorOf } from '../client/error-of.js'
+import { forkOf } from '../host/history/restored.js'
+import { StorageFault, storageFailure } from '../shared/storage-fault.js'
+import { Directory } from '../storage/lmdb/directory.js'
+import { LmdbStorage } from '../storage/lmdb/log.js'
+import type { Key } from '../storage/lmdb/records.js'
+import { randomText } from '../storage/new-identity.js'
+
+/**
+ * Resolves with the number of rooms. It may be repeated, also after an interruption.
+ * Rejects with a `StorageError` if the directory has no database, or is in use, read-only, full or damaged.
+ */
+export async function restoreDirectory(path: string): Promise<number> {
+  let directory: Directory | undefined
+  try {
+    // Opening a mistyped path would create it, and report success while the real copy stays as it is.
+    if (!existsSync(join(path, 'rooms.mdb')))
+      throw new StorageFault('unavailable', `${path} has no rooms.mdb, so it is not a keeper's directory`)
+    directory = await Directory.open(resolve(path))
+    const rooms = directory.read((records) => records.children(['room']))
+    for (const room of rooms) await restoreRoom(directory, ['room', room])
+    return rooms.length
+  } catch (error) {
+    throw errorOf(storageFailure(error, 'the rooms are not restored'))
+  } finally {
+    await directory?.close()
+  }
+}
+
+async function restoreRoom(directory: Directory, room: Key): Promise<void> {
+  const identities = directory.read((records) =>
+    records.list<{ peerId: string; archivedWith?: number }>([...room, 'identity']),
+  )
+  for (const { key, value: identity } of identities) {
+    if (identity.archivedWith !== undefined) continue
+    const peerId = randomText()
+    const log = [...room, 'log', identity.peerId]
+    const storage = await LmdbStorage.open(directory, log, randomText())
+    const fork = forkOf(storage.stored, { peerId, incarnation: storage.incarnation }, randomText(), Date.now())
+    if (fork) await storage.write(fork)
+    await directory.transact(room, (records) => {
+      for (const part of records.list(log))
+        records.put([...room, 'log', peerId, ...part.key.slice(log.length)], part.value)
+      records.put([...room, 'identity', peerId], { ...identity, peerId })
+      records.delete(log)
+      records.delete(key)
+    })
+  }
+}
