@@ -4,7 +4,8 @@
  */
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
-import { type Lock, RemovedError, type Room } from './index.js'
+import type { Lock } from '../index.js'
+import { RemovedError, type Room } from './index.js'
 import { ignore, Office, pass, until } from './test-office.js'
 
 /** From the leaver's `join` to the call, ms. They are dense where an entry has its many steps. */

@@ -22,7 +22,6 @@ it('[W6] the page of a removed colleague shows the cause and deletes its copy, a
   }>(blockOf(manual, 'removeColleague'), app, '{ server, removeColleague }')
   onTestFinished(() => server.close())
   const page = {
-    name,
     secret,
     RemovedError,
     signaling: server.url,
