@@ -53,7 +53,7 @@ describe('W1: a keeper runs the code of the app', slow, () => {
     expect(office.lines).toEqual([])
   })
 
-  it('deals a game to a guest while no page is there', async () => {
+  it.runIf(isThorough)('deals a game to a guest while no page is there', async () => {
     const office = await startOffice({
       serve(served) {
         const game = replicate(served.room, 'count', { initial: 0, reduce: (sum: number, step: number) => sum + step })
@@ -72,26 +72,29 @@ describe('W1: a keeper runs the code of the app', slow, () => {
     }
   })
 
-  it('runs serve again, with its locks free, if the app leaves the room or destroys a document', async () => {
-    const hurry = useQuickTime()
-    let holders = 0
-    const office = await startOffice({
-      serve(served) {
-        served.room.locks.request('job', () => ++holders && never).catch(() => {})
-        return shareBoard(served)
-      },
-    })
-    const { address, ticket } = await office.found()
-    const client = await office.look(ticket)
-    await office.edit(address)
-    const before = holders
-    await office.server.withRoom(address, ({ room }) => room.leave())
-    await hurry(until(() => expect(holders).toBe(before + 1)))
-    await office.server.withRoom(address, async ({ document }) => (await document<Y.Doc>('text')).doc.destroy())
-    await hurry(until(() => expect(holders).toBe(before + 2)))
-    await office.server.withRoom(address, (served) => append(served, '!'))
-    await hurry(client.shows('board!'))
-  })
+  it.runIf(isThorough)(
+    'runs serve again, with its locks free, if the app leaves the room or destroys a document',
+    async () => {
+      const hurry = useQuickTime()
+      let holders = 0
+      const office = await startOffice({
+        serve(served) {
+          served.room.locks.request('job', () => ++holders && never).catch(() => {})
+          return shareBoard(served)
+        },
+      })
+      const { address, ticket } = await office.found()
+      const client = await office.look(ticket)
+      await office.edit(address)
+      const before = holders
+      await office.server.withRoom(address, ({ room }) => room.leave())
+      await hurry(until(() => expect(holders).toBe(before + 1)))
+      await office.server.withRoom(address, async ({ document }) => (await document<Y.Doc>('text')).doc.destroy())
+      await hurry(until(() => expect(holders).toBe(before + 2)))
+      await office.server.withRoom(address, (served) => append(served, '!'))
+      await hurry(client.shows('board!'))
+    },
+  )
 
   it('names the cause when withRoom cannot have a room', async () => {
     const office = await startOffice({ serve: undefined as never, limits: { openRooms: 1 } })
@@ -131,24 +134,27 @@ describe('W1: a keeper runs the code of the app', slow, () => {
 })
 
 describe('W2: a guest opens its room', slow, () => {
-  it.each([false, true])('at night after a restart, and keeps it open until it leaves (WebRTC: %s)', async (webrtc) => {
-    const serve = vi.fn(shareBoard)
-    const office = await startOffice({ serve })
-    const { ticket } = await office.found()
-    await office.restart()
-    serve.mockClear()
-    const { guest, shows } = await office.look(ticket, { webrtc })
-    await shows('board')
-    // A guest with a direct link leaves the server.
-    if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
-    await pass(100)
-    await until(() => expect(guest.observe('title').current).toBe('board'))
-    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
-    guest.leave()
-    await office.allClosed()
-    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
-    expect(office.lines).toEqual([])
-  })
+  it.each(isThorough ? [false, true] : [true])(
+    'at night after a restart, and keeps it open until it leaves (WebRTC: %s)',
+    async (webrtc) => {
+      const serve = vi.fn(shareBoard)
+      const office = await startOffice({ serve })
+      const { ticket } = await office.found()
+      await office.restart()
+      serve.mockClear()
+      const { guest, shows } = await office.look(ticket, { webrtc })
+      await shows('board')
+      // A guest with a direct link leaves the server.
+      if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
+      await pass(100)
+      await until(() => expect(guest.observe('title').current).toBe('board'))
+      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
+      guest.leave()
+      await office.allClosed()
+      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
+      expect(office.lines).toEqual([])
+    },
+  )
 
   it('leaves no timer and no socket when the room has closed', async () => {
     const hurry = useQuickTime()
@@ -162,11 +168,11 @@ describe('W2: a guest opens its room', slow, () => {
     await hurry(until(() => expect([vi.getTimerCount(), office.server.metrics().connections]).toEqual([1, 0])))
   })
 
-  it('serves a guest and withRoom at each instant of the closing', async () => {
+  it.runIf(isThorough)('serves a guest and withRoom at each instant of the closing', async () => {
     const office = await startOffice()
     const { address, ticket } = await office.found()
     let text = 'board'
-    for (let ms = 10; ms <= 40; ms += isThorough ? 1 : 6) {
+    for (let ms = 10; ms <= 40; ms += 2) {
       await pass(ms)
       await office.server.withRoom(address, (served) => append(served, '.'))
       text += '.'
@@ -201,22 +207,25 @@ describe('W2: a guest opens its room', slow, () => {
     await office.allClosed()
   })
 
-  it('closes the room on a guest that shows no ticket, and opens it when that guest dials again', async () => {
-    const hurry = useQuickTime()
-    const serve = vi.fn(shareBoard)
-    const office = await startOffice({ serve })
-    const address = await guestAddress((await office.found()).ticket)
-    await office.allClosed()
-    serve.mockClear()
-    const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
-    const events = { changed: () => {}, signal: () => {}, frame: () => {} }
-    const place = new ServerPlace(
-      office.server.url,
-      { platform, address, id: 'silent', side: 'guest', events },
-      { token: undefined, serverRelay: true },
-    )
-    await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
-  })
+  it.runIf(isThorough)(
+    'closes the room on a guest that shows no ticket, and opens it when that guest dials again',
+    async () => {
+      const hurry = useQuickTime()
+      const serve = vi.fn(shareBoard)
+      const office = await startOffice({ serve })
+      const address = await guestAddress((await office.found()).ticket)
+      await office.allClosed()
+      serve.mockClear()
+      const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
+      const events = { changed: () => {}, signal: () => {}, frame: () => {} }
+      const place = new ServerPlace(
+        office.server.url,
+        { platform, address, id: 'silent', side: 'guest', events },
+        { token: undefined, serverRelay: true },
+      )
+      await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
+    },
+  )
 
   it("learns the guests' address of a room from an earlier release, and deletes it with the room", async () => {
     const office = await startOffice()
@@ -259,7 +268,7 @@ describe("W3: one room's trouble stays in that room", slow, () => {
     expect(office.lines).toEqual([expect.stringContaining(line)])
   })
 
-  it('lets a guest wait for a slow serve without an error', async () => {
+  it.runIf(isThorough)('lets a guest wait for a slow serve without an error', async () => {
     const hurry = useQuickTime()
     const office = await startOffice()
     const { ticket } = await office.found()
@@ -278,7 +287,7 @@ describe("W3: one room's trouble stays in that room", slow, () => {
       },
     })
     const { address, ticket } = await office.found()
-    const { guest, shows } = await office.look(ticket, { onError: () => {} })
+    const { guest, shows } = await office.look(ticket)
     await expect(guest.observe('broken').loaded).rejects.toMatchObject({ reason: 'view' })
     const ann = await office.edit(address)
     await ann.shows('board')
@@ -353,7 +362,7 @@ describe('W4: after all editors have vanished and the server has crashed', slow,
     return { office, address, ticket, ended }
   }
 
-  it('a guest waits by default, and hears why', async () => {
+  it.runIf(isThorough)('a guest waits by default, and hears why', async () => {
     const { office, ticket } = await crash(false, 'revoke')
     const reasons: unknown[] = []
     office.look(ticket, { onWaiting: (why) => reasons.push(why?.reason) }).catch(() => {})

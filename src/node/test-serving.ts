@@ -92,6 +92,7 @@ export async function startOffice(first: Partial<KeepOptions> = {}) {
         webrtc: false,
         signal: stop.signal,
         onWaiting: () => {},
+        onError: () => {},
         ...options,
       })
       endings.push(() => guest.leave())
