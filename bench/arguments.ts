@@ -35,6 +35,7 @@ const coreNames = [
   'node',
   'keeper',
   'kept-documents',
+  'serving',
   'meeting',
   'reducer',
   'download',

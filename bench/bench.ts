@@ -41,6 +41,7 @@ import { BenchRoom } from './room.js'
 import { benchRooms } from './rooms.js'
 import { median, summarize } from './samples.js'
 import { benchSecret } from './secret.js'
+import { benchServing } from './serving.js'
 import { benchSignaling } from './signaling.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
@@ -83,6 +84,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
+    if (args.cores.includes('serving')) add(await benchServing(folder, args.rounds, args.seconds))
     if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))

@@ -1,9 +1,9 @@
-/** Starts `keeper-server.ts`, and asks it for its usage. */
+/** Starts `keeper-server.ts` or another server, and asks it for its usage. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { root } from '../scripts/tree.js'
-import type { Usage } from './keeper-server.js'
+import type { Usage } from './usage.js'
 
 export interface KeeperProcess {
   readonly url: string
@@ -11,9 +11,14 @@ export interface KeeperProcess {
   stop(signal?: NodeJS.Signals): Promise<void>
 }
 
-export async function startKeeperProcess(directory: string): Promise<KeeperProcess> {
-  const args = [join(root, 'bench/keeper-server.ts'), directory]
-  const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
+export async function startKeeperProcess(
+  directory: string,
+  program = 'keeper-server.ts',
+  ...more: string[]
+): Promise<KeeperProcess> {
+  const args = [join(root, 'bench', program), directory, ...more]
+  // V8 would collect garbage once, some seconds after the work, and that would count as idle CPU time.
+  const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc', '--no-memory-reducer'] })
   const exited = once(child, 'exit')
   const next = async (): Promise<Usage> => {
     const usage = await Promise.race([once(child, 'message'), exited.then(() => null)])

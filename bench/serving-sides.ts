@@ -1,0 +1,100 @@
+/** Comity and Hocuspocus behind one interface, for `serving.ts`. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join as joinPath } from 'node:path'
+import process from 'node:process'
+import WebSocket from 'ws'
+import { Doc } from 'yjs'
+import { serveGuests } from '../src/guests/index.js'
+import { createSecret, join, roomAddress, visit } from '../src/node/index.js'
+import { guestsKeyOf, keptKeyOf } from '../src/node/place.js'
+import { Directory } from '../src/storage/lmdb/directory.js'
+import { roomKeyOf } from '../src/storage/lmdb/identities.js'
+import { ComityProvider, GuestProvider } from '../src/yjs/index.js'
+import { hocuspocusVersion, installHocuspocus, loadHocuspocus } from './hocuspocus.js'
+import { type KeeperProcess, startKeeperProcess } from './keeper-process.js'
+
+export interface Side {
+  readonly name: string
+  start(): Promise<KeeperProcess>
+  write(url: string, room: string, text: string): Promise<void>
+  /** Resolves when a reader has the room's text, with the function by which it leaves. */
+  read(url: string, room: string): Promise<() => void>
+  /** Stores one room again under these names, while the server is stopped. */
+  copy(names: readonly string[]): Promise<void>
+}
+
+const whenFilled = (doc: Doc): Promise<unknown> => new Promise((resolve) => doc.getText().observe(resolve))
+
+export function comitySide(folder: string): Side {
+  const [directory, secrets] = [joinPath(folder, 'served'), joinPath(folder, 'secrets')]
+  const tickets = new Map<string, string>()
+  mkdirSync(secrets, { recursive: true })
+  return {
+    name: 'Comity',
+    start: () => startKeeperProcess(directory, 'serving-server.ts', secrets),
+    async write(signaling, name, text) {
+      const secret = await createSecret(name)
+      writeFileSync(joinPath(secrets, await roomAddress(name, secret)), JSON.stringify({ name, secret }))
+      const room = await join(name, { signaling, secret, webrtc: false })
+      const provider = new ComityProvider(room, 'text', new Doc())
+      provider.doc.getText().insert(0, text)
+      tickets.set(name, await serveGuests(room).invite())
+      await provider.flush()
+      await room.leave()
+    },
+    async read(signaling, name) {
+      const guest = await visit(tickets.get(name) ?? '', { signaling, webrtc: false, onWaiting: () => {} })
+      const { doc } = new GuestProvider(guest, 'text', new Doc())
+      await whenFilled(doc)
+      return () => {
+        doc.destroy()
+        guest.leave()
+      }
+    },
+    async copy(names) {
+      const disk = await Directory.open(directory)
+      const model = disk.read((records) => records.list(['room', ...records.children(['room']).slice(0, 1)]))
+      await disk.transact([], (records) => {
+        for (const name of names) {
+          for (const { key, value } of model) records.put([...roomKeyOf(name), ...key.slice(2)], value)
+          records.put(keptKeyOf(name), name)
+          records.put(guestsKeyOf(name), name)
+        }
+      })
+      await disk.close()
+    },
+  }
+}
+
+export async function hocuspocusSide(folder: string): Promise<Side> {
+  const packages = process.env['COMITY_BENCH_HOCUSPOCUS'] ?? joinPath(folder, 'hocuspocus')
+  const path = joinPath(folder, 'hocuspocus.sqlite')
+  installHocuspocus(packages)
+  const { HocuspocusProvider, Database } = await loadHocuspocus(packages)
+  const open = (url: string, name: string) => new HocuspocusProvider({ url, name, WebSocketPolyfill: WebSocket })
+  return {
+    name: `Hocuspocus ${hocuspocusVersion}`,
+    start: () => startKeeperProcess(path, 'hocuspocus-server.ts', packages),
+    async write(url, name, text) {
+      const writer = open(url, name)
+      writer.document.getText().insert(0, text)
+      const reader = open(url, name)
+      await whenFilled(reader.document)
+      reader.destroy()
+      writer.destroy()
+    },
+    async read(url, name) {
+      const reader = open(url, name)
+      await whenFilled(reader.document)
+      return () => reader.destroy()
+    },
+    async copy(names) {
+      const database = new Database(path)
+      const insert = database.prepare('INSERT INTO documents (name, data) SELECT ?, data FROM documents LIMIT 1')
+      database.exec('BEGIN')
+      for (const name of names) insert.run(name)
+      database.exec('COMMIT')
+      database.close()
+    },
+  }
+}
