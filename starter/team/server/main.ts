@@ -8,8 +8,9 @@ import { answerRefusal } from './refusals.ts'
 import { openRooms } from './rooms.ts'
 import { dataFolder, host, isDevelopment, origin, port, proxies } from './settings.ts'
 
-/** A page loads nothing from other sites, whatever a member writes. CodeMirror needs inline styles. */
-const policy = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
+/** A page loads nothing from other sites. Comity's worker needs `blob:`, and CodeMirror needs inline styles. */
+const policy =
+  "default-src 'self'; script-src 'self' blob:; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'"
 
 const app = express().disable('x-powered-by').set('trust proxy', proxies)
 const http = createServer(app)

@@ -32,7 +32,7 @@ export function App(): ReactNode {
       <nav>
         <a href="#documents">← My documents</a>
       </nav>
-      {(entry || isChecked) && <DocumentPage key={`${account.user.id}/${id}`} listed={entry} user={account.user} />}
+      <DocumentPage key={`${account.user.id}/${id}`} listed={entry} user={account.user} isChecked={isChecked} />
     </>
   )
 }

@@ -9,11 +9,19 @@ import { SharingPanel } from './sharing.tsx'
 import { Status } from './status.tsx'
 import { Summary } from './summary.tsx'
 
+interface Props {
+  listed: Entry | undefined
+  user: Person
+  /** Whether the server has been asked for the list. */
+  isChecked: boolean
+}
+
 /** A member's page of a document. It stays when the list loses the document, so that the room can tell of a removal. */
-export function DocumentPage({ listed, user }: { listed: Entry | undefined; user: Person }): ReactNode {
+export function DocumentPage({ listed, user, isChecked }: Props): ReactNode {
   const [entry, setEntry] = useState(listed)
   if (listed && !entry) setEntry(listed)
-  return entry ? <Content entry={entry} user={user} /> : <p role="alert">You have no access to this document.</p>
+  if (entry) return <Content entry={entry} user={user} />
+  return isChecked && <p role="alert">You have no access to this document.</p>
 }
 
 function Content({ entry, user }: { entry: Entry; user: Person }): ReactNode {

@@ -10,9 +10,6 @@ interface Opened {
   provider: ComityProvider
 }
 
-/** The server's Content Security Policy allows only scripts from files. */
-const worker = (): Worker => new Worker(new URL('comity/worker', import.meta.url), { type: 'module' })
-
 /** Keeps a document's room and content open while the component is mounted. `error` says why the room has ended. */
 export function useDocument({ id, secret }: Entry, { id: user, name }: Person): Partial<Opened & { error: Error }> {
   const [state, setState] = useState<Opened | { error: Error }>()
@@ -31,7 +28,6 @@ export function useDocument({ id, secret }: Entry, { id: user, name }: Person): 
         admission: 'server',
         // This browser's copy opens at once, also offline.
         until: 'local',
-        worker,
         signal,
       })
       if (signal.aborted) return room.leave()
