@@ -1,0 +1,77 @@
+/** A team's app as it runs: its server with a new data folder, and a Chromium with a profile on disk for each person. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { type BrowserContext, chromium, type Page } from '@playwright/test'
+import { chromiumArgs, ensureChromium } from '../../../scripts/chromium.js'
+import { freePort } from '../../../scripts/port.js'
+import { npmCommand } from '../../../scripts/processes.js'
+import { expect } from '../desk.js'
+import { plainEnvironment } from '../project.js'
+
+export interface Office {
+  readonly app: string
+  readonly data: string
+  readonly url: string
+  /** Runs a script of the app, and resolves when it listens. */
+  start(script?: 'start' | 'dev', env?: NodeJS.ProcessEnv): Promise<void>
+  stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
+  /** What the server has printed since its last start. */
+  log(): string
+  /** Starts this person's browser, with what it has stored before. It confirms each dialog. */
+  open(person: string, url: string, options?: { offline: boolean }): Promise<Page>
+}
+
+/** Runs `work` for the app in that folder. Rejects if a page had an uncaught error. A failure shows the pages and the log. */
+export async function inOffice(app: string, work: (office: Office) => Promise<void>): Promise<void> {
+  mkdirSync(join(app, 'data'), { recursive: true })
+  const folder = mkdtempSync(join(app, 'data/office-'))
+  const [data, port] = [join(folder, 'server'), await freePort()]
+  const url = `http://localhost:${port}`
+  const browsers = new Map<string, BrowserContext>()
+  const errors: Error[] = []
+  let server: ChildProcess | null = null
+  let log = ''
+
+  const start: Office['start'] = async (script = 'start', more = {}) => {
+    const env = { ...plainEnvironment(), PORT: String(port), DATA: data, HOST: '', ORIGIN: '', STUN: '', ...more }
+    log = ''
+    server = spawn(...npmCommand(['run', script]), { cwd: app, env, detached: true }).on('close', () => (server = null))
+    for (const stream of [server.stdout, server.stderr]) stream?.on('data', (chunk) => (log += chunk))
+    await expect.poll(() => server === null || log.includes(`Open ${url}`)).toBe(true)
+    if (server === null) throw new Error(`the server has ended:\n${log}`)
+  }
+  const stop: Office['stop'] = async (signal) => {
+    if (!server?.pid) return
+    process.kill(-server.pid, signal)
+    await once(server, 'close')
+  }
+  const open: Office['open'] = async (person, address, options) => {
+    const launch = { executablePath: ensureChromium().path, args: [...chromiumArgs], baseURL: url, ...options }
+    const browser = await chromium.launchPersistentContext(join(folder, person), launch)
+    browsers.set(person, browser)
+    browser.setDefaultTimeout(120_000)
+    const page = browser.pages()[0] ?? (await browser.newPage())
+    page.on('pageerror', (error) => errors.push(error)).on('dialog', (dialog) => dialog.accept())
+    await page.goto(address)
+    return page
+  }
+
+  try {
+    await work({ app, data, url, start, stop, open, log: () => log })
+    expect(errors).toEqual([])
+  } catch (error) {
+    const lines = [(error as Error).stack, ...errors, `The server: ${log}`]
+    for (const [person, browser] of browsers) {
+      for (const page of browser.pages())
+        lines.push(`${person}: ${JSON.stringify(await page.innerText('body').catch(String))}`)
+    }
+    throw new Error(lines.join('\n'))
+  } finally {
+    for (const browser of browsers.values()) await browser.close()
+    await stop('SIGKILL')
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
