@@ -146,9 +146,25 @@ const semaphores: readonly RoomMutant[] = [
   {
     ...pageRequests,
     name: 'a request that waits goes on waiting for ever when the session has ended',
-    find: "else if (request.state === 'queued') this.#askAgain(request, isSeen)",
+    find: "else if (request.state === 'queued' || request.arrival) this.#askAgain(request, isSeen || isUnsent)",
     replace: '',
     cites: ['S9'],
+  },
+  {
+    ...pageRequests,
+    name: 'an arrival that is sent again names no phase',
+    find: 'this.#submit(request, true)',
+    replace: 'this.#submit(request)',
+    cites: ['S12'],
+    tests: ['src/testing/outages.test.ts'],
+  },
+  {
+    ...pageRequests,
+    name: 'a grant overtakes the views of the store',
+    find: "if (outcome.type !== 'failed') this.#beforeAnswer()",
+    replace: "if (outcome.type === 'failed') this.#beforeAnswer()",
+    cites: ['S13'],
+    tests: ['src/testing/outages.test.ts'],
   },
   {
     ...pageRequests,
