@@ -39,14 +39,16 @@ async function createSite() {
   }
   async function open(member: string, name = 'minutes', webrtc = false): Promise<Room> {
     const own = { directory: joinPath(folder, member), signal: ended.signal, onWaiting: () => {} }
-    const room = await join(name, { signaling: url, webrtc, iceServers: [], ...own })
+    // One room is restored from a snapshot, and the other from its first entry on.
+    const limits = name === 'agenda' ? { snapshotEvery: 10 } : {}
+    const room = await join(name, { signaling: url, webrtc, iceServers: [], limits, ...own })
     rooms.push(room)
     return room
   }
   return {
     open,
-    async write(member: string, key: string, name?: string): Promise<void> {
-      const room = await open(member, name)
+    async write(member: string, key: string): Promise<void> {
+      const room = await open(member)
       await room.store.set(key, member)
       await room.leave()
     },
@@ -80,7 +82,9 @@ it('[F2, N3] a member brings back what it wrote after the backup, and gets what 
 
 it('each room works without the members that voted at the backup, and tokens rise, also after a second run', async () => {
   const site = await createSite()
-  await site.write('ann', 'before', 'agenda')
+  const agenda = await site.open('ann', 'agenda')
+  for (let i = 0; i < 25; i++) await agenda.store.set('before', 'ann')
+  await agenda.leave()
   const ann = await site.open('ann')
   await ann.store.set('before', 'ann')
   await site.backUp()
