@@ -287,7 +287,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return exportRoom(this.#scope, this.variables(''), this.#shared.documents, options)
   }
 
-  import(data: unknown, options?: unknown): Promise<ImportResult> {
+  // tsx takes the plain name for a dynamic import, and rewrites it into a syntax error.
+  ['import'](data: unknown, options?: unknown): Promise<ImportResult> {
     return importRoom(this.#scope, this.variables(''), this.#shared.documents, data, options)
   }
 
