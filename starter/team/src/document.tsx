@@ -1,4 +1,4 @@
-import { RemovedError } from 'comity'
+import { RemovedError, RoomAuthError } from 'comity'
 import { RoomProvider } from 'comity/react'
 import { type ReactNode, useState } from 'react'
 import type { Entry, Person } from '../server/shapes.ts'
@@ -27,6 +27,7 @@ export function DocumentPage({ listed, user, isChecked }: Props): ReactNode {
 function Content({ entry, user }: { entry: Entry; user: Person }): ReactNode {
   const { room, provider, error } = useDocument(entry, user)
   if (error instanceof RemovedError) return <p role="alert">You were removed from this document.</p>
+  if (error instanceof RoomAuthError) return <p role="alert">The server does not let you into this document.</p>
   if (error) return <p role="alert">The document has closed. Reload the page. The cause: {error.message}</p>
   if (!room || !provider) return <p role="status">Opening…</p>
   const isOwner = entry.owner === user.id

@@ -31,7 +31,9 @@ export function useDocument({ id, secret }: Entry, { id: user, name }: Person): 
         signal,
       })
       if (signal.aborted) return room.leave()
-      room.addEventListener('error', ({ detail }) => report(detail))
+      room.addEventListener('error', ({ detail }) =>
+        detail instanceof RoomAuthError ? end(detail) : console.warn(detail),
+      )
       const provider = new ComityProvider(room, 'content', new Doc())
       provider.awareness.setLocalStateField('user', { name, ...colorsOf(user) })
       setState({ room, provider })
@@ -41,7 +43,8 @@ export function useDocument({ id, secret }: Entry, { id: user, name }: Person): 
     async function end(error: Error): Promise<void> {
       if (signal.aborted) return
       setState({ error })
-      report(error)
+      // If the login has ended, this brings up the form.
+      if (error instanceof RoomAuthError) refreshAccount().catch(console.warn)
       await room?.leave()
       // This fails while another tab has the room open. The last tab deletes it.
       if (error instanceof RemovedError) await forgetDocument(id).catch(console.warn)
@@ -55,12 +58,6 @@ export function useDocument({ id, secret }: Entry, { id: user, name }: Person): 
     }
   }, [id, secret, user, name])
   return state ?? {}
-}
-
-function report(error: Error): void {
-  console.warn(error)
-  // If the login has ended, this brings up the form.
-  if (error instanceof RoomAuthError) refreshAccount().catch(console.warn)
 }
 
 /** The colours of a user's cursor and selection. */

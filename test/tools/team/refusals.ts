@@ -100,7 +100,7 @@ async function strangers({ ann, dan, client, own, other, photo }: Scene): Promis
   const { user } = await (await dan.request.get('/api/account')).json()
   await dan.evaluate((text) => localStorage.setItem('account', text), JSON.stringify({ ...account, user }))
   await dan.reload()
-  await shows(dan, 'The document has closed')
+  await shows(dan, 'The server does not let you into this document')
   await dan.context().close()
 }
 
