@@ -32,6 +32,8 @@ test('[W2] a link opens a closed room after a restart, and ends when the backend
       },
       { secret, signaling: server.url },
     )
+    // The page's peer lingers after `leave()`. A keeper that stopped meanwhile would leave it the only vote.
+    await expect.poll(() => server.withRoom(address, ({ room }) => room.members.current.length)).toBe(1)
     const ticket = await server.withRoom(address, ({ guests }) => guests.invite())
     await server.close()
     server = await start()
