@@ -17,8 +17,7 @@ export async function startKeeperProcess(
   ...more: string[]
 ): Promise<KeeperProcess> {
   const args = [join(root, 'bench', program), directory, ...more]
-  // V8 would collect garbage once, some seconds after the work, and that would count as idle CPU time.
-  const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc', '--no-memory-reducer'] })
+  const child = fork(join(root, 'scripts/run.mjs'), args, { execArgv: ['--expose-gc'] })
   const exited = once(child, 'exit')
   const next = async (): Promise<Usage> => {
     const usage = await Promise.race([once(child, 'message'), exited.then(() => null)])

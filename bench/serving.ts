@@ -14,7 +14,7 @@ const warmUp = 2
 /** The clients that work at once. */
 const lanes = 8
 /** A room is idle this long after its last change, ms. */
-const idleAfter = 10_000
+const idleAfter = 15_000
 /** The time between two looks at a server, ms. */
 const lookEvery = 250
 
