@@ -24,7 +24,7 @@ app.use((_request, response, next) => {
 app.use('/api', createApi(rooms))
 if (isDevelopment) {
   const vite = await import('vite')
-  app.use((await vite.createServer({ server: { middlewareMode: true, hmr: { server: http } } })).middlewares)
+  app.use((await vite.createServer({ server: { middlewareMode: true, ws: { server: http } } })).middlewares)
 } else {
   app.use(express.static(fileURLToPath(new URL('../pages', import.meta.url))))
 }
