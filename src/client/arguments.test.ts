@@ -112,6 +112,7 @@ describe('join', () => {
       keys: null,
       urls: [],
       transports: [],
+      admission: 'any',
       token: null,
       links: 'auto',
       iceServers: [],
