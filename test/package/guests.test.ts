@@ -19,8 +19,8 @@ import { compile, resolutions } from '../tools/types.js'
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 const expect = eager.configure({ timeout: 60_000 })
-/** The most that a guest with one observable may download, bytes after gzip: a quarter of a second at 1.6 Mbit/s. */
-const guestBytesMax = 50_000
+/** The most that a guest with one observable may download, bytes after gzip: a fifth of a second at 1.6 Mbit/s. */
+const guestBytesMax = 40_000
 
 const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
 let tarball: string

@@ -29,7 +29,10 @@ async function people(seed: string, order = ['ann', 'ben', 'cy']) {
 /** Runs the sample in the tab's present page. */
 async function sit(story: RecipeStory, tab: SimTab) {
   const showCards = vi.fn()
-  const vote = await story.end(story.start<(points: number) => Promise<unknown>>(tab, sample, { showCards }, 'vote'))
+  const showError = (error: unknown) => Promise.reject(error)
+  const vote = await story.end(
+    story.start<(points: number) => Promise<unknown>>(tab, sample, { showCards, showError }, 'vote'),
+  )
   return {
     vote: (points: number) => story.watch(vote(points)),
     canVote: (): boolean => showCards.mock.lastCall?.[0],
