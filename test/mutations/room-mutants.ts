@@ -156,7 +156,7 @@ const semaphores: readonly RoomMutant[] = [
     find: 'this.#submit(request, true)',
     replace: 'this.#submit(request)',
     cites: ['S12'],
-    tests: ['src/testing/outages.test.ts'],
+    tests: { files: ['src/testing/outages.test.ts'] },
   },
   {
     ...pageRequests,
@@ -164,7 +164,7 @@ const semaphores: readonly RoomMutant[] = [
     find: "if (outcome.type !== 'failed') this.#beforeAnswer()",
     replace: "if (outcome.type === 'failed') this.#beforeAnswer()",
     cites: ['S13'],
-    tests: ['src/testing/outages.test.ts'],
+    tests: { files: ['src/testing/outages.test.ts'] },
   },
   {
     ...pageRequests,
