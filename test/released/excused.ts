@@ -18,5 +18,11 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
       'It allows no further entry with errors, and `comity/guests` is one.',
     'test/recipes/reducer.test.ts: the state of a game that could not be merged is offered':
       'It deletes the game, and the actions of a deleted game now go into `dropped`.',
+    'test/recipes/reference.test.ts: has every error class with its code and fields, and every code':
+      'It allows no further error class, and `RemovedError` is one.',
+  },
+  '0.6.0': {
+    'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
+      'It allows no further error class, and `RemovedError` is one.',
   },
 }
