@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { type Code, codeMax, newId, readCode, writeCode } from './code.js'
+import { type Code, codeMax, readCode, writeCode } from './code.js'
 import { unpack } from './packed.js'
 
 const hashOf = (data: string | Uint8Array) => createHash('sha256').update(data).digest()
@@ -10,7 +10,7 @@ const candidate = (i: number, address: string, type = 'host', protocol = 'udp') 
 const sdpOf = (...candidates: string[]) =>
   ['v=0', ...candidates, `a=fingerprint:sha-256 ${hex('key')}`, 'a=setup:actpass', ''].join('\r\n')
 const sdp = sdpOf(candidate(0, '192.168.1.2'))
-const invitation = { kind: 'invitation', id: newId(), sdp, isPacked: false } as const
+const invitation = { kind: 'invitation', id: '0123456789ab', sdp, isPacked: false } as const
 const code = await writeCode(invitation)
 const reasonOf = (text: string) => readCode(text, 'invitation').catch((error) => error.reason)
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { newId, readCode, writeCode } from './code.js'
+import { readCode, writeCode } from './code.js'
 
 const fingerprint = '33:1C:B9:5C:D1:AC:9E:EC:4C:1B:E2:BB:C2:C1:D5:9F:C1:43:E0:90:93:7E:57:86:D2:26:4D:AF:D6:D4:28:0C'
 const names = ['0f0c2636-6d03-450a-a0a2-dd286ec079c3.local', 'a6ea3b32-22f8-4213-8159-cb9e9ce68372.local']
@@ -75,8 +75,10 @@ a=candidate:1 1 UDP 2114977791 192.0.2.2 56693 typ host
 a=end-of-candidates
 `.replaceAll('\n', '\r\n')
 
-const write = (sdp: string) => writeCode({ kind: 'invitation', id: newId(), sdp, isPacked: true })
-const passed = async (sdp: string) => readCode(await write(sdp), 'invitation')
+/** One id in 32 makes a code that would end in a sign. Such a code names its last candidate twice. */
+const ids = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(12, '0'))
+const write = (sdp: string, id = '0123456789ab') => writeCode({ kind: 'invitation', id, sdp, isPacked: true })
+const passed = async (sdp: string, id?: string) => readCode(await write(sdp, id), 'invitation')
 const securityOf = (sdp: string) => sdp.match(/^a=(ice-ufrag|ice-pwd|fingerprint|setup):.*/gm)?.sort()
 
 /** Address, port and type, in the order in which the other device tries them. */
@@ -88,13 +90,15 @@ function candidatesOf(sdp: string): string[] {
 
 describe.each(Object.entries({ chromium, firefox, node }))('a description of %s', (_, sdp) => {
   it('takes at most 200 characters', async () => {
-    expect((await write(sdp)).length).toBeLessThanOrEqual(200)
+    for (const id of ids) expect((await write(sdp, id)).length).toBeLessThanOrEqual(200)
   })
 
   it('keeps its credentials, fingerprint, role and candidates', async () => {
-    const read = await passed(sdp)
-    expect(securityOf(read.sdp)).toEqual(securityOf(sdp))
-    expect(candidatesOf(read.sdp)).toEqual(candidatesOf(sdp))
+    for (const id of ids) {
+      const read = await passed(sdp, id)
+      expect(securityOf(read.sdp)).toEqual(securityOf(sdp))
+      expect([...new Set(candidatesOf(read.sdp))]).toEqual(candidatesOf(sdp))
+    }
   })
 })
 
