@@ -51,6 +51,11 @@ const pageNetwork = [
   'network/broadcast-goodbye.ts',
 ]
 
+// An entry gets a room's peer from this file, and knows no more of it than the file declares.
+const entryPeer = 'client/entry-peer.ts'
+const clientForEntries = ['client/**', '!client/page/peer.ts', '!client/page/connection/**', '!client/room-handle.ts']
+const peerSymbol = { name: /['"`]comity\.peer['"`]/, files: [entryPeer, 'client/room-handle.ts'] }
+
 export const layers: readonly Layer[] = [
   { name: 'shared', files: ['shared/**'], may: [], mayTypes: [], packages: ['lib0', 'valibot'] },
   { name: 'raft', files: ['raft/**'], may: [], mayTypes: [], packages: [] },
@@ -153,7 +158,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'inspector',
     files: ['inspector/**'],
-    may: ['client/**', 'shared/**', ...constants],
+    may: [...clientForEntries, 'shared/**', ...constants],
     mayTypes: ['contract/**', 'guests/member/types.ts'],
     packages: [],
   },
@@ -168,7 +173,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'react',
     files: ['react/**'],
-    may: ['client/**', 'shared/**', 'bridge/chunk.ts', 'reducer/index.ts'],
+    may: [...clientForEntries, 'shared/**', 'bridge/chunk.ts', 'reducer/index.ts'],
     mayTypes: ['guests/guest/types.ts'],
     packages: ['react'],
   },
@@ -177,9 +182,10 @@ export const layers: readonly Layer[] = [
     files: ['reducer/**'],
     may: [
       ...['aborted', 'arguments', 'disposal', 'errors', 'observable'].map((name) => `client/${name}.ts`),
+      entryPeer,
       'shared/**',
     ],
-    mayTypes: ['client/**'],
+    mayTypes: clientForEntries,
     packages: ['valibot', '@noble/hashes'],
   },
   {
@@ -196,10 +202,11 @@ export const layers: readonly Layer[] = [
       ...['aborted', 'arguments', 'disposal', 'errors', 'observable', 'options', 'secret'].map(
         (name) => `client/${name}.ts`,
       ),
+      entryPeer,
       ...['client/page/network/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
       ...['reducer/game/action.ts', 'reducer/game/errors.ts', 'reducer/page/guest-port.ts'],
     ],
-    mayTypes: ['client/**', 'reducer/**'],
+    mayTypes: [...clientForEntries, 'reducer/**'],
     packages: ['@noble/ciphers', '@noble/hashes', 'yjs', 'y-protocols'],
   },
   {
@@ -220,10 +227,10 @@ export const layers: readonly Layer[] = [
     name: 'yjs',
     files: ['yjs/**'],
     may: [
-      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', 'shared/**'],
+      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', entryPeer, 'shared/**'],
       ...['guests/errors.ts', 'guests/limits.ts', 'guests/guest/part.ts'],
     ],
-    mayTypes: ['client/**', 'guests/**', 'storage/documents.ts'],
+    mayTypes: [...clientForEntries, 'guests/**', 'storage/documents.ts'],
     packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
   },
   {
@@ -249,6 +256,7 @@ export const layers: readonly Layer[] = [
     name: 'command',
     files: ['command/**'],
     may: [
+      entryPeer,
       'node/**',
       'simulation/**',
       'signaling/**',
@@ -258,7 +266,7 @@ export const layers: readonly Layer[] = [
       'machine/**',
       'shared/**',
     ],
-    mayTypes: ['client/**'],
+    mayTypes: clientForEntries,
     packages: ['node:', 'ws', 'qr', 'selfsigned', 'send'],
   },
 ]
@@ -279,6 +287,11 @@ export function checkLayers(sources: ReadonlyMap<string, string>): Violation[] {
     if (layer === undefined) {
       violations.push({ file, line: 1, sentence: 'belongs to no layer: give it a row in scripts/layers.ts' })
       continue
+    }
+    const symbolAt = source.search(peerSymbol.name)
+    if (symbolAt >= 0 && !peerSymbol.files.includes(file)) {
+      const sentence = `${layer.name} may not name the symbol of a room's peer: use peerOf of ${entryPeer}`
+      violations.push({ file, line: lineAt(source, symbolAt), sentence })
     }
     const loads: string[] = []
     for (const { specifier, kind, start } of imports(parse(file, source))) {

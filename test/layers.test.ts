@@ -78,6 +78,23 @@ describe('the layer table', () => {
     expect(layerSentences({ [file]: source })).toEqual([])
   })
 
+  describe.each(['command', 'guests', 'inspector', 'react', 'reducer', 'yjs'])('for the entry %s', (entry) => {
+    const sentences = (source: string): string[] => layerSentences({ [`${entry}/index.ts`]: source })
+
+    it('allows the declared part of the peer', () => {
+      expect(sentences("import { peerOf } from '../client/entry-peer.js'")).toEqual([])
+    })
+
+    it.each([
+      ["const peer = Reflect.get(room, Symbol.for('comity.peer'))", 'use peerOf'],
+      ["import type { PagePeer } from '../client/page/peer.js'", 'may not import'],
+      ["import type { SharedRoom } from '../client/room-handle.js'", 'may not import'],
+      ["import type { RoomConnection } from '../client/page/connection/connection.js'", 'may not import'],
+    ])('refuses %s', (source, sentence) => {
+      expect(sentences(source)).toEqual([expect.stringContaining(sentence)])
+    })
+  })
+
   it('refuses a file of no layer', () => {
     expect(layerSentences({ 'utils/misc.ts': '' })).toEqual([expect.stringContaining('no layer')])
   })

@@ -64,7 +64,7 @@ export interface SharedRoom extends RolePeer {
   release(handle: RoomHandle<Value>): Promise<void>
 }
 
-/** Names the symbol under which `comity/inspector` finds the peer, also from a bundle of its own. */
+/** Names the symbol under which `entry-peer.ts` finds the peer, also from another bundle. */
 const peerKey = 'comity.peer'
 
 export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> {

@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, readFileSync, realpathSync, renameSy
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import process from 'node:process'
-import type { PagePeer } from '../client/page/peer.js'
+import { peerOf } from '../client/entry-peer.js'
 import type { Room } from '../client/room.js'
 import { decodeBackup } from '../host/backup/format.js'
 import { readArguments, UsageError } from './mistake.js'
@@ -60,10 +60,6 @@ export async function importRoom(args: readonly string[]): Promise<void> {
     throw new UsageError(
       `left out ${leftOut} Yjs documents, since the room has no keeper that stores them: start one with yjs installed, or call room.import() in a page`,
     )
-}
-
-function peerOf(room: Room): PagePeer {
-  return Reflect.get(room, Symbol.for('comity.peer'))
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */

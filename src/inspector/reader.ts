@@ -1,6 +1,7 @@
 /** Reads a room for the inspector. It sends nothing to other peers, and needs neither a quorum nor a DOM. */
+
+import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import type { ComityError } from '../client/errors.js'
-import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
 import type { Unmerged } from '../client/unmerged.js'
 import { payloadsOf } from '../client/variables/versions.js'
@@ -23,7 +24,7 @@ export const rowsMax = 50
 
 export class RoomReader {
   readonly room: AnyRoom
-  readonly peer: PagePeer
+  readonly peer: EntryPeer
   /** The oldest first. */
   readonly events: RoomEvent[] = []
   /** Null until the worker has answered, and while the page has none. */
@@ -44,8 +45,7 @@ export class RoomReader {
 
   /** Records events from now on. Calls `changed` when there is something new to show. Throws `TypeError`. */
   constructor(room: AnyRoom, changed: () => void) {
-    const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
-    if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
+    const peer = peerOf(room)
     this.room = room
     this.peer = peer
     this.#changed = changed

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
+import { findPeer } from '../client/entry-peer.js'
 import type { Waiting } from '../client/page/waiting/waiting.js'
-import type { SharedRoom } from '../client/room-handle.js'
 import { useRoomFor } from './context.js'
 import { listen } from './observable.js'
 
@@ -14,8 +14,7 @@ export function useWaiting(): Waiting | null {
   const [waiting, setWaiting] = useState<Waiting | null>(null)
   useEffect(() => {
     const isOver = () => room.status === 'ready' || room.status === 'left' || room.status === 'failed'
-    const peer = (room as unknown as Record<symbol, SharedRoom | undefined>)[Symbol.for('comity.peer')]
-    const stopReasons = peer?.waiting.listen((why) => isOver() || setWaiting(why))
+    const stopReasons = findPeer(room)?.waiting.listen((why) => isOver() || setWaiting(why))
     const stopStatus = listen(room, ['statuschange'], () => isOver() && setWaiting(null))
     return () => {
       stopReasons?.()

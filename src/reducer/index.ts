@@ -1,7 +1,7 @@
 /** `comity/reducer`: the app's own state machine, replicated over the room's store. */
 import { checkObject, checkText, typeOf } from '../client/arguments.js'
+import { peerOf } from '../client/entry-peer.js'
 import type { ComityError } from '../client/errors.js'
-import type { PagePeer } from '../client/page/peer.js'
 import type { Clock } from '../shared/instant.js'
 import { GameError } from './game/errors.js'
 import { copyInitial } from './game/initial.js'
@@ -83,8 +83,7 @@ export function replicate<S, A>(
   given: ReplicateOptions<S, A> | PlainOptions<S, A>,
 ): Replicated<S, A> {
   const options: ReplicateOptions<S, A> = given
-  const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
-  if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
+  const peer = peerOf(room)
   const prefix = prefixOf(checkText(name, 'name', 'reducerName', nameMax))
   checkText(prefix.slice(prefixOf('').length), 'name, with each / and % counted three times', 'reducerName', nameMax)
   checkObject(options, 'options')

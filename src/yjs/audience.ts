@@ -1,7 +1,7 @@
 /** The pages and keepers that a connected provider waits for, for `synced` and for `flush()`. */
 import { uint53 } from 'lib0/random'
+import type { EntryPeer } from '../client/entry-peer.js'
 import type { ChannelError, ComityError } from '../client/errors.js'
-import type { PagePeer } from '../client/page/peer.js'
 import { type KeeperRequest, keeperChannel } from '../shared/documents.js'
 import type { Timer } from '../shared/instant.js'
 import type { Content } from './content.js'
@@ -26,7 +26,7 @@ const lookAgainAfter = 100
 
 export class Audience {
   readonly #context: DocumentContext
-  readonly #peer: PagePeer
+  readonly #peer: EntryPeer
   readonly #keepers: PeerChannel<KeeperRequest>
   readonly #sync: DocumentSync
   readonly #show: () => void
@@ -49,7 +49,7 @@ export class Audience {
   #isClosing = false
 
   /** `show` is called when `isAnswered` may have changed. Throws `LimitExceededError` if the page listens to too many channels. */
-  constructor(context: DocumentContext, peer: PagePeer, show: () => void) {
+  constructor(context: DocumentContext, peer: EntryPeer, show: () => void) {
     const { name, signal } = context
     const { channels } = peer.connection
     this.#context = context

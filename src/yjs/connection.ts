@@ -6,8 +6,8 @@ import {
   modifyAwarenessUpdate,
   removeAwarenessStates,
 } from 'y-protocols/awareness'
+import type { EntryPeer } from '../client/entry-peer.js'
 import { ComityError } from '../client/errors.js'
-import type { PagePeer } from '../client/page/peer.js'
 import { Audience, type Flushed } from './audience.js'
 import { AwarenessSync, awarenessPrefix } from './awareness-sync.js'
 import { contentOf, frozenContentOf } from './content.js'
@@ -15,7 +15,7 @@ import { yjs } from './packages.js'
 import { PeerChannel } from './peer-channel.js'
 
 export interface ConnectionOptions {
-  readonly peer: PagePeer
+  readonly peer: EntryPeer
   readonly name: string
   readonly awareness: Awareness
   /** The provider, which is the origin of all changes that come from other pages. */

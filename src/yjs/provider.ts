@@ -3,9 +3,9 @@ import { Awareness, applyAwarenessUpdate } from 'y-protocols/awareness'
 import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
 import { checkMembers, checkSignal, checkText } from '../client/arguments.js'
 import type { OpenDocument, Updates } from '../client/documents/documents.js'
+import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
-import type { PagePeer } from '../client/page/peer.js'
 import type { Room } from '../client/room.js'
 import type { YjsForGuests } from '../guests/member/shares/document-share.js'
 import { yjsKey } from '../shared/guest-documents.js'
@@ -57,7 +57,7 @@ const twoCopies =
   "doc: expected a Y.Doc of the copy of yjs that comity/yjs imports, got one of another copy. require('yjs') loads a second one: use import, or await import('yjs'). Else let the bundler or `npm dedupe` leave one copy"
 
 /** The connected providers of each peer of this page. A channel does not reach its own page. */
-const connectedOf = new WeakMap<PagePeer, Set<ComityProvider>>()
+const connectedOf = new WeakMap<EntryPeer, Set<ComityProvider>>()
 
 /** The providers of a room share one listener, since Node warns of more than ten. */
 const statusListeners = new WeakMap<AnyRoom, Set<() => void>>()
@@ -69,7 +69,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   /** Resolves when this browser's copy is in `doc`. Never rejects: a fault of the disk is an `error` event. */
   readonly loaded: Promise<void>
   readonly #room: AnyRoom
-  readonly #peer: PagePeer
+  readonly #peer: EntryPeer
   readonly #name: string
   readonly #copy: StoredCopy | null
   readonly #ownsAwareness: boolean
@@ -96,8 +96,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
    */
   constructor(room: AnyRoom, name: string, doc: Doc, options: ProviderOptions = {}) {
     super()
-    const peer = (room as unknown as Record<symbol, PagePeer | undefined> | null)?.[Symbol.for('comity.peer')]
-    if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
+    const peer = peerOf(room)
     checkText(name, 'name', 'documentName', nameMax)
     checkDoc(doc)
     checkOptions(options, doc)

@@ -1,5 +1,5 @@
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { ComityError } from '../../client/errors.js'
-import type { PagePeer } from '../../client/page/peer.js'
 import type { Room } from '../../client/room.js'
 import type { Clock } from '../../shared/instant.js'
 import type { KeyPair } from '../noise.js'
@@ -23,7 +23,7 @@ export type ServingRoom = Pick<Room, 'status' | 'error' | 'store' | 'channel' | 
 /** What the parts of one `serveGuests` share. */
 export interface MemberContext {
   readonly room: ServingRoom
-  readonly peer: PagePeer
+  readonly peer: EntryPeer
   readonly clock: Clock
   readonly platform: GuestPlatform
   readonly key: KeyPair

@@ -1,9 +1,9 @@
 /** `serveGuests`: checks the app's arguments, and connects the parts of a member. */
 import { checkInteger, checkMembers, checkText, typeOf } from '../../client/arguments.js'
 import { endWithBlock } from '../../client/disposal.js'
+import { type EntryPeer, peerOf } from '../../client/entry-peer.js'
 import { ComityError, RoomLeftError } from '../../client/errors.js'
 import { type Loadable, type Observable, report, type Subscription } from '../../client/observable.js'
-import type { PagePeer } from '../../client/page/peer.js'
 import { type GuestPort, guestPortKey } from '../../reducer/page/guest-port.js'
 import type { Replicated } from '../../reducer/replicated.js'
 import { yjsKey } from '../../shared/guest-documents.js'
@@ -45,7 +45,7 @@ const guestsKey: unique symbol = Symbol.for('comity.guests')
 /** A member that is stuck sends its players away after the first time, ms: longer than an election. It doubles up to the second. */
 const sendAwayAfter = { first: 5_000, most: 60_000 } as const
 
-type ServingPeer = PagePeer & { [guestsKey]?: RoomGuests | undefined }
+type ServingPeer = EntryPeer & { [guestsKey]?: RoomGuests | undefined }
 
 /**
  * Lets this member serve the guests of a private room, until `close()` or the room's end. Guests see nothing until
@@ -67,8 +67,7 @@ export interface KeeperGuests extends Guests {
 
 /** As `serveGuests`. With `keeping` the member is the keeper of a signaling server. */
 export function serveGuestsAs(keeping: Keeping | undefined, room: ServingRoom, options?: ServeOptions): KeeperGuests {
-  const peer = (room as unknown as Record<symbol, ServingPeer | undefined> | null)?.[Symbol.for('comity.peer')]
-  if (!peer) throw new TypeError('room: expected the room that join() has resolved with')
+  const peer: ServingPeer = peerOf(room)
   if (room.status === 'left' || room.status === 'failed') throw room.error ?? new RoomLeftError()
   if (peer[guestsKey]?.isServing)
     throw new ComityError(
@@ -96,7 +95,7 @@ class RoomGuests implements KeeperGuests {
   #mayOpenDoor: boolean
   #stuckTimer: Timer | null = null
 
-  constructor(room: ServingRoom, peer: PagePeer, options: ServeOptions, keeping: Keeping | undefined) {
+  constructor(room: ServingRoom, peer: EntryPeer, options: ServeOptions, keeping: Keeping | undefined) {
     const { joining } = peer
     const { onError = (error): void => console.error(error) } = options
     if (!joining.keys)

@@ -1,5 +1,5 @@
 /** The copies of a game that ended histories have left in this browser, until the room's game has their actions. */
-import type { SharedRoom } from '../../client/room-handle.js'
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import { deletedPrefix, isCopyId, type ReducerCopy, reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { decodeValue, type Value } from '../../shared/value.js'
@@ -36,7 +36,7 @@ export function isCopyFor(name: string, key: string): boolean {
 export class Copies<S, A> {
   /** The ended histories' lists of deleted games, by the ids of their copies. */
   readonly lists: Map<string, readonly Deletion[]> = new Map()
-  readonly #peer: Pick<SharedRoom, 'unmerged' | 'connection'>
+  readonly #peer: Pick<EntryPeer, 'unmerged' | 'connection'>
   readonly #engine: Engine<S, A>
   /** A copy stays here after another tab has dismissed it, until this page has seen its actions in the room. */
   readonly #copies = new Map<string, Copy<S, A>>()
@@ -44,7 +44,7 @@ export class Copies<S, A> {
   readonly #origins = new Map<string, string | undefined>()
   #writes: readonly Unmerged[] = []
 
-  constructor(peer: Pick<SharedRoom, 'unmerged' | 'connection'>, engine: Engine<S, A>) {
+  constructor(peer: Pick<EntryPeer, 'unmerged' | 'connection'>, engine: Engine<S, A>) {
     this.#peer = peer
     this.#engine = engine
   }

@@ -1,5 +1,5 @@
 /** Merges the copies of a game that this page has closed, so that the actions which it has made apart reach the room. */
-import type { PagePeer } from '../../client/page/peer.js'
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import { nameOf } from '../game/hash.js'
 import { readInitial } from '../game/initial.js'
@@ -25,7 +25,7 @@ export function rulesIn<S, A>(options: EngineRules<S, A>): ClosedGame<S, A>['rul
 }
 
 /** Follows the game only while the browser has a new copy of it. Returns a function that ends this. */
-export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: PagePeer, game: ClosedGame<S, A>): () => void {
+export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: EntryPeer, game: ClosedGame<S, A>): () => void {
   const { name, rules, initial, hasGuests } = game
   const seen = new Set<string>()
   let stop: AbortController | null = null
@@ -50,7 +50,7 @@ export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: PagePeer, game: 
 
 async function merge<S, A>(
   room: ReducerRoom,
-  peer: PagePeer,
+  peer: EntryPeer,
   engine: Engine<S, A>,
   stop: AbortController,
 ): Promise<void> {

@@ -1,6 +1,7 @@
 /** Follows a reducer's keys and this browser's copies of them, and finds the game that the page has to show. */
+
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { Room } from '../../client/room.js'
-import type { SharedRoom } from '../../client/room-handle.js'
 import type { Change } from '../../client/store/watch.js'
 import type { Played } from '../game/action.js'
 import { type Fault, isFault, ReducerError } from '../game/errors.js'
@@ -33,7 +34,7 @@ export interface View<S> {
 
 export interface FollowerPort<S, A> {
   readonly room: Pick<Room, 'store' | 'status'>
-  readonly peer: Pick<SharedRoom, 'unmerged' | 'connection'>
+  readonly peer: Pick<EntryPeer, 'unmerged' | 'connection'>
   readonly engine: Engine<S, A>
   readonly writer: string
   report(error: Fault): void

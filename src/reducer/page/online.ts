@@ -2,7 +2,7 @@
  * Finds the changes of the users that are online, for the option `online`. Each page can tell that a user has no
  * session. Only the leader says that a user with a session is silent, since pages with different links would disagree.
  */
-import type { PagePeer } from '../../client/page/peer.js'
+import type { EntryPeer } from '../../client/entry-peer.js'
 import type { Member, Room } from '../../client/room.js'
 import type { Timer } from '../../shared/instant.js'
 
@@ -22,7 +22,7 @@ const stagger = 200
 
 export interface OnlinePort {
   readonly room: Pick<Room, 'members' | 'status'>
-  readonly peer: Pick<PagePeer, 'connection' | 'members' | 'silences'>
+  readonly peer: Pick<EntryPeer, 'connection' | 'members' | 'silences'>
   /** The users as the game has them. Null while this page cannot report a change. */
   known(): readonly string[] | null
   /** The users of the guests that have opened the game, at all members. */

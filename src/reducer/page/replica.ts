@@ -1,8 +1,8 @@
 /** `Replica`, the implementation of `Replicated`: it joins the room's game with this page's pending actions. */
 import { endWithBlock } from '../../client/disposal.js'
+import type { EntryPeer } from '../../client/entry-peer.js'
 import { type ComityError, LimitExceededError, RoomLeftError } from '../../client/errors.js'
 import { LoadableValue, report, type Unsubscribe } from '../../client/observable.js'
-import type { PagePeer } from '../../client/page/peer.js'
 import type { TextStorage } from '../../client/page/platform.js'
 import type { Room } from '../../client/room.js'
 import type { Unmerged } from '../../client/unmerged.js'
@@ -49,7 +49,7 @@ export type ReducerRoom = Pick<
 
 export interface Setup<S, A> {
   readonly room: ReducerRoom
-  readonly peer: PagePeer
+  readonly peer: EntryPeer
   readonly engine: Engine<S, A>
   readonly online: ((users: string[]) => A) | undefined
   readonly onError: (error: ComityError) => void
@@ -645,7 +645,7 @@ function stampOf({ author, count, user, time, version, kind, bytes }: Action): A
 }
 
 /** Null for a room in memory, and in Node. Throws if the browser does not allow `localStorage`. */
-function storageOf({ storage, platform }: PagePeer): TextStorage | null {
+function storageOf({ storage, platform }: EntryPeer): TextStorage | null {
   if (storage === 'memory') return null
   if (platform.textStorage) return platform.textStorage()
   if (typeof document === 'undefined') return null
