@@ -1,6 +1,6 @@
 /**
- * `npm run mutations`: plants each bug of `mutants.ts` into a copy of the core, and each of `room-mutants.ts` into a copy of what is around
- * it. The core's own tests, or those that the mutant names, have to see it: `*.test.ts` by Vitest, `*.spec.ts` by Playwright in a real browser.
+ * `npm run mutations`: plants each bug of `lists.ts` into a copy of the sources.
+ * The core's own tests, or those that the mutant names, have to see it: `*.test.ts` by Vitest, `*.spec.ts` by Playwright in a real browser.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -10,22 +10,11 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { readOptions } from '../../scripts/command-line.js'
 import { copyTree } from '../../src/command/trees.js'
-import { mutants } from './mutants.js'
-import { roomMutants } from './room-mutants.js'
-import { findStale, type PlantedSnippet } from './stale.js'
+import { lists } from './lists.js'
+import type { RoomMutant } from './room-mutants.js'
+import { findStale } from './stale.js'
 
-/** One bug, and the tests that are run on it. */
-interface Plan extends PlantedSnippet {
-  readonly replace: string
-  readonly tests: Tests
-}
-
-interface Tests {
-  /** In the repository; what a Vitest path filter takes, or one spec of the browser tests. */
-  readonly files: readonly string[]
-  /** Only those whose title contains this. */
-  readonly title?: string
-}
+type Tests = RoomMutant['tests']
 
 type Verdict =
   | { readonly kind: 'caught'; readonly by: string }
@@ -49,15 +38,15 @@ interface Suite {
 }
 
 const usage = `npm run mutations                    all of them
-npm run mutations -- --only vote     those whose name contains "vote"
+npm run mutations -- --only vote     those whose name contains "vote"; may be repeated
 npm run mutations -- --rule M3,M4    those that violate one of these rules
-npm run mutations -- --of room       those of room-mutants.ts; core: of mutants.ts
+npm run mutations -- --of room       those of one list: ${Object.keys(lists).join(', ')}
 npm run mutations -- --stale         plants nothing, and lists those that no longer fit the sources (in a second)`
 
 const { values } = readOptions({
   usage,
   options: {
-    only: { type: 'string', default: '' },
+    only: { type: 'string', multiple: true, default: [''] },
     rule: { type: 'string' },
     of: { type: 'string' },
     stale: { type: 'boolean', default: false },
@@ -67,19 +56,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 // Below node_modules, because that is where Node looks for packages; with the process id, because two may run at once.
 const copy = join(root, `node_modules/.cache/comity/mutations.${process.pid}`)
 /** What the copy has: the tests that run in it, and all that they import. */
-const copied = [
-  'src',
-  'scripts/tree.ts',
-  'test/contract',
-  'test/released/builds.ts',
-  'test/scenario',
-  'test/simulation',
-  'test/thorough.ts',
-]
+const copied = ['src', 'scripts', 'test', 'examples', 'package.json', 'tsconfig.json']
 /** The copy for browser tests. Playwright compiles nothing below node_modules. */
 const site = join(tmpdir(), `comity-mutations.${process.pid}`)
 const report = join(copy, 'report.json')
-const testsOfCore: Tests = { files: ['src/raft/'] }
 /** The tests take some ten seconds: what needs so long hangs. */
 const patienceMs = 180_000
 
@@ -103,7 +83,7 @@ class Sequencer extends BaseSequencer {
 export default {
   cacheDir: './cache',
   test: {
-    include: ['src/**/*.test.ts', 'test/{scenario,simulation}/*.test.ts'],
+    include: ['src/**/*.test.ts', 'test/{node,scenario,simulation,variables}/*.test.ts'],
     // Other runs each time: what they find today may survive tomorrow.
     exclude: ['src/raft/**/fuzz*.test.ts'],
     testTimeout: 60_000,
@@ -116,16 +96,12 @@ export default {
 }
 `
 
-/** A mutant that does not compile would fail every test, and show nothing. */
-const tsconfig = {
-  extends: join(root, 'tsconfig.json'),
-  // Only what a mutant can touch is looked at again.
-  compilerOptions: { incremental: true, tsBuildInfoFile: './types.json' },
-  include: ['raft', 'machine', 'host', 'network', 'client', 'contract', 'bridge', 'simulation'].map(
-    (folder) => `src/${folder}`,
-  ),
-  exclude: ['**/*.test.ts', '**/test-*.ts'],
-}
+/** Checks the types of `file` in src. A mutant that does not compile would fail every test, and show nothing. */
+const tsconfigOf = (file: string) => ({
+  extends: './tsconfig.json',
+  // `guests` and `signaling` both declare members of `ServedRoom`, and neither imports the other.
+  include: [`src/${file}`, 'src/**/*.d.ts', 'src/signaling/server/served-room.ts', 'src/guests/member/types.ts'],
+})
 
 /** The path of the test file that caught each bug so far, in order. */
 const catchers: string[] = []
@@ -140,8 +116,9 @@ process.exitCode = (await main()) ? 0 : 1
 
 async function main(): Promise<boolean> {
   const rules = values.rule?.split(',')
-  const chosen = plans().filter(({ name, cites }) => {
-    return name.includes(values.only) && (!rules || cites.some((id) => rules.includes(id)))
+  const listed = Object.entries(lists).flatMap(([name, list]) => ((values.of ?? name) === name ? list : []))
+  const chosen = listed.filter(({ name, cites }) => {
+    return values.only.some((part) => name.includes(part)) && (!rules || cites.some((id) => rules.includes(id)))
   })
   if (chosen.length === 0) {
     console.error('no such mutant')
@@ -156,16 +133,10 @@ async function main(): Promise<boolean> {
   mkdirSync(copy, { recursive: true })
   for (const path of copied) copyTree(join(root, path), join(copy, path))
   writeFileSync(join(copy, 'vitest.config.mjs'), vitestConfig)
-  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(tsconfig))
   return (await judgeAll(chosen)) && stale.length === 0
 }
 
-function plans(): Plan[] {
-  const ofCore = mutants.map((mutant) => ({ ...mutant, file: `raft/${mutant.file}`, tests: testsOfCore }))
-  return [...(values.of === 'room' ? [] : ofCore), ...(values.of === 'core' ? [] : roomMutants)]
-}
-
-async function judgeAll(chosen: readonly Plan[]): Promise<boolean> {
+async function judgeAll(chosen: readonly RoomMutant[]): Promise<boolean> {
   const width = Math.max(...chosen.map(({ name }) => name.length))
   const widthOfIds = Math.max(...chosen.map(({ cites }) => cites.join(' ').length))
   const sound = new Map<string, Verdict>()
@@ -191,7 +162,7 @@ async function judgeAll(chosen: readonly Plan[]): Promise<boolean> {
   return caught === chosen.length
 }
 
-async function plant({ file, find, replace, tests }: Plan): Promise<Verdict> {
+async function plant({ file, find, replace, tests }: RoomMutant): Promise<Verdict> {
   const path = join(copy, 'src', file)
   const source = readFileSync(path, 'utf8')
   const [before, after, ...more] = source.split(find)
@@ -203,7 +174,9 @@ async function plant({ file, find, replace, tests }: Plan): Promise<Verdict> {
   }
   write(before + replace + after)
   try {
-    const compiled = await run('node_modules/typescript/bin/tsc', ['-p', join(copy, 'tsconfig.json'), '--noEmit'])
+    const tsconfig = join(copy, 'tsconfig.mutant.json')
+    writeFileSync(tsconfig, JSON.stringify(tsconfigOf(file)))
+    const compiled = await run('node_modules/typescript/bin/tsc', ['-p', tsconfig])
     if (compiled.code !== 0) return { kind: 'error', why: `it does not compile: ${firstLineOf(compiled.output)}` }
     return await judge(tests)
   } finally {

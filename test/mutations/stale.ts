@@ -1,5 +1,5 @@
 /** Planted bugs that prove nothing any more, because the source or the tests around them were reworded. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/tree.js'
 import { titledFiles } from './titles.js'
@@ -19,6 +19,8 @@ export interface PlantedSnippet {
 export function findStale(bugs: readonly PlantedSnippet[]): string[] {
   const titled = titledFiles()
   return bugs.flatMap(({ name, file, find, cites, tests }) => {
+    const missing = [`src/${file}`, ...tests.files].find((path) => !existsSync(join(root, path)))
+    if (missing) return [`${name}: ${missing} does not exist`]
     const places = readFileSync(join(root, 'src', file), 'utf8').split(find).length - 1
     if (places !== 1) return [`${name}: its snippet stands ${places} times in src/${file}`]
     // A bug that breaks only the public contract has no rule, and the core's bugs are run against all tests of the core.

@@ -1,0 +1,17 @@
+/** All lists of planted bugs, in one form. */
+import { accessMutants } from './access-mutants.js'
+import { guestGameMutants } from './guest-game-mutants.js'
+import { mutants } from './mutants.js'
+import { reducerMutants } from './reducer-mutants.js'
+import { type RoomMutant, roomMutants } from './room-mutants.js'
+import { viewMutants } from './view-mutants.js'
+
+/** The lists by the names that `--of` takes. */
+export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
+  core: mutants.map((mutant) => ({ ...mutant, file: `raft/${mutant.file}`, tests: { files: ['src/raft/'] } })),
+  room: roomMutants,
+  reducer: reducerMutants,
+  'guest-game': guestGameMutants,
+  view: viewMutants,
+  access: accessMutants,
+}
