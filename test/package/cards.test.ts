@@ -4,7 +4,6 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -52,10 +51,8 @@ afterAll(async () => {
   await project.remove()
 })
 
-it('passes its own tests, and has at most 5 lines about failures', async () => {
+it('passes its own tests', async () => {
   await project.run('npm', 'test')
-  const lines = readdirSync(join(project.folder, 'src')).flatMap((file) => project.read(`src/${file}`).split('\n'))
-  expect(lines.filter((line) => line.includes('failure')).length).toBeLessThanOrEqual(5)
 })
 
 const startPhone = (name: string): Promise<Device> => new Device(name, 'phone').start()

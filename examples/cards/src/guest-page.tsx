@@ -17,10 +17,10 @@ function GuestPage({ table }: { table: Visit }): ReactNode {
   const { waiting, error } = useObservable(table.observeStatus())
   const notice = outdated ? 'outdated' : (waiting?.cause ?? waiting?.reason ?? (dropped.length > 0 && 'dropped'))
   const send = (move: Move): Promise<unknown> => Promise.all([dispatch(move), dismiss(dropped.map(({ id }) => id))])
-  if (error) return <Closed error={error} /> // failure: the table has removed this guest
+  if (error) return <Closed error={error} /> // the table has removed this guest
   return (
     <>
-      <p role="status">{notice && notices[notice] /* failure */}</p>
+      <p role="status">{notice && notices[notice]}</p>
       {view ? (
         <main className="game">
           <Felt view={view} user={table.user} />

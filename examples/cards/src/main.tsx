@@ -16,5 +16,5 @@ const opening =
     : import('./guest-page').then(({ openGuest }) => openGuest(ticket))
 opening.then(
   (page) => root.render(<StrictMode>{page}</StrictMode>),
-  (error) => root.render(<Closed error={error} />), // failure: the link is cut, or no longer admits this phone
+  (error) => root.render(<Closed error={error} />), // the link is cut, or no longer admits this phone
 )

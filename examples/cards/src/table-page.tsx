@@ -62,7 +62,7 @@ function TablePage({ room, dealer, secret, newerPhone }: Props): ReactNode {
   const hasPlace = view.hand !== null || (isLobby && wantsSeat)
   return (
     <>
-      <p role="status">{outdated ? notices.outdated : status === 'no-quorum' && notices[status] /* failure */}</p>
+      <p role="status">{outdated ? notices.outdated : status === 'no-quorum' && notices[status]}</p>
       <div className="table" data-phase={view.phase}>
         <main className="game">
           <Felt view={view} user={user} />

@@ -15,7 +15,7 @@ export function useTask(): Task {
     setState({ isBusy: true, refusal: '' })
     call.then(
       () => setState({ isBusy: false, refusal: '' }),
-      (error) => setState({ isBusy: false, refusal: (error.cause ?? error).message }), // failure: a call is refused
+      (error) => setState({ isBusy: false, refusal: (error.cause ?? error).message }),
     )
   }
   return { ...state, run }

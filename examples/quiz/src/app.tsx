@@ -16,17 +16,17 @@ export function App(): ReactNode {
   const game = useReplicated('quiz', rules)
   const quiz = game.current
 
-  const [hasFailed, setFailed] = useState(false) // failure
+  const [hasFailed, setFailed] = useState(false)
   // The rules refuse only names, and the form says why.
-  const settle = (error?: Error) => setFailed(error !== undefined && error.name !== 'ActionRefusedError') // failure
+  const settle = (error?: Error) => setFailed(error !== undefined && error.name !== 'ActionRefusedError')
   const dispatch = (action: Action) => game.dispatch(action).then(() => settle(), settle)
   const send: Send = (move) => void dispatch({ ...move, round: quiz.round })
-  const isLost = game.dropped.some(({ action }) => action.type === 'answer' && action.round === quiz.round) // failure
-  const trouble = useWaiting() ? 'Looking for the others…' : hasFailed ? failed : isLost && lost // failure
+  const isLost = game.dropped.some(({ action }) => action.type === 'answer' && action.round === quiz.round)
+  const trouble = useWaiting() ? 'Looking for the others…' : hasFailed ? failed : isLost && lost
 
   return (
     <>
-      <p role="status">{game.outdated ? 'The quiz was updated. Reload to play on.' : trouble /* failure */}</p>
+      <p role="status">{game.outdated ? 'The quiz was updated. Reload to play on.' : trouble}</p>
       {game.isLoaded && (
         <div className="page">
           <main>

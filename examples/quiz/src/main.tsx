@@ -16,12 +16,12 @@ const options: JoinOptions = {
   signaling: '/signal',
   secret,
   create: !invitation,
-  partition: 'continue', // failure: the devices that are awake go on,
-  continueAfter: 2_000, // failure: once the others have been silent for 2 s
+  partition: 'continue', // the devices that are awake go on,
+  continueAfter: 2_000, // once the others have been silent for 2 s
 }
 
 const root = createRoot(document.getElementById('app') as HTMLElement, {
-  onUncaughtError: (error) => root.render(<Unopened error={error} />), // failure
+  onUncaughtError: (error) => root.render(<Unopened error={error} />),
 })
 root.render(
   <StrictMode>

@@ -7,7 +7,7 @@ import { questions } from './questions'
 
 /** The time for one question, s: enough to read it aloud. */
 export const secondsToAnswer = 20
-const version = 1 // failure: raise it with each change of the rules or the questions
+const version = 1 // raise it with each change of the rules or the questions
 /**
  * For each version, the points for a right answer, and the bonus for each second that was left. The bonus at most
  * doubles them. Keep the lines of older versions.
@@ -28,7 +28,7 @@ export interface Quiz {
   /** The players' names, by user. */
   readonly names: ReadonlyMap<string, string>
   /** The users that have the quiz open. */
-  readonly online: readonly string[] // failure
+  readonly online: readonly string[]
   /** How many quizzes this party has played before the present one. */
   readonly round: number
   /** The index of the present question: -1 before the first one, and `questions.length` after the last one. */
@@ -56,16 +56,16 @@ export type Move =
 export type Action =
   | (Move & { readonly round: number })
   | { readonly type: 'enter'; readonly name: string }
-  | { readonly type: 'online'; readonly users: readonly string[] } // failure
+  | { readonly type: 'online'; readonly users: readonly string[] }
 
 const unplayed = { question: -1, endsAt: null, answers: questions.map(() => new Map<string, Answer>()) }
 
 export const rules: ReplicateOptions<Quiz, Action> = {
   initial: { names: new Map(), online: [], round: 0, ...unplayed },
   reduce: (quiz, action, context) => revealIfAnswered(apply(quiz, action, context)),
-  online: (users) => ({ type: 'online', users }), // failure: no question waits for a player who is gone
+  online: (users) => ({ type: 'online', users }), // no question waits for a player who is gone
   version,
-  migrateAction: (action, from) => ({ version: from, ...action }), // failure: an older answer keeps its points
+  migrateAction: (action, from) => ({ version: from, ...action }), // an older answer keeps its points
 }
 
 function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: ActionContext): Quiz {
@@ -93,8 +93,8 @@ function apply(quiz: Quiz, action: Action, { user, time, madeAt = time }: Action
     }
     case 'again':
       return quiz.question === questions.length ? { ...quiz, ...unplayed, round: quiz.round + 1 } : quiz
-    case 'online': // failure
-      return { ...quiz, online: action.users } // failure
+    case 'online':
+      return { ...quiz, online: action.users }
   }
 }
 
