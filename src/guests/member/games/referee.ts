@@ -30,12 +30,21 @@ import { Pace } from './pace.js'
 const writingMax = 2 * guestsMax
 /** The longest message of a refusal, code units: a few sentences. */
 const messageMax = 1_000
+const deleted: Ruling = { outcome: 'refused', message: 'the game was deleted before the action arrived' }
 
 export type Act = Extract<GuestMessage, { type: 'act' }>
 export type Ruling = Pick<Verdict, 'outcome' | 'message'> & {
   /** For the member's `onError`. */
   readonly fault?: ShareError
 }
+
+/** Where a turn stands while the game lacks its action. Once the game has it, the verdict is there. */
+type Stage =
+  /** A deleted game may have it: a mark from before a game's first action fits each game. */
+  | { readonly is: 'repeated' }
+  | { readonly is: 'allowed'; readonly action: Action }
+  | { readonly is: 'unchecked' | 'reading' | 'writing' }
+  | { readonly is: 'ended'; readonly ruling: Ruling }
 
 /** One action of a guest, from its arrival to its verdict. */
 export interface Turn {
@@ -45,14 +54,7 @@ export interface Turn {
   readonly mark: Mark | null
   /** The first history that the action may have reached. */
   readonly history: string
-  /** True for a repeat until the deleted games are searched for it. A mark from before a game's first action fits each game. */
-  mayBeDeleted: boolean
-  /** Set once the action has passed the checks. */
-  action?: Action
-  /** True while a write or a read for it is under way. */
-  isBusy?: boolean
-  /** Set if that has shown that the action will not go in. */
-  failure?: Ruling | null
+  stage: Stage
 }
 
 export interface RefereeSetup<S, A> {
@@ -86,7 +88,8 @@ export class Referee<S, A> {
     const mark = marks.read(act.mark)
     const author = guestMark + marks.digest(JSON.stringify([seat.guest.user, act.author]))
     const history = act.isRepeat && mark ? mark.history : marks.history
-    return { seat, act, mark, history, mayBeDeleted: act.isRepeat, id: { author, count: act.count } }
+    const stage: Stage = { is: act.isRepeat ? 'repeated' : 'unchecked' }
+    return { seat, act, mark, history, id: { author, count: act.count }, stage }
   }
 
   /** Takes the turn one step further. Returns null until it has its verdict. */
@@ -94,9 +97,8 @@ export class Referee<S, A> {
     this.#pace.follow(game.ids[0])
     const found = game.authors.has(turn.id) ? this.#verdictIn(game, turn) : this.#offer(game, turn)
     const mayBeElsewhere = turn.history !== this.#setup.marks.history && (turn.act.isRepeat || found?.outcome !== 'gap')
-    return found && found.outcome !== 'applied' && mayBeElsewhere
-      ? unknown('it was on its way when the room split')
-      : found
+    if (!found || found.outcome === 'applied' || !mayBeElsewhere) return found
+    return unknown('it was on its way when the room split')
   }
 
   /** Takes these notices of the guest's user out of the game. The caller repeats this while the game has them. */
@@ -114,35 +116,36 @@ export class Referee<S, A> {
   }
 
   #offer(game: Game<S>, turn: Turn): Ruling | null {
-    const { mark, act, seat } = turn
+    const { mark, act, seat, stage } = turn
     if (!mark) return ruling('malformed', 'its saved copy is damaged')
-    if (turn.failure) return turn.failure
-    if (turn.isBusy || mark.version > game.version) return null
-    if (turn.mayBeDeleted) return this.#await(turn, this.#searchDeleted(turn))
-    const checked = turn.action ?? this.#check(turn, mark)
-    if ('outcome' in checked) return checked
-    turn.action = checked
+    if (stage.is === 'ended') return stage.ruling
+    if (stage.is === 'reading' || stage.is === 'writing' || mark.version > game.version) return null
+    if (stage.is === 'repeated') return this.#await(turn, 'reading', this.#searchDeleted(turn))
+    const action = stage.is === 'allowed' ? stage.action : this.#check(turn, mark)
+    if ('outcome' in action) return action
+    turn.stage = { is: 'allowed', action }
     const fits = this.#obstacleIn(game, turn, mark) === null
-    const writing = this.#writing.get(idOf(turn.id))
-    if (!writing && !this.#takeToken(seat, fits && act.count === 0)) return null
-    const work = writing || fits ? this.#write(turn, checked, writing) : this.#confirmObstacle(turn, mark)
-    return this.#await(turn, work)
+    const isJoining = this.#writing.has(idOf(action))
+    if (!isJoining && !this.#takeToken(seat, fits && act.count === 0)) return null
+    if (isJoining || fits) return this.#await(turn, 'writing', this.#write(turn, action))
+    return this.#await(turn, 'reading', this.#confirmObstacle(turn, mark))
   }
 
-  #await(turn: Turn, work: Promise<Ruling | null>): null {
-    turn.isBusy = true
-    void work.then((failure) => {
-      Object.assign(turn, { failure, isBusy: false })
+  /** `work` gives the next stage or the turn's ruling. After null or a failure, the present stage is tried again. */
+  #await(turn: Turn, is: 'reading' | 'writing', work: Promise<Stage | Ruling | null>): null {
+    const before = turn.stage
+    turn.stage = { is }
+    const goOn = (next: Stage | Ruling | null): void => {
+      turn.stage = next && 'outcome' in next ? { is: 'ended', ruling: next } : (next ?? before)
       this.#setup.retry()
-    })
+    }
+    work.then(goOn, () => goOn(null))
     return null
   }
 
-  async #searchDeleted(turn: Turn): Promise<Ruling | null> {
-    // A read that has failed is repeated, until the end of the room ends the turn.
-    const wasDeleted = await this.#setup.port.wasDeleted(turn.id).catch(() => null)
-    turn.mayBeDeleted = wasDeleted === null
-    return wasDeleted ? unknown('it was sent before, and the game was deleted') : null
+  async #searchDeleted({ id }: Turn): Promise<Stage | Ruling> {
+    const wasDeleted = await this.#setup.port.wasDeleted(id)
+    return wasDeleted ? unknown('it was sent before, and the game was deleted') : { is: 'unchecked' }
   }
 
   #check({ seat: { guest }, act, id }: Turn, mark: Mark): Action | Ruling {
@@ -156,9 +159,8 @@ export class Referee<S, A> {
     }
     const action = act.version === mark.version && port.engine.convert(sent)
     // A group that has gone on alone may have applied it under the older rules, and a merge would keep that.
-    if (!action && member.peer.joining.partition === 'continue')
-      return doubted(act, ruling('outdated'), 'the game has newer rules now')
-    if (!action) return ruling('outdated')
+    const mayFork = member.peer.joining.partition === 'continue'
+    if (!action) return mayFork ? doubted(act, ruling('outdated'), 'the game has newer rules now') : ruling('outdated')
     const { value } = contentOf<A>(action)
     let refusal = ruling('not-allowed')
     try {
@@ -180,9 +182,7 @@ export class Referee<S, A> {
 
   /** Why the action cannot be the next one of its author in this game, or null. */
   #obstacleIn(game: Game<S>, { act, id }: Turn, mark: Mark): Ruling | null {
-    const deleted = 'the game was deleted before the action arrived'
-    if (!this.#setup.marks.belongsTo(game, mark))
-      return doubted(act, ruling('refused', deleted), 'the game was deleted')
+    if (!this.#setup.marks.belongsTo(game, mark)) return doubted(act, deleted, 'the game was deleted')
     if (act.isRepeat && game.authors.mayHaveDropped(id.author, mark.position))
       return unknown('hundreds of other pages have acted since it was sent')
     if (id.count <= game.authors.next(id.author)) return null
@@ -196,20 +196,20 @@ export class Referee<S, A> {
   }
 
   /** Its result counts only if the game lacks the action. The error itself may stem from a prediction, so no guest gets it. */
-  async #write({ act }: Turn, action: Action, joined: Promise<void> | undefined): Promise<Ruling> {
+  async #write({ act }: Turn, action: Action): Promise<Ruling> {
     const { name, port } = this.#setup
-    const writing = joined ?? port.write(action).finally(() => this.#writing.delete(idOf(action)))
-    this.#writing.set(idOf(action), writing)
+    const id = idOf(action)
+    const writing = this.#writing.get(id) ?? port.write(action).finally(() => this.#writing.delete(id))
+    this.#writing.set(id, writing)
     try {
       await writing
+      return ruling('applied')
     } catch (cause) {
+      if (isOutcomeUnknown(cause)) return unknown('the game has been replaced meanwhile')
       const isDeleted = (cause as ShareError).code === 'action-refused'
-      const refusal = isDeleted
-        ? ruling('refused', 'the game was deleted before the action arrived')
-        : { ...ruling('rules'), fault: new ShareError('rules', name, { cause }) }
-      if (!isOutcomeUnknown(cause)) return doubted(act, refusal, 'this member could not write it')
+      const refusal = isDeleted ? deleted : { ...ruling('rules'), fault: new ShareError('rules', name, { cause }) }
+      return doubted(act, refusal, 'this member could not write it')
     }
-    return unknown('the game has been replaced meanwhile')
   }
 
   #verdictIn({ authors, recent, notices }: Game<S>, { id }: Turn): Ruling {
