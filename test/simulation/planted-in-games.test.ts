@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest'
 import { visitOn } from '../../src/guests/guest/visit.js'
+import { type Guest, serveGuests } from '../../src/guests/index.js'
 import { ActionRefusedError, replicate } from '../../src/reducer/index.js'
 import type { OpenGame } from '../../src/simulation/nights/night-games.js'
 import type { OpenVisit } from '../../src/simulation/nights/night-guests.js'
-import type { Match, Step } from '../../src/simulation/nights/night-rules.js'
+import type { Match, MatchView, Step } from '../../src/simulation/nights/night-rules.js'
 import { runNights } from '../../src/simulation/nights/nights.js'
 
 /** A reducer whose members `change` replaces. */
@@ -74,7 +75,7 @@ const withDispatch =
     const open = table.game.bind(table)
     return Object.assign(table, {
       game(...given: Parameters<typeof open>) {
-        const game = open<Match, Step>(...given)
+        const game = open<MatchView, Step>(...given)
         const { dispatch } = game
         return Object.assign(game, { dispatch: (action: Step) => change(() => dispatch(action)) })
       },
@@ -103,6 +104,38 @@ const bugsOfGuests: [name: string, rule: string, planted: OpenVisit][] = [
 it.each(bugsOfGuests)('the nights find a guest that %s', async (_, rule, planted) => {
   for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await runNights(seed, { guests: true, visit: planted })
+    if (violation?.startsWith(`${rule}:`)) return
+  }
+  expect.unreachable('20 weeks did not show it')
+})
+
+type View<S> = (state: S, guest: Guest) => unknown
+
+/** A member that shares the app's `view` as `change` has changed it. */
+const withView =
+  (change: <S>(view: View<S>) => View<S>): typeof serveGuests =>
+  (...args) => {
+    const guests = serveGuests(...args)
+    const share = guests.shareGame.bind(guests)
+    guests.shareGame = (name, game, options) => share(name, game, { ...options, view: change(options.view) })
+    return guests
+  }
+
+const leaks: [name: string, rule: string, planted: typeof serveGuests][] = [
+  ['sends the state in place of the view', 'leaked-state', withView(() => (state) => state)],
+  [
+    'computes one view of a state for all its guests',
+    'leaked-view',
+    withView((view) => {
+      const views = new Map<unknown, unknown>()
+      return (state, guest) => views.get(state) ?? views.set(state, view(state, guest)).get(state)
+    }),
+  ],
+]
+
+it.each(leaks)('the nights find a member that %s', async (_, rule, planted) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { violation } = await runNights(seed, { guests: true, serve: planted })
     if (violation?.startsWith(`${rule}:`)) return
   }
   expect.unreachable('20 weeks did not show it')

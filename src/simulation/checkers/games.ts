@@ -2,7 +2,7 @@
  * Checks the promise of a reducer by what apps see: a confirmed action stays applied, with its result and
  * after the actions that its page had seen, or its user is told. It keeps its moment. A refused or dropped action is never
  * applied, a deleted game never returns, and a merge removes no user by an `online` action.
- * The same holds for guests, whose view is the whole state.
+ * The same holds for guests, and no guest ever sees what is meant for members or for another user.
  */
 import { ComityError } from '../../client/errors.js'
 import { TicketError } from '../../guests/errors.js'
@@ -11,13 +11,22 @@ import { isFault } from '../../reducer/game/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import { encodeValue } from '../../shared/value.js'
 import type { World } from '../doubles/world.js'
-import type { Deploys, Match, Move, Row, Step } from '../nights/night-rules.js'
+import {
+  type Deploys,
+  handOf,
+  type Match,
+  type MatchView,
+  type Move,
+  type Row,
+  type Step,
+  viewOf,
+} from '../nights/night-rules.js'
 
 export interface Player {
   /** The name of its page. */
   readonly name: string
   readonly user: string
-  readonly game: Replicated<Match, Step> | GuestGame<Match, Step>
+  readonly game: Replicated<Match, Step> | GuestGame<MatchView, Step>
   isAlive(): boolean
 }
 
@@ -93,6 +102,7 @@ export class GamesChecker {
       })
     game.subscribe(() => {
       if (!player.isAlive()) return
+      if (!isOfMember(game)) this.#checkPrivacy(player, game.current)
       for (const [id, entry] of toldOf(player)) {
         if (!this.#told.has(id)) this.#world.note(`${name} lists ${id} as ${entry.reason}: ${entry.message}`)
         this.#told.set(id, entry)
@@ -187,10 +197,12 @@ export class GamesChecker {
     if (!first) return
     const confirmed = confirmedOf(first)
     for (const player of players) {
+      const { game } = player
       // A view travels with its keys sorted.
-      const textOf = isOfMember(player.game) ? JSON.stringify : (state: Match) => encodeValue(state).join()
-      if (textOf(confirmedOf(player)) !== textOf(confirmed))
-        this.#world.convict('other-game', `${player.name} and ${first.name} have different states`)
+      const isSame = isOfMember(game)
+        ? JSON.stringify(game.confirmed) === JSON.stringify(confirmed)
+        : encodeValue(game.current ?? null).join() === encodeValue(viewOf(confirmed, player)).join()
+      if (!isSame) this.#world.convict('other-game', `${player.name} and ${first.name} have different states`)
     }
     const places = new Map(confirmed.rows.map(([id], i) => [id, i]))
     const twice = confirmed.rows.find(([id], i) => places.get(id) !== i)
@@ -218,6 +230,17 @@ export class GamesChecker {
       if (later) this.#world.convict('action-order', `${one.move.id} is before ${later}`)
       lastOf.set(one.player, one.move.id)
     }
+  }
+
+  /** For each change that a guest's page is shown. */
+  #checkPrivacy(player: Player, view: MatchView | undefined): void {
+    const { name, user } = player
+    if (view && 'reports' in view) this.#world.convict('leaked-state', `${name} sees the reports`)
+    else if (view && view.hand !== handOf(view, user))
+      this.#world.convict('leaked-view', `${name} sees ${view.hand} in place of ${handOf(view, user)}`)
+    const told = toldOf(player)
+    const foreign = this.#dispatches.find((one) => told.has(one.move.id) && one.player.user !== user)
+    if (foreign) this.#world.convict('leaked-drop', `${name} lists ${foreign.move.id}`)
   }
 
   #checkVerdict({ move, answer, madeAt }: Dispatch, now: Row): void {
@@ -286,7 +309,7 @@ function isOfMember(game: Player['game']): game is Replicated<Match, Step> {
 }
 
 function confirmedOf({ game }: Player): Match {
-  return isOfMember(game) ? game.confirmed : (game.current ?? { rows: [], seats: {}, online: [], reports: {} })
+  return isOfMember(game) ? game.confirmed : { rows: [], seats: {}, online: [], reports: {}, ...game.current }
 }
 
 function toldOf({ game }: Player): Told {

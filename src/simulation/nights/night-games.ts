@@ -12,6 +12,7 @@ import {
   type Dice,
   isPaused,
   type Match,
+  type MatchView,
   type Move,
   releaseMax,
   rulesOf,
@@ -102,7 +103,7 @@ export class NightGames {
     const release = this.#release
     // The moves of the first release are valid in all others, so its pages can leave the version to the game.
     const version = release > 0 && this.#deploys !== 'forgotten' ? release : this.#prng.pick([0, null])
-    const game = table.game<Match, Step>('match', version === null ? {} : { version })
+    const game = table.game<MatchView, Step>('match', version === null ? {} : { version })
     return this.#begin(page, { user: table.user, game, release })
   }
 

@@ -2,7 +2,7 @@
 import type { ComityError } from '../../client/errors.js'
 import { ShareError, TicketError } from '../../guests/errors.js'
 import type { visitOn } from '../../guests/guest/visit.js'
-import { type Guests, serveGuests } from '../../guests/index.js'
+import type { Guests, serveGuests } from '../../guests/index.js'
 import type { Replicated } from '../../reducer/index.js'
 import { DeviceClock } from '../doubles/clock.js'
 import { SimGuests } from '../doubles/guests.js'
@@ -11,9 +11,15 @@ import { Thread } from '../doubles/thread.js'
 import type { World } from '../doubles/world.js'
 import type { SimPage } from '../page.js'
 import type { NightGames } from './night-games.js'
-import type { Match, Step } from './night-rules.js'
+import { type Match, type Step, viewOf } from './night-rules.js'
 
 export type OpenVisit = typeof visitOn
+
+/** The two ends of a guest's link. A test replaces one of them to plant a bug. */
+export interface GuestEnds {
+  readonly visit: OpenVisit
+  readonly serve: typeof serveGuests
+}
 
 /** Most pages that faults load in a week. Each new page plays, which can cause the next fault. */
 const disturbancesMax = 25
@@ -30,11 +36,10 @@ interface Phone {
   readonly pages: Thread[]
 }
 
-export interface GuestsSetup {
+export interface GuestsSetup extends GuestEnds {
   readonly world: World
   readonly prng: Prng
   readonly games: NightGames
-  readonly visit: OpenVisit
   /** A number from 0. The browsers of members reach each other if they have the same. */
   groupOf(browserId: string): number
   /** Reloads the page of a member, ends it, or changes its network. */
@@ -112,19 +117,19 @@ export class NightGuests {
 
   /** Some members play and serve no guests. */
   #serve(page: SimPage, browserId: string, game: Replicated<Match, Step>): void {
-    const { prng, games } = this.#setup
+    const { prng, games, serve } = this.#setup
     const { thread, peer, room } = page
     if (page.isClosed || thread.isDead || (!this.#isOver && prng.chance(0.1))) return
     Object.assign(peer.platform, { guestPlatform: () => this.#doubles.platformOf({ browserId, thread }) })
     const onError = (error: ComityError): void => {
       if (!isOldMember(error)) games.checker.reported(thread.name, error)
     }
-    const guests = serveGuests(room, { onError })
+    const guests = serve(room, { onError })
     const mayAct = (_guest: unknown, action: Step): boolean => {
       games.checker.stamped(action, game.now())
       return true
     }
-    guests.shareGame('match', game, { view: (state) => state, mayAct, isGuestAction: ({ type }) => type !== 'online' })
+    guests.shareGame('match', game, { view: viewOf, mayAct, isGuestAction: ({ type }) => type !== 'online' })
     guests.online.subscribe((online) =>
       this.#setup.world.note(`${thread.name} knows of guests ${online.map(({ user }) => user)}`),
     )

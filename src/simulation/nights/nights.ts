@@ -8,6 +8,7 @@
 import type { Room } from '../../client/room.js'
 import type { Unmerged } from '../../client/unmerged.js'
 import { visitOn } from '../../guests/guest/visit.js'
+import { serveGuests } from '../../guests/index.js'
 import type { Host } from '../../host/host.js'
 import { defaultSettings } from '../../machine/settings.js'
 import { replicate } from '../../reducer/index.js'
@@ -23,7 +24,7 @@ import type { SimPage } from '../page.js'
 import { Simulation } from '../simulation.js'
 import type { SimTab } from '../tab.js'
 import { NightGames, type OpenGame } from './night-games.js'
-import { NightGuests, type OpenVisit } from './night-guests.js'
+import { type GuestEnds, NightGuests, type OpenVisit } from './night-guests.js'
 import { NightKeeper } from './night-keeper.js'
 import { NightWrites } from './night-writes.js'
 
@@ -82,6 +83,8 @@ export interface NightsOptions {
   readonly replicate?: OpenGame
   /** Takes the place of `visit`, for a planted bug. */
   readonly visit?: OpenVisit
+  /** Takes the place of `serveGuests`, for a planted bug. */
+  readonly serve?: GuestEnds['serve']
   /** Is called with each line of the run. */
   readonly print?: (line: string) => void
 }
@@ -94,8 +97,8 @@ export async function runNights(seed: string | number, options: NightsOptions = 
   const hasLogouts = !hasGames && (forgets ?? new Prng(`forgets of ${seed}`).chance(2 / 3))
   const open = hasGames ? (options.replicate ?? replicate) : null
   const hasGuests = hasGames && (guests ?? new Prng(`guests of ${seed}`).chance(1 / 2))
-  const visit = hasGuests ? (options.visit ?? visitOn) : null
-  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, visit, new Trace(print ?? null))
+  const ends = hasGuests ? { visit: options.visit ?? visitOn, serve: options.serve ?? serveGuests } : null
+  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, ends, new Trace(print ?? null))
   const { world, checkers } = week.sim
   const restoreCrypto = hasGuests ? seedCrypto(world.prng.fork('crypto')) : null
   let unmerged = 0
@@ -139,13 +142,13 @@ class Week {
   /** Pages that become ready write nothing. */
   #isQuiet = false
 
-  /** `open` is null in a week without a game, and `visit` in one without guests. */
+  /** `open` is null in a week without a game, and `ends` in one without guests. */
   constructor(
     seed: string,
     hasKeeper: boolean,
     hasLogouts: boolean,
     open: OpenGame | null,
-    visit: OpenVisit | null,
+    ends: GuestEnds | null,
     trace: Trace,
   ) {
     const prng = new Prng(`plan of ${seed}`)
@@ -159,7 +162,7 @@ class Week {
     }
     const snapshotSizes = { tailEntries: 4, chunkBytes: 64 * 1024 }
     // Only a private room can have guests.
-    const linkKey = visit && new Uint8Array(32)
+    const linkKey = ends && new Uint8Array(32)
     const sim = new Simulation(
       seed,
       { settings, snapshotSizes, linkKey, registrar: true, goodbyeLost: 0.1, idleAfter: 1_000 },
@@ -168,12 +171,12 @@ class Week {
     this.sim = sim
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng)
-    this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, visit !== null)
+    this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, ends !== null)
     this.#guests =
       this.games &&
-      visit &&
+      ends &&
       new NightGuests({
-        ...{ world: sim.world, prng: new Prng(`phones of ${seed}`), games: this.games, visit },
+        ...{ world: sim.world, prng: new Prng(`phones of ${seed}`), games: this.games, ...ends },
         groupOf: (id) => 1 + [...this.#offline].findIndex((browser) => browser.id === id),
         disturb: (page) => this.#disturbMember(page),
       })
