@@ -56,7 +56,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 // Below node_modules, because that is where Node looks for packages; with the process id, because two may run at once.
 const copy = join(root, `node_modules/.cache/comity/mutations.${process.pid}`)
 /** What the copy has: the tests that run in it, and all that they import. */
-const copied = ['src', 'scripts', 'test', 'examples', 'package.json', 'tsconfig.json']
+const copied = ['src', 'scripts', 'test', 'bench', 'demo', 'docs', 'examples', 'package.json', 'tsconfig.json']
 /** The copy for browser tests. Playwright compiles nothing below node_modules. */
 const site = join(tmpdir(), `comity-mutations.${process.pid}`)
 const report = join(copy, 'report.json')
@@ -83,7 +83,7 @@ class Sequencer extends BaseSequencer {
 export default {
   cacheDir: './cache',
   test: {
-    include: ['src/**/*.test.ts', 'test/{node,scenario,simulation,variables}/*.test.ts'],
+    include: ['{src,demo}/**/*.test.ts', 'test/{node,recipes,scenario,simulation,variables}/*.test.ts'],
     // Other runs each time: what they find today may survive tomorrow.
     exclude: ['src/raft/**/fuzz*.test.ts'],
     testTimeout: 60_000,
