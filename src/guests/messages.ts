@@ -84,7 +84,8 @@ export type Hello = s.Of<typeof hello>
 
 /** The payload of its second message. */
 const answer = s.variant('type', {
-  taken: { answer: s.nullable(description) },
+  /** `welcome` is that whole message, ahead of its time. Release 0.6.0 ignores it, so it comes on the link too. */
+  taken: { answer: s.nullable(description), welcome: s.optional(bytes(1, envelopeBytes)) },
   refused: { reason: oneOf(...refusals) },
 })
 export type Answer = s.Of<typeof answer>
