@@ -30,8 +30,8 @@ export interface Rate {
 export const guestPace: Rate = { perSecond: 50, burst: 100 }
 /** The frames that a member takes from a guest. The burst is what waits after the member was blocked for 18 s. */
 export const guestRate: Rate = { perSecond: 100, burst: 1_000 }
-/** The handshakes that a member answers. A signaling server takes 25 frames a second from it. */
-export const handshakeRate: Rate = { perSecond: 25, burst: 25 }
+/** The handshakes that a member answers. A signaling server takes 25 frames a second from it, and 100 at once. */
+export const handshakeRate: Rate = { perSecond: 25, burst: 100 }
 /** The most handshakes that wait for their turn: more than all guests of a member that has just closed. */
 export const handshakesMax = 300
 
