@@ -23,7 +23,7 @@ export interface GuestPort<S, A> {
   /** Resolves with true if a deleted game had this action, as far as this page knows. */
   wasDeleted(id: Pick<Action, 'author' | 'count'>): Promise<boolean>
   now(): number
-  /** Writes an action that is the next one of its author, also if `reduce` will refuse it. Settles as a dispatch does. */
+  /** Writes an action that follows its author's last stored or pending one, also if `reduce` will refuse it. Settles as a dispatch does. */
   write(action: Action): Promise<void>
   /** Takes the game to format 3, and serves this audience until the result is called. */
   attach(audience: Audience): () => void

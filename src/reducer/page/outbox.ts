@@ -162,8 +162,8 @@ export class Outbox<S> {
     for (const one of this.take((one) => chosen.has(one) && isForgotten(one, authors)))
       one.reject(unknown('hundreds of other pages have acted since it was sent'))
     // Another member may have the action of a guest too, so it must keep its author.
-    const isStray = ({ action }: Pending<S>): boolean => isOfGuest(action) && action.count > authors.next(action.author)
-    for (const one of this.take((one) => chosen.has(one) && isStray(one)))
+    const strays = straysOf(this.pending, authors)
+    for (const one of this.take((one) => chosen.has(one) && strays.includes(one)))
       one.reject(unknown('the game has lost the earlier actions of its guest'))
     const open = this.pending.filter(({ action }) => !authors.has(action))
     const stuck = open[fitting(open, game).length]
@@ -252,6 +252,17 @@ function fitting<S>(pending: readonly Pending<S>[], { authors, ids }: Game<S>): 
     return count !== next || (one.game !== null && !ids.includes(one.game)) || isForgotten(one, authors)
   })
   return end < 0 ? pending : pending.slice(0, end)
+}
+
+/** The actions of guests that follow neither an action of the game nor a pending one. */
+function straysOf<S>(pending: readonly Pending<S>[], authors: Authors): Pending<S>[] {
+  const counts = new Map<string, number>()
+  return pending.filter(({ action }) => {
+    const { author, count } = action
+    if (count > authors.next(author) && count !== counts.get(author)) return isOfGuest(action)
+    counts.set(author, count + 1)
+    return false
+  })
 }
 
 /** A second write might apply such an action twice. */
