@@ -33,7 +33,9 @@ async function room(name: string, remoteDelay = 0.5) {
 }
 
 /** Crashes the leader. Returns how long the room has no other one, ms. */
-async function failover(story: Story, leader: SimTab, others: readonly SimTab[], within: number): Promise<number> {
+async function failover(story: Story, tabs: readonly SimTab[], within: number): Promise<number> {
+  const leader = story.leaderOf(tabs)
+  const others = tabs.filter((tab) => tab !== leader)
   const begun = story.now
   leader.crash()
   await story.until(
@@ -60,14 +62,14 @@ describe('[M5] time-outs follow the measured round trips', () => {
   })
 
   it.each([1, 2, 3, 4, 5])('over links of 400 ms still replace a dead leader soon (%i)', async (seed) => {
-    const { story, leader, others } = await room(`mobile failover ${seed}`, 1)
-    slowDown(story, [leader, ...others], 200)
+    const { story, tabs } = await room(`mobile failover ${seed}`, 1)
+    slowDown(story, tabs, 200)
     await story.pass(10_000)
     const term = termOf(story)
     // Two of the longest election time-outs, since the first vote may be split.
-    expect(await failover(story, leader, others, 12_000)).toBeLessThan(10_000)
-    // Two short time-outs may both end in a split vote within that time.
-    expect(termOf(story) - term).toBeLessThanOrEqual(3)
+    expect(await failover(story, tabs, 12_000)).toBeLessThan(10_000)
+    // The vote splits if both time-outs end within the 200 ms that a message takes. After that one voter yields.
+    expect(termOf(story) - term).toBeOneOf([1, 2])
   })
 
   it('cause no election when links get slower step by step', async () => {
@@ -99,9 +101,7 @@ describe('[M5] time-outs follow the measured round trips', () => {
       await work(story, leader, 20_000)
       slowDown(story, tabs, 0)
       await work(story, leader, 15_000)
-      const now = story.leaderOf(tabs)
-      const others = tabs.filter((tab) => tab !== now)
-      took.push(await failover(story, now, others, 5_000))
+      took.push(await failover(story, tabs, 5_000))
     }
     // Votes may split in one of the runs.
     expect(took.sort((x, y) => x - y)[3]).toBeLessThan(1_000)
@@ -131,12 +131,13 @@ describe('[M5] time-outs follow the measured round trips', () => {
   it('a change of leaders over links of 400 ms does not count as the loss of the quorum', async () => {
     let losses = 0
     for (let run = 0; run < 12; run++) {
-      const { story, leader, others } = await room(`slow failover ${run}`, 200)
-      await story.until(() => others.every((tab) => tab.page.room.status === 'ready'), 30_000, 'everybody')
+      const { story, tabs } = await room(`slow failover ${run}`, 200)
+      await story.until(() => tabs.every((tab) => tab.page.room.status === 'ready'), 30_000, 'everybody')
       await story.pass(10_000)
+      const others = tabs.filter((tab) => tab !== story.leaderOf(tabs))
       const phases = new Set<string>()
       for (const tab of others) tab.page.room.addEventListener('statuschange', () => phases.add(tab.page.room.status))
-      await failover(story, leader, others, 30_000)
+      await failover(story, tabs, 30_000)
       await story.pass(1_000)
       losses += phases.size > 0 ? 1 : 0
     }
