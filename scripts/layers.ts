@@ -204,7 +204,7 @@ export const layers: readonly Layer[] = [
       ),
       entryPeer,
       ...['client/page/network/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
-      ...['reducer/game/action.ts', 'reducer/game/errors.ts', 'reducer/page/guest-port.ts'],
+      ...['reducer/game/action.ts', 'reducer/game/errors.ts', 'reducer/game/hash.ts', 'reducer/page/guest-port.ts'],
     ],
     mayTypes: [...clientForEntries, 'reducer/**'],
     packages: ['@noble/ciphers', '@noble/hashes', 'yjs', 'y-protocols'],

@@ -73,6 +73,8 @@ export interface LinkOptions {
 }
 
 export class Link {
+  /** Called for each frame of the other end, pings too. */
+  onFrame: (() => void) | undefined
   readonly #options: LinkOptions
   /** A guest's pace, or the rate that a member allows. */
   readonly #bucket: TokenBucket
@@ -285,6 +287,7 @@ export class Link {
       return
     }
     this.#readFrames += 1
+    this.onFrame?.()
     this.#heardAt = platform.now()
     if (this.#readFrames === 1 || this.#isPinging) this.#watch()
     if (this.#readFrames === 1) events.confirmed()

@@ -1,5 +1,6 @@
 /** What guests and their members are given: by the browser, by `comity/node`, or by `comity/testing`. */
 import type { TextStorage } from '../client/page/platform.js'
+import { afterQueued } from '../shared/after-queued.js'
 import { type ChannelPlatform, createPlatform } from '../signaling/client/platform.js'
 import { type Direct, RtcDirect } from './direct.js'
 
@@ -17,6 +18,8 @@ export interface GuestPlatform extends ChannelPlatform {
   readonly signaling?: string
   /** True for a page that its user does not see, which the browser may soon slow down or freeze. */
   isHidden(): boolean
+  /** Runs the callback in a new task, without a timer. Absent where timers are never delayed. */
+  afterQueued?(run: () => void): void
   /** Where a guest keeps the secret of its `user`, and its pending actions. May throw. */
   storage(): TextStorage | null
   /** The Web Locks of a browser, by which its tabs agree on that secret. Absent outside a secure context. */
@@ -42,6 +45,7 @@ export function browserPlatform(): GuestPlatform {
     ...createPlatform({}),
     createDirect: Connection ? (iceServers) => new RtcDirect(Connection, iceServers) : null,
     isHidden: () => document.visibilityState === 'hidden',
+    afterQueued,
     storage: () => localStorage,
     locks: globalThis.navigator?.locks,
     listen({ hide, wake }) {

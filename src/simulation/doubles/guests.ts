@@ -41,7 +41,8 @@ export class SimGuests {
       random: () => prng.fraction(),
       now: () => thread.now.monotonic,
       setTimer: (run, ms) => thread.clock.after(ms, run).cancel,
-      isHidden: () => false,
+      isHidden: () => thread.timerGrain > 0,
+      afterQueued: (run) => thread.post(0, 'task', run),
       storage: () => ({
         get length() {
           return stored.size

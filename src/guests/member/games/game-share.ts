@@ -10,6 +10,7 @@ import { type Verdict, writeMessage } from '../../messages.js'
 import type { MemberContext } from '../context.js'
 import { Round, type Viewer } from '../shares/round.js'
 import { type Move, type Request, type Seat, type Share, type ShareContext, sendFault } from '../shares/shares.js'
+import type { Turns } from '../shares/turns.js'
 import type { GameOptions } from '../types.js'
 import { type Mark, Marks } from './mark.js'
 import { type Act, hasOpenDice, Referee, type Turn } from './referee.js'
@@ -93,7 +94,7 @@ export class GameShare<S, A> implements Share {
     if (request.type === 'play') this.#noteVersion(request.version ?? 0)
     const ahead = request.type === 'play' && request.mark !== null ? this.#marks.read(request.mark) : null
     this.#players.set(seat, {
-      ...{ ahead, bytes: null, isFailing: false, epoch: null, droppedIds: '', trouble: null },
+      ...{ ahead, isFailing: false, epoch: null, droppedIds: '', trouble: null },
       ...{ next: null, turn: null, verdict: null, dismissed: [], hasFaulted: false },
     })
     this.#setup.port.usersChanged()
@@ -119,14 +120,14 @@ export class GameShare<S, A> implements Share {
     for (const seat of this.#players.keys()) this.#tell(seat)
   }
 
-  flush(): void {
+  flush(turns: Turns): void {
     if (this.#due.size === 0) return
     const { share, port, options } = this.#setup
     const { name } = share
     const game = port.stored()
-    const round = game && new Round(name, game.point.state, options.view)
+    const round = game && new Round(name, game.point.state, options.view, turns.recent)
     let header: { version: number; now: number; mark: string } | undefined
-    for (const seat of [...this.#due]) {
+    for (const seat of turns.of(this.#due)) {
       const player = this.#players.get(seat)
       if (!player || !seat.link.isIdle) continue
       if (this.#trouble && player.trouble !== this.#trouble) sendFault(seat, name, this.#trouble)
@@ -204,13 +205,14 @@ export class GameShare<S, A> implements Share {
     if (fault && !player.hasFaulted) queueMicrotask(() => share.fail(fault))
     player.hasFaulted ||= fault !== undefined
     this.#tell(seat)
+    share.hurry(seat)
   }
 
   /** True while this member's view would be older than one that the guest has had. */
   #isBehind(seat: Seat, player: Player, game: Game<S>): boolean {
     if (!player.ahead) return false
     if (this.#marks.isBefore(game, player.ahead)) {
-      this.#askTimer ??= this.#setup.member.clock.after(askAfter, () => void this.#askMajority())
+      this.#askTimer ??= this.#setup.share.clock.after(askAfter, () => void this.#askMajority())
       return true
     }
     player.ahead = null
@@ -249,7 +251,7 @@ export class GameShare<S, A> implements Share {
 
   #retry(): void {
     if (this.#players.size === 0) return
-    this.#retryTimer ??= this.#setup.member.clock.after(retryAfter, () => {
+    this.#retryTimer ??= this.#setup.share.clock.after(retryAfter, () => {
       this.#retryTimer = null
       this.#look()
     })

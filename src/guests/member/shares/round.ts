@@ -1,23 +1,35 @@
 /** The views of one value for many guests, each as the difference from the view that its guest has (U7). */
-import { decodeValue, encodeValue } from '../../../shared/value.js'
+import { encodeValue } from '../../../shared/value.js'
 import { ShareError } from '../../errors.js'
 import { viewBytesMax } from '../../limits.js'
 import { writeMessage } from '../../messages.js'
-import { difference } from '../../patch.js'
 import type { Guest, ShareOptions } from '../types.js'
+import { copyView } from './copier.js'
+import { bytesOf, type Copy, isSame, restored } from './copy.js'
+import { patchBetween } from './copy-patch.js'
 
-/** How many different views of a round are compared with the next one. Most apps have one for each role. */
+/** How many different views of a round are kept for further guests. Most apps have one for each role. */
 const recentMax = 8
 
-/** An encoded view of one round, and the messages that lead to it from each earlier view. */
-interface Rendered {
-  readonly bytes: Uint8Array
-  readonly messages: Map<Uint8Array | null, Uint8Array | null>
+/** A view as one or more guests have it. */
+interface Shown {
+  readonly copy: Copy
 }
 
+/** A view of one round, and the messages that lead to it from each earlier view. */
+interface Rendered {
+  readonly shown: Shown
+  readonly messages: WeakMap<Shown, Uint8Array | null>
+  /** The message with all of it, once a guest has needed that. */
+  whole?: Uint8Array
+}
+
+/** The latest views of a round, the oldest first. */
+export type RecentViews = Rendered[]
+
 export interface Viewer {
-  /** The view that the guest has. Guests with equal views mostly share the bytes. */
-  bytes: Uint8Array | null
+  /** The view that the guest has, if any. Guests with equal views mostly share it. */
+  shown?: Shown
   /** Set while its view fails, so that the guest and the app hear that once. */
   isFailing: boolean
 }
@@ -28,11 +40,13 @@ export class Round<T> {
   readonly #name: string
   readonly #value: T
   readonly #view: ShareOptions<T>['view']
-  readonly #recent: Rendered[] = []
+  readonly #recent: RecentViews
   /** What all guests get if there is no `view`. */
   #common: Rendered | ShareError | undefined
 
-  constructor(name: string, value: T, view: ShareOptions<T>['view']) {
+  /** Serves one task, since the value may change before the next. `recent` is shared by the tasks of one round. */
+  constructor(name: string, value: T, view: ShareOptions<T>['view'], recent: RecentViews = []) {
+    this.#recent = recent
     this.#name = name
     this.#value = value
     this.#view = view
@@ -40,8 +54,8 @@ export class Round<T> {
 
   /** Null if nothing has changed for this guest. The caller has to send the message, since `viewer` now counts on it. */
   messageFor(guest: Guest, viewer: Viewer): Uint8Array | null {
-    const rendered = this.#common ?? this.#render(guest)
-    const { bytes: before, isFailing } = viewer
+    const { shown: before, isFailing } = viewer
+    const rendered = this.#common ?? this.#render(guest, before)
     if (!this.#view) this.#common = rendered
     viewer.isFailing = rendered instanceof ShareError
     if (rendered instanceof ShareError) {
@@ -49,48 +63,54 @@ export class Round<T> {
       this.fault = rendered
       return writeMessage({ type: 'fault', name: this.#name, reason: rendered.reason })
     }
-    const { bytes, messages } = rendered
-    if (!messages.has(before)) messages.set(before, this.#messageOf(before, bytes))
-    viewer.bytes = bytes
+    const { shown, messages } = rendered
+    viewer.shown = shown
+    if (!before) return this.#wholeOf(rendered)
+    if (!messages.has(before)) messages.set(before, this.#changeOf(before.copy, rendered))
     return messages.get(before) ?? null
   }
 
-  /** Views are compared by their bytes, since a `view` may return one object again with other content. */
-  #render(guest: Guest): Rendered | ShareError {
+  #render(guest: Guest, before: Shown | undefined): Rendered | ShareError {
     const [name, value, recent] = [this.#name, this.#value, this.#recent]
-    let bytes: Uint8Array
+    let copy: Copy
     try {
-      bytes = encodeValue(this.#view ? this.#view(value, guest) : value, 'the view')
+      copy = copyView(this.#view ? this.#view(value, guest) : value, (before ?? recent.at(-1)?.shown)?.copy)
     } catch (cause) {
       return new ShareError('view', name, { cause })
     }
-    if (bytes.length > viewBytesMax) return new ShareError('too-large', name)
-    const rendered = recent.find((known) => isEqual(known.bytes, bytes)) ?? { bytes, messages: new Map() }
-    if (recent.length < recentMax && !recent.includes(rendered)) recent.push(rendered)
+    if (bytesOf(copy) > viewBytesMax) return new ShareError('too-large', name)
+    const known = recent.find(({ shown }) => isSame(shown.copy, copy))
+    if (known) return known
+    const rendered: Rendered = { shown: { copy }, messages: new WeakMap() }
+    if (recent.push(rendered) > recentMax) recent.shift()
     return rendered
   }
 
   /** Null if nothing has changed. */
-  #messageOf(before: Uint8Array | null, after: Uint8Array): Uint8Array | null {
-    const name = this.#name
-    if (before && isEqual(before, after)) return null
-    const patch = before && patchOf(before, after)
-    return writeMessage(
-      patch && patch.length < after.length ? { type: 'patch', name, patch } : { type: 'view', name, value: after },
-    )
+  #changeOf(before: Copy, rendered: Rendered): Uint8Array | null {
+    const after = rendered.shown.copy
+    if (isSame(before, after)) return null
+    const patch = patchOf(before, after)
+    if (!patch || patch.length >= bytesOf(after)) return this.#wholeOf(rendered)
+    return writeMessage({ type: 'patch', name: this.#name, patch })
+  }
+
+  #wholeOf(rendered: Rendered): Uint8Array {
+    rendered.whole ??= writeMessage({
+      type: 'view',
+      name: this.#name,
+      value: encodeValue(restored(rendered.shown.copy)),
+    })
+    return rendered.whole
   }
 }
 
-function patchOf(before: Uint8Array, after: Uint8Array): Uint8Array | null {
+function patchOf(before: Copy, after: Copy): Uint8Array | null {
+  const patch = patchBetween(before, after)
   try {
-    const patch = difference(decodeValue(before), decodeValue(after))
     return patch && encodeValue(patch)
   } catch {
     // A patch is nested twice as deep as its view, which can be too deep to encode.
     return null
   }
-}
-
-function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i])
 }

@@ -1,4 +1,4 @@
-/** What a member shares, which of it each guest has asked for, and when the guests get it (U7). */
+/** What a member shares, and which of it each guest has asked for (U7). */
 import { ComityError } from '../../../client/errors.js'
 import { disposable, type Subscription } from '../../../client/observable.js'
 import type { Timer } from '../../../shared/instant.js'
@@ -8,9 +8,10 @@ import type { Link } from '../../link.js'
 import { type GuestMessage, writeMessage } from '../../messages.js'
 import type { MemberContext } from '../context.js'
 import type { Guest } from '../types.js'
+import { NudgedClock } from './nudged-clock.js'
+import { Schedule } from './schedule.js'
+import type { Turns } from './turns.js'
 
-/** The least time between two rounds of messages, ms: as for presence. */
-const sendEvery = 50
 /** A guest hears after this long that a name is not shared, ms. A member that has just loaded has shared it by then. */
 const sharedWithin = 2_000
 
@@ -37,15 +38,17 @@ export interface Share {
   readonly isStale?: boolean
   /** What the app's `view` or `mayEdit` returns may have changed for any guest. */
   refresh?(): void
-  flush(): void
+  flush(turns: Turns): void
   close(): void
 }
 
-/** What a share is given. */
+/** What a share is given. An overdue timer of its `clock` also fires at the next frame of a guest. */
 export interface ShareContext extends Pick<MemberContext, 'fail' | 'room' | 'clock'> {
   readonly name: string
   /** Asks for a `flush`. */
   changed(): void
+  /** Asks for a `flush` that serves this guest without waiting for a round. The guest has to be due. */
+  hurry(seat: Seat): void
   /** Ends the share. */
   end(): void
 }
@@ -62,21 +65,26 @@ export function sendFault({ link }: Seat, name: string, reason: ShareReason): vo
 
 export class Shares {
   readonly #context: MemberContext
-  readonly #beforeSending: () => void
+  readonly #clock: NudgedClock
+  readonly #schedule: Schedule
   readonly #shares = new Map<string, Share>()
   readonly #wishes = new Map<Seat, Map<string, Wish>>()
-  #flushedAt = Number.NEGATIVE_INFINITY
-  #timer: Timer | null = null
-  #isQueued = false
   /** The place of the share that begins a round. */
   #first = 0
 
   /** `beforeSending` may remove guests. */
   constructor(context: MemberContext, beforeSending: () => void) {
     this.#context = context
-    this.#beforeSending = beforeSending
+    this.#clock = new NudgedClock(context.clock)
+    const { platform, signal } = context
+    this.#schedule = new Schedule({
+      platform,
+      signal,
+      clock: this.#clock,
+      shares: () => this.#inOrder(),
+      beforeSending,
+    })
     context.signal.addEventListener('abort', () => {
-      this.#timer?.cancel()
       for (const share of this.#shares.values()) share.close()
       this.#shares.clear()
     })
@@ -97,10 +105,12 @@ export class Shares {
       if (this.#shares.get(name) !== share) return
       this.#shares.delete(name)
       share.close()
+      this.#schedule.delete(share)
       this.#serveAll(name)
     }
-    const { fail, room, clock } = this.#context
-    const share = create({ name, fail, room, clock, changed: () => this.changed(), end })
+    const hurry = (seat: Seat): void => this.#schedule.hurry(share, seat)
+    const { fail, room } = this.#context
+    const share = create({ name, fail, room, clock: this.#clock, changed: () => this.changed(), hurry, end })
     this.#shares.set(name, share)
     this.#serveAll(name)
     return disposable(end)
@@ -110,6 +120,7 @@ export class Shares {
   receive(seat: Seat, message: Exclude<GuestMessage, { type: 'candidate' }>): boolean {
     const wishes = this.#wishes.get(seat) ?? new Map<string, Wish>()
     this.#wishes.set(seat, wishes)
+    seat.link.onFrame = this.#clock.nudge
     const known = wishes.get(message.name)
     if (message.type === 'edit' || message.type === 'flush' || message.type === 'cursor')
       return known?.share?.receive?.(seat, message) ?? true
@@ -146,27 +157,14 @@ export class Shares {
     this.changed()
   }
 
-  /** Sends at once after a pause, so a single change waits for no timer, which a hidden page would delay. */
+  /** Asks for a round. */
   changed(): void {
-    const { clock, signal } = this.#context
-    if (this.#isQueued || signal.aborted || this.#wishes.size === 0) return
-    const dueIn = this.#flushedAt + sendEvery - clock.now().monotonic
-    if (dueIn > 0) {
-      this.#timer ??= clock.after(dueIn, () => this.#flush())
-      return
-    }
-    this.#isQueued = true
-    queueMicrotask(() => this.#flush())
+    if (this.#wishes.size > 0) this.#schedule.changed()
   }
 
-  #flush(): void {
-    this.#timer?.cancel()
-    this.#timer = null
-    this.#isQueued = false
-    this.#flushedAt = this.#context.clock.now().monotonic
-    this.#beforeSending()
+  #inOrder(): Share[] {
     const shares = [...this.#shares.values()]
-    for (const share of [...shares.slice(this.#first), ...shares.slice(0, this.#first)]) share.flush()
+    return [...shares.slice(this.#first), ...shares.slice(0, this.#first)]
   }
 
   #serveAll(name: string): void {

@@ -3,6 +3,7 @@ import type { Loadable } from '../../../client/observable.js'
 import type { ShareOptions, Source } from '../types.js'
 import { Round, type Viewer } from './round.js'
 import type { Seat, Share, ShareContext } from './shares.js'
+import type { Turns } from './turns.js'
 import { withoutHiddenKeys } from './withheld.js'
 
 export class ViewShare<T> implements Share {
@@ -28,7 +29,7 @@ export class ViewShare<T> implements Share {
   }
 
   add(seat: Seat): void {
-    this.#viewers.set(seat, { bytes: null, isFailing: false })
+    this.#viewers.set(seat, { isFailing: false })
     this.#due.add(seat)
     this.#context.changed()
   }
@@ -38,11 +39,11 @@ export class ViewShare<T> implements Share {
     this.#due.delete(seat)
   }
 
-  flush(): void {
+  flush(turns: Turns): void {
     if (this.#due.size === 0 || (this.#source as Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>>).isLoaded === false)
       return
-    const round = new Round(this.#context.name, withoutHiddenKeys(this.#source.current), this.#view)
-    for (const seat of [...this.#due]) {
+    const round = new Round(this.#context.name, withoutHiddenKeys(this.#source.current), this.#view, turns.recent)
+    for (const seat of turns.of(this.#due)) {
       const viewer = this.#viewers.get(seat)
       if (!viewer || !seat.link.isIdle) continue
       this.#due.delete(seat)
