@@ -1,4 +1,4 @@
-// For tests: guests and the doors of members on a transport, on a fake clock. No room stands behind a door.
+// For tests: guests and the doors of members on a transport or at a server, on a fake clock. No room stands behind a door.
 import { onTestFinished, vi } from 'vitest'
 import type { SignalingTransport } from '../signaling/transport/transport.js'
 import { Prng } from '../simulation/doubles/prng.js'
@@ -12,6 +12,7 @@ import { type Description, type Refusal, writeMessage } from './messages.js'
 import { keyPairOf } from './noise.js'
 import { Ways } from './places/ways.js'
 import type { GuestPlatform, PageEvents } from './platform.js'
+import type { HallServer } from './test-hall-server.js'
 import { addressOf, newSecret, writeTicket } from './ticket.js'
 
 /** One end of a data channel, which opens when each end has the other's only candidate. */
@@ -22,11 +23,13 @@ class FakeDirect implements Direct {
   /** As long as a browser's description with a few candidates. */
   readonly #sdp = `m=application ${FakeDirect.#all.size} `.padEnd(900, '-')
   readonly #foundAt: number
+  readonly #opensAfter: number
   #other: FakeDirect | undefined
   #isLate = false
   #hasCandidate = false
 
-  constructor(gathersFor: number) {
+  constructor(gathersFor: number, opensAfter: number) {
+    this.#opensAfter = opensAfter
     this.#foundAt = Date.now() + gathersFor
     FakeDirect.#all.set(this.#sdp, this)
   }
@@ -48,7 +51,7 @@ class FakeDirect implements Direct {
     const other = this.#other
     this.#hasCandidate = true
     if (other && other.#other === this && other.#hasCandidate)
-      for (const end of [this, other]) setTimeout(() => end.events?.opened(), 50)
+      for (const end of [this, other]) setTimeout(() => end.events?.opened(), this.#opensAfter)
   }
 
   send(frame: Uint8Array): void {
@@ -64,8 +67,8 @@ class FakeDirect implements Direct {
 /** What a page runs. A test may give it that of a release. */
 export const today = { Door, Ways, visitOn }
 
-/** `connect` makes the transport of one page. A page's `gathersFor` is the time until it has its candidate, ms. */
-export function createHall(connect: () => SignalingTransport, seed = 'hall') {
+/** `connect` makes the transport of one page, or names the `server`. A page's `gathersFor` is the time until it has its candidate, ms. */
+export function createHall(connect: () => SignalingTransport | string, seed = 'hall', server?: HallServer) {
   vi.useFakeTimers({ now: 1_800_000_000_000 })
   onTestFinished(() => void vi.useRealTimers())
   const prng = new Prng(seed)
@@ -76,9 +79,10 @@ export function createHall(connect: () => SignalingTransport, seed = 'hall') {
   const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms)
   const platformOf = (gathersFor: number, isHidden = false): GuestPlatform => ({
     createSocket: () => {
-      throw new Error('a hall has no server')
+      if (!server) throw new Error('this hall has no server')
+      return server.dial()
     },
-    createDirect: () => new FakeDirect(gathersFor),
+    createDirect: () => new FakeDirect(gathersFor, server ? 5 * server.roundTrip : 50),
     random: () => prng.fraction(),
     now: () => performance.now(),
     setTimer(run, ms) {

@@ -16,10 +16,11 @@ import {
 } from '../messages.js'
 import { type Begun, beginHandshake, type LinkKeys } from '../noise.js'
 import { GuestTopic } from '../places/guest-topic.js'
-import type { Place, PlaceSettings, Route } from '../places/place.js'
+import type { Crowd, Place, PlaceSettings, Route } from '../places/place.js'
 import { outageOf, type Ways } from '../places/ways.js'
 import type { GuestPlatform } from '../platform.js'
 import { addressOf, type TicketParts } from '../ticket.js'
+import { crowdAt } from './turns.js'
 import type { GuestWaiting } from './types.js'
 import { waits } from './waits.js'
 
@@ -34,8 +35,6 @@ const lastAnswerWithin = 3_000
 const helloLasts = 20_000
 /** An offer waits this long for candidates, ms, if later ones can follow through the relay, and if they cannot. */
 const gatherFor = { relayed: 0, direct: 1_000 } as const
-/** A guest that cannot be served leaves a server with so many others. Waiting guests must not take the members' seats. */
-const crowdMax = 24
 /** A member that has had no time to hear of a new ticket calls it unknown. So that counts only when said again after this long, ms. */
 const unknownAfter = 1_000
 /** The answer `version` to a call counts once it has come so often. The guest cannot know whether all members say so. */
@@ -49,8 +48,8 @@ export interface LineEvents {
   outage(error: ComityError): void
   /** The member of a direct link has fallen silent, or speaks again. */
   stalled(isStalled: boolean): void
-  /** The last event. `crowded`: the guest has given up its seat. */
-  ended(reason: Refusal | 'lost' | 'crowded'): void
+  /** The last event. `crowded`: the guest has given up its seat for that `crowd`. */
+  ended(reason: Refusal | 'lost' | 'crowded', crowd?: Crowd): void
 }
 
 export interface LineOptions {
@@ -64,6 +63,8 @@ export interface LineOptions {
   readonly failures: number
   /** True if the last line found a member, and no link to it came up. */
   readonly wasUnreachable: boolean
+  /** True if the last line gave up its seat. Its reason to wait holds while this one dials. */
+  readonly wasCrowded: boolean
   readonly events: LineEvents
 }
 
@@ -149,10 +150,12 @@ export class Line {
     this.#stopTimer()
     this.#greeted.clear()
     this.#why = null
-    events.waiting(this.#whyAlone())
+    const isDialing = this.#places.some(({ trouble, crowd }) => crowd && trouble?.failures === 0)
+    if (!isDialing || !this.#options.wasCrowded) events.waiting(this.#whyAlone())
+    const crowd = crowdAt(this.#places)
     const outage = outageOf(this.#places)
     if (outage) events.outage(outage)
-    else if (this.#isCrowded) this.#end('crowded')
+    else if (crowd) this.#end('crowded', crowd)
   }
 
   /** Null while a guest whose links keep failing has only begun to look again, so that the reason for those stays. */
@@ -182,10 +185,6 @@ export class Line {
   #members(): Map<string, Place> {
     const reached = this.#places.filter(({ trouble }) => !trouble)
     return new Map(reached.reverse().flatMap((place) => place.members.map((id) => [id, place] as const)))
-  }
-
-  get #isCrowded(): boolean {
-    return this.#places.some(({ crowd }) => crowd >= crowdMax)
   }
 
   #greetNext(): void {
@@ -246,8 +245,9 @@ export class Line {
       this.#end('version')
       return
     }
-    if (silent.length === 0 && this.#isCrowded && this.#why) {
-      this.#end('crowded')
+    const crowd = crowdAt(this.#places)
+    if (silent.length === 0 && crowd && this.#why) {
+      this.#end('crowded', crowd)
       return
     }
     const pause = Math.min(roundPauseMax, roundPause * 2 ** this.#round++) * (0.5 + platform.random() / 2)
@@ -279,6 +279,7 @@ export class Line {
     const direct = answer.answer && greeting.direct
     this.#connect(place, from, finished.keys, direct)
     if (answer.answer && !this.#isEnded) direct?.accept(answer.answer)
+    if (answer.welcome && this.#relay) this.#options.events.message(answer.welcome)
   }
 
   #refused(place: Place, from: string, reason: Refusal): void {
@@ -327,10 +328,10 @@ export class Line {
     this.link = link
   }
 
-  #end(reason: Parameters<LineEvents['ended']>[0]): void {
+  #end(reason: Parameters<LineEvents['ended']>[0], crowd?: Crowd): void {
     if (this.#isEnded) return
     this.close()
-    this.#options.events.ended(reason)
+    this.#options.events.ended(reason, crowd)
   }
 
   #after(ms: number, run: () => void): void {

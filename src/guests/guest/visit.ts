@@ -15,12 +15,14 @@ import { backOffMs } from '../../signaling/client/dial-times.js'
 import { TicketError } from '../errors.js'
 import { nameMax, namesMax } from '../limits.js'
 import { type GuestMessage, isTicketRefusal, readMemberMessage, writeMessage } from '../messages.js'
+import type { Crowd } from '../places/place.js'
 import { Ways } from '../places/ways.js'
 import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
 import { addressOf, readTicket } from '../ticket.js'
 import { PlayedGame } from './game.js'
 import { Line, type LineEvents, type LineOptions } from './line.js'
 import { attachKey, type Part, type PartPort } from './part.js'
+import { pauseAfter } from './turns.js'
 import type {
   GuestGame,
   GuestGameOptions,
@@ -36,8 +38,6 @@ import { waits } from './waits.js'
 
 /** A guest hears why it waits after this long, ms: at first as for `join`, and after the time of a change of member. */
 const tellAfter = { first: 2_500, later: 1_000 } as const
-/** A guest that has given up its seat at a server comes back after 3 to 10 s, so that a crowd takes turns. */
-const comeBackAfter = { least: 3_000, spread: 7_000 } as const
 /** A link that has lasted this long ends a series of failures, ms. */
 const stableAfter = 1_000
 
@@ -94,6 +94,8 @@ class Stay implements Visit {
   #stalled: Line | null = null
   /** Set while a member has admitted the guest: since when, ms. */
   #servedSince: number | null = null
+  /** When the present or last wait for a member began, ms. */
+  #waitingSince = 0
   #lost: string | null = null
   #failures = 0
   /** What the member has said last. */
@@ -219,14 +221,14 @@ class Stay implements Visit {
     return null
   }
 
-  #dial(): void {
+  #dial(wasCrowded = false): void {
     const events: LineEvents = {
       message: (bytes) => this.#receive(bytes),
       waiting: (why) => this.#wait(why),
       outage: (error) => this.#judgeOutage(error),
       stalled: (isStalled) => (isStalled ? this.#stall() : this.#resume()),
-      ended: (reason) =>
-        line === this.#stalled && !isTicketRefusal(reason) ? this.#loseStalled() : this.#ended(reason),
+      ended: (reason, crowd) =>
+        line === this.#stalled && !isTicketRefusal(reason) ? this.#loseStalled() : this.#ended(reason, crowd),
     }
     const wasUnreachable = this.#why === waits.noLink || this.#why === waits.noWay
     const line: Line = new Line({
@@ -234,6 +236,7 @@ class Stay implements Visit {
       lost: this.#lost,
       failures: this.#failures,
       wasUnreachable,
+      wasCrowded,
       events,
     })
     this.#cancelPause()
@@ -307,8 +310,8 @@ class Stay implements Visit {
     for (const part of [...this.#parts.values()]) tell(part)
   }
 
-  #ended(reason: Parameters<LineEvents['ended']>[0]): void {
-    const { platform } = this.#lineOptions
+  #ended(reason: Parameters<LineEvents['ended']>[0], crowd?: Crowd): void {
+    const { platform, ways } = this.#lineOptions
     if (isTicketRefusal(reason) || reason === 'version') {
       const outdated = 'the members run another release of Comity than this guest: reload the older pages'
       this.#finish('failed', reason === 'version' ? new IncompatiblePeerError(outdated) : new TicketError(reason))
@@ -317,14 +320,13 @@ class Stay implements Visit {
     if (!this.#stalled && platform.now() - (this.#servedSince ?? Number.POSITIVE_INFINITY) >= stableAfter)
       this.#failures = 0
     this.#lost = this.#line?.member ?? this.#lost
-    const pause =
-      reason === 'crowded'
-        ? comeBackAfter.least + comeBackAfter.spread * platform.random()
-        : backOffMs(this.#failures++, platform.random())
+    // Each line subscribes anew, which a transport's service may limit. So such a guest takes the longest pauses at once.
+    const waited = ways.hasTransport ? Number.POSITIVE_INFINITY : platform.now() - this.#waitingSince
+    const pause = crowd ? pauseAfter(crowd, waited, platform.random()) : backOffMs(this.#failures++, platform.random())
     if (this.#stalled) this.#closeLine()
     else this.#hangUp()
     if (reason === 'full' || reason === 'no-quorum') this.#wait(reason === 'full' ? waits.full : waits.noQuorum)
-    if (!this.#isOver) this.#cancelPause = platform.setTimer(() => this.#dial(), pause)
+    if (!this.#isOver) this.#cancelPause = platform.setTimer(() => this.#dial(reason === 'crowded'), pause)
   }
 
   /** A guest waits for a server that is down or full. It gives up only on one that will refuse it again. */
@@ -345,6 +347,9 @@ class Stay implements Visit {
       const before = this.#gameWait
       if (part?.receive(message) === false) this.#ended('protocol')
       else if (this.#gameWait !== before) this.#showQuorum(this.#hasQuorum)
+    } else if (this.#servedSince !== null && !this.#stalled) {
+      // The handshake's answer has brought this welcome already.
+      if (message.hasQuorum !== this.#hasQuorum) this.#showQuorum(message.hasQuorum)
     } else {
       if (this.#stalled) this.#unlink()
       if (this.#isOver) return
@@ -380,6 +385,7 @@ class Stay implements Visit {
   }
 
   #tellLater(ms: number): void {
+    this.#waitingSince = this.#lineOptions.platform.now()
     this.#cancelTell()
     this.#isTelling = false
     this.#cancelTell = this.#lineOptions.platform.setTimer(() => {

@@ -40,6 +40,8 @@ export interface DoorEvents {
   readonly isStuck: boolean
   /** Why this member does not take the guest now, or null. */
   refusalOf(applicant: Applicant, hasChoice: boolean): Refusal | null
+  /** The `welcome` that the guest may have with the handshake's answer. It gives no seat, since the hello may be a replay. */
+  earlyWelcomeOf?(applicant: Applicant): Uint8Array | null
   /** The guest has spoken on its link. Returns the listeners for the rest of that link. */
   entered(applicant: Applicant, link: Link): Pick<Required<LinkEvents>, 'message' | 'idle' | 'ended'>
 }
@@ -209,7 +211,8 @@ export class Door {
     const isWanted = this.#callers.get(from) === caller
     if (!answer || !isWanted) made?.close()
     if (!isWanted) return
-    const { text, keys } = answerOf(heard, { type: 'taken', answer })
+    const welcome = route && this.#events.earlyWelcomeOf?.(applicant)
+    const { text, keys } = answerOf(heard, { type: 'taken', answer, ...(welcome && { welcome }) })
     const forget = (): void => {
       if (this.#callers.get(from) === caller) this.#callers.delete(from)
       this.#takeTurns()

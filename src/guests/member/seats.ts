@@ -76,6 +76,14 @@ export class Seats implements DoorEvents {
     return hasChoice && (this.isStuck || this.#context.platform.isHidden()) ? 'hidden' : null
   }
 
+  /** Only a keeper saves this round trip. The app of any other member may rely on having a guest whose `visit` has resolved. */
+  earlyWelcomeOf(applicant: Applicant): Uint8Array | null {
+    if (!this.#context.keeping || this.refusalOf(applicant, false)) return null
+    const verdict = this.#access.judge(applicant.ticket, applicant.browser)
+    if (typeof verdict === 'string' || this.#access.needsUse(applicant.ticket, verdict.user)) return null
+    return this.#welcomeOf(verdict)
+  }
+
   entered(applicant: Applicant, link: Link): ReturnType<DoorEvents['entered']> {
     const verdict = this.#access.judge(applicant.ticket, applicant.browser)
     const refusal = this.refusalOf(applicant, false)
@@ -158,8 +166,12 @@ export class Seats implements DoorEvents {
     if (verdict === 'ending') return this.#end(link, entry.applicant)
     if (typeof verdict === 'string') return this.#cut(link, verdict)
     entry.seat = { guest: verdict, link }
-    link.send(writeMessage({ type: 'welcome', ...verdict, hasQuorum: this.#hasQuorum }))
+    link.send(this.#welcomeOf(verdict))
     this.#changed()
+  }
+
+  #welcomeOf(guest: Guest): Uint8Array {
+    return writeMessage({ type: 'welcome', ...guest, hasQuorum: this.#hasQuorum })
   }
 
   #receive(link: Link, bytes: Uint8Array): void {

@@ -17,6 +17,14 @@ export interface Trouble {
   readonly failures: number
 }
 
+/** The other pages at a server. */
+export interface Crowd {
+  /** How many of them had their seats before this page. Infinite if the server has had no seat or socket left. */
+  readonly ahead: number
+  /** The time from this page's last dial until its entry or refusal, ms. */
+  readonly enteredIn: number
+}
+
 export interface Place {
   /** Null while the place is reached. It tries again by itself, unless the refusal is `unauthorized`. */
   readonly trouble: Trouble | null
@@ -26,8 +34,8 @@ export interface Place {
   readonly search?: 'begun' | 'unanswered'
   /** True while a member's transport takes no messages, and still delivers them. */
   readonly isPaused?: boolean
-  /** How many other pages take a seat here. */
-  readonly crowd: number
+  /** Absent on a transport, which has no seats. */
+  readonly crowd?: Crowd
   readonly iceServers: RTCIceServer[]
   signal(to: string, text: string): void
   /** Null if this place does not relay to that page. */

@@ -1,6 +1,6 @@
 /** The guests' address at one signaling server. No page registers a room there, so released servers need no change. */
 import { Channel } from '../../signaling/client/channel.js'
-import type { Place, PlaceSettings, Route, Trouble } from './place.js'
+import type { Crowd, Place, PlaceSettings, Route, Trouble } from './place.js'
 
 export interface ServerOptions {
   readonly token: (() => string | Promise<string>) | undefined
@@ -9,6 +9,9 @@ export interface ServerOptions {
 
 export class ServerPlace implements Place {
   readonly #channel: Channel
+  /** The ids of the pages that were here at the last entry. */
+  #earlier: readonly string[] = []
+  #enteredIn = 0
 
   constructor(
     url: string,
@@ -21,13 +24,23 @@ export class ServerPlace implements Place {
       routesChanged: ignore,
       packet: ({ peerId, body }: { peerId: string; body: Uint8Array }) => events.frame(this, peerId, body),
     }
+    let dialedAt = 0
+    const createSocket: typeof platform.createSocket = (to) => {
+      dialedAt = platform.now()
+      return platform.createSocket(to)
+    }
+    const answered = (earlier: Iterable<string>): void => {
+      this.#earlier = [...earlier]
+      this.#enteredIn = platform.now() - dialedAt
+      changed()
+    }
     this.#channel = new Channel(url, {
       // The server tells each page the browser ids of the others, so that field says which of them are members.
       identity: { room: address, peerId: id, browserId: side, token, relay: serverRelay ? relay : undefined },
-      platform,
+      platform: { ...platform, createSocket },
       listener: {
-        up: changed,
-        down: changed,
+        up: ({ peers }) => answered(peers.keys()),
+        down: () => answered([]),
         peerEntered: changed,
         peerLeft: changed,
         signal: (from, text) => events.signal(this, from, text),
@@ -48,8 +61,11 @@ export class ServerPlace implements Place {
     return [...this.#channel.peers].flatMap(([id, side]) => (side === 'member' ? id : []))
   }
 
-  get crowd(): number {
-    return this.#channel.peers.size
+  get crowd(): Crowd {
+    const refusal = this.trouble?.refusal
+    const isFull = refusal === 'room-full' || refusal === 'address-full'
+    const ahead = isFull ? Number.POSITIVE_INFINITY : this.#earlier.filter((id) => this.#channel.peers.has(id)).length
+    return { ahead, enteredIn: this.#enteredIn }
   }
 
   get iceServers(): RTCIceServer[] {

@@ -27,7 +27,6 @@ interface TopicListener extends Omit<SubscriptionListener, 'receive' | 'reached'
 
 /** What the guest's and the member's side of a topic have in common. */
 export abstract class TopicPlace {
-  readonly crowd = 0
   readonly iceServers: RTCIceServer[] = []
   protected readonly settings: PlaceSettings
   protected subscription!: Subscription

@@ -58,6 +58,10 @@ export class Ways {
     return this.#signaling.urls.length > 0
   }
 
+  get hasTransport(): boolean {
+    return this.#signaling.transports.length > 0
+  }
+
   /** The servers come first. `openTopic` makes this side's place on a transport. */
   open(
     settings: Omit<PlaceSettings, 'platform'>,
