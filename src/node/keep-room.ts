@@ -145,7 +145,11 @@ export class KeptRoom {
       until: 'local',
       linger: 0,
       onWaiting: ({ reason, missing, message }) => {
-        if (reason === 'no-quorum' && missing.length > 0) log(`has no quorum, and waits for ${missing.join(', ')}`)
+        // A peer without the room knows no voters, and names the pages that are silent, such as a busy founder.
+        const waits = this.#isStored
+          ? 'has no quorum, and waits for'
+          : 'is not stored yet, and waits for an answer from'
+        if (reason === 'no-quorum' && missing.length > 0) log(`${waits} ${missing.join(', ')}`)
         else if (message) log(`cannot reach a member: ${message}`)
       },
     }
