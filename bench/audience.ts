@@ -22,7 +22,7 @@ const answerPause = 1_000
 /** The longest wait for a step, ms. Guests take turns at the server's 64 seats for one router. */
 const patience = 180_000
 
-class Clients {
+export class Clients {
   readonly child: ChildProcess = fork(joinPath(root, 'scripts/run.mjs'), [joinPath(root, 'bench/audience-clients.ts')])
   readonly started: Promise<unknown> = once(this.child, 'message')
 

@@ -37,11 +37,12 @@ import { benchRejoin } from './rejoin.js'
 import { benchReplica } from './replica.js'
 import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
+import { benchReturning } from './returning.js'
 import { BenchRoom } from './room.js'
 import { benchRooms } from './rooms.js'
 import { median, summarize } from './samples.js'
 import { benchSecret } from './secret.js'
-import { benchServing } from './serving.js'
+import { benchServedRooms, benchServing } from './serving.js'
 import { benchSignaling } from './signaling.js'
 import { openSite } from './site.js'
 import { benchSteady } from './steady.js'
@@ -61,7 +62,9 @@ const cache = join(root, 'node_modules/.cache/comity')
 
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
-  const loadsApps = args.cores.some((name) => ['download', 'cold-start', 'guests', 'guest-game'].includes(name))
+  const loadsApps = args.cores.some((name) =>
+    ['download', 'cold-start', 'guests', 'returning', 'guest-game'].includes(name),
+  )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bench-'))
@@ -84,7 +87,8 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
-    if (args.cores.includes('serving')) add(await benchServing(folder, args.rounds, args.seconds))
+    if (args.cores.includes('serving')) add(await benchServing(folder, args.rounds))
+    if (args.cores.includes('served-rooms')) add(await benchServedRooms(folder, args.seconds))
     if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
@@ -93,6 +97,7 @@ async function main(args: BenchArguments): Promise<void> {
       add(await benchGuestStart(folder, args.rounds))
       add(await benchAudience(folder, args.rounds, args.seconds))
     }
+    if (args.cores.includes('returning')) add(await benchReturning(folder, args.rounds))
     if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))

@@ -66,9 +66,10 @@ export function comitySide(folder: string): Side {
   }
 }
 
-export async function hocuspocusSide(folder: string): Promise<Side> {
+/** `folder` takes the packages, and `data` the database. */
+export async function hocuspocusSide(folder: string, data: string): Promise<Side> {
   const packages = process.env['COMITY_BENCH_HOCUSPOCUS'] ?? joinPath(folder, 'hocuspocus')
-  const path = joinPath(folder, 'hocuspocus.sqlite')
+  const path = joinPath(data, 'hocuspocus.sqlite')
   installHocuspocus(packages)
   const { HocuspocusProvider, Database } = await loadHocuspocus(packages)
   const open = (url: string, name: string) => new HocuspocusProvider({ url, name, WebSocketPolyfill: WebSocket })

@@ -1,4 +1,6 @@
 /** A keeper that serves guests on demand, beside Hocuspocus: the wait for a closed room, and the cost of stored and open ones. */
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import type { KeeperProcess } from './keeper-process.js'
 import type { Part, Table } from './result.js'
 import { comitySide, hocuspocusSide, type Side } from './serving-sides.js'
@@ -20,24 +22,34 @@ const lookEvery = 250
 
 const namesOf = (from: number, to: number): string[] => Array.from({ length: to - from }, (_, n) => `room ${from + n}`)
 
-/** `folder` takes the servers' data. */
-export async function benchServing(folder: string, rounds: number, seconds: number): Promise<Part> {
-  const sides = [comitySide(folder), await hocuspocusSide(folder)] as const
-  const costs = await Promise.all(sides.map((side) => measureCosts(side, seconds)))
+/** The wait for a closed room. `folder` takes the servers' data. */
+export async function benchServing(folder: string, rounds: number): Promise<Part> {
   return {
     id: 'serving',
-    title: 'keep.serve beside Hocuspocus with SQLite',
+    title: 'keep.serve beside Hocuspocus with SQLite: a guest opens a room',
     rows: [],
-    tables: [
-      await measureWaits(sides, rounds),
-      { head: ['', 'stored rooms', 'open rooms', 'heap, MB', 'idle CPU, ms a second'], rows: costs.flat() },
-    ],
-    notes: [
-      "aim: a closed room's text takes at most 1.5 times the time of Hocuspocus",
-      `aim: ${stored.many} closed rooms take at most 1.2 times the heap and the CPU time of ${stored.few}`,
-    ],
+    tables: [await measureWaits(await sidesIn(folder), rounds)],
+    notes: ["aim: a closed room's text takes at most 1.5 times the time of Hocuspocus"],
     problems: [],
   }
+}
+
+/** The cost of stored and open rooms. Each of four states is watched for `seconds`. */
+export async function benchServedRooms(folder: string, seconds: number): Promise<Part> {
+  const costs = await Promise.all((await sidesIn(folder)).map((side) => measureCosts(side, seconds)))
+  return {
+    id: 'served-rooms',
+    title: 'keep.serve beside Hocuspocus with SQLite: stored and open rooms',
+    rows: [],
+    tables: [{ head: ['', 'stored rooms', 'open rooms', 'heap, MB', 'idle CPU, ms a second'], rows: costs.flat() }],
+    notes: [`aim: ${stored.many} closed rooms take at most 1.2 times the heap and the CPU time of ${stored.few}`],
+    problems: [],
+  }
+}
+
+async function sidesIn(folder: string): Promise<Side[]> {
+  const data = mkdtempSync(join(folder, 'serving-'))
+  return [comitySide(data), await hocuspocusSide(folder, data)]
 }
 
 async function measureWaits(sides: readonly Side[], rounds: number): Promise<Table> {
