@@ -162,3 +162,11 @@ it('[W5] a page and a server that disagree on the option say so', async () => {
     'expected one signaling server',
   )
 })
+
+it.runIf(isThorough)('the check of these tests hears a page that was not removed, by each means', async () => {
+  const office = await Office.open()
+  const [ann, bob] = [await office.join('ann'), await office.join('bob')]
+  await expect(office.expectApart([ann], [bob])).rejects.toMatchObject({
+    actual: ['variable', 'store', 'document', 'presence'],
+  })
+})

@@ -3,8 +3,10 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
+import { Doc } from 'yjs'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
+import { ComityProvider } from '../yjs/index.js'
 import { createSecret, type NodeJoinOptions, type Room, roomAddress } from './index.js'
 import { createNodeRooms } from './rooms.js'
 import { type Hurry, useQuickTime } from './test-time.js'
@@ -127,12 +129,18 @@ function speak(room: Room, word: string) {
   stored.catch(ignore)
   room.variable(word).set(true).catch(ignore)
   room.presence.declare({ word })
+  const doc = new Doc()
+  const provider = new ComityProvider(room, 'text', doc)
+  provider.on('error', ignore)
+  onTestFinished(() => provider.destroy())
+  doc.getMap().set(word, true)
   const heard = async (other: string): Promise<string[]> => {
     await room.variable(other).loaded
     const isInRoom = room.members.current.length > 0
     const means = {
       variable: room.variable(other).current,
       store: isInRoom && (await room.store.get(other, { consistency: 'local' })),
+      document: doc.getMap().has(other),
       presence: JSON.stringify([...room.presence.current]).includes(other),
     }
     return Object.entries(means).flatMap(([means, value]) => (value ? means : []))
