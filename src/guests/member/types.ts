@@ -117,7 +117,7 @@ export interface Guests extends Disposable {
   readonly tickets: Loadable<readonly Ticket[]>
   /**
    * Shows an observable to the guests that ask for this name, until the result is disposed. Each guest gets the
-   * latest view, at most once in 50 ms.
+   * latest view, at most once in 50 ms while this page is visible.
    *
    * Throws `TypeError`, also for a game, `LimitExceededError` for a name of more than 200 code units, and the code
    * `conflict` for a name that is shared already.
