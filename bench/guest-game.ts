@@ -16,10 +16,18 @@ const bitsPerSecond = 100_000_000
 /** The longest wait until all members vote, ms. A newcomer has to keep up for some seconds first. */
 const votesWithin = 60_000
 
+const alone = { members: 1, atLeader: true }
+const atLeader = { members: 3, atLeader: true }
+const atFollower = { members: 3, atLeader: false }
+
+/** `rate`: the moves in a second of a guest that awaits no result, or 0 for single moves. */
 const cases = [
-  { id: 'guest-move-1', label: 'one member', members: 1, atLeader: true, timesLimit: 1.2 },
-  { id: 'guest-move-leader', label: 'three members, at the leader', members: 3, atLeader: true, timesLimit: 2.2 },
-  { id: 'guest-move-follower', label: 'three members, at a follower', members: 3, atLeader: false, timesLimit: 2.2 },
+  { id: 'guest-move-1', label: 'one member', ...alone, rate: 0, timesLimit: 1.2 },
+  { id: 'guest-stream-10', label: 'one member, 10 moves a second', ...alone, rate: 10, timesLimit: 1.5 },
+  { id: 'guest-stream-20', label: 'one member, 20 moves a second', ...alone, rate: 20, timesLimit: 1.5 },
+  { id: 'guest-move-leader', label: 'three members, at the leader', ...atLeader, rate: 0, timesLimit: 2.2 },
+  { id: 'guest-move-follower', label: 'three members, at a follower', ...atFollower, rate: 0, timesLimit: 2.2 },
+  { id: 'guest-stream-follower', label: 'at a follower, 20 moves a second', ...atFollower, rate: 20, timesLimit: 2.5 },
 ] as const
 
 /** `folder`: where the apps are built. */
@@ -32,8 +40,9 @@ export async function benchGuestGame(folder: string): Promise<Part> {
   const pages: Page[] = []
   const rows: Row[] = []
   const problems: string[] = []
+  let serving: { readonly member: Page; readonly ticket: string } | undefined
   try {
-    for (const { id, label, members, atLeader, timesLimit } of cases) {
+    for (const { id, label, members, atLeader, rate, timesLimit } of cases) {
       while (pages.length < members) {
         const context = await browser.newContext()
         await rerouteWebRtc(context, line)
@@ -47,10 +56,13 @@ export async function benchGuestGame(folder: string): Promise<Part> {
       await until('a vote for each member', allVote, votesWithin)
       const leads = await Promise.all(pages.map((page) => page.evaluate(() => dealer.leads())))
       const member = pages[leads.indexOf(atLeader)] as Page
-      const query = { room: label, server: server.url, ticket: await member.evaluate(() => dealer.serve()) }
+      if (serving?.member !== member) {
+        await serving?.member.evaluate(() => dealer.stop())
+        serving = { member, ticket: await member.evaluate(() => dealer.serve()) }
+      }
+      const query = { room: label, server: server.url, ticket: serving.ticket, rate: String(rate) }
       const guest = await visit(browser, playerApp.url, query, (context) => rerouteWebRtc(context, line))
       await guest.close()
-      await member.evaluate(() => dealer.stop())
       rows.push({
         id,
         label,
