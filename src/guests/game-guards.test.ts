@@ -38,6 +38,16 @@ it('[U10] isGuestAction has to be a function, and a promise from it allows nothi
   )
 })
 
+it.each([async () => false, async () => true, () => 'no'])(
+  '[U10] only true from mayAct allows an action: %s',
+  async (mayAct) => {
+    const { dealer, player } = await createTable(log, { mayAct: mayAct as never })
+    const { game, invite } = await dealer('laptop')
+    await expect((await player(await invite('ann'))).act('a')).rejects.toMatchObject({ reason: 'not-allowed' })
+    expect(game.current).toEqual([])
+  },
+)
+
 it.each([
   [{}, 1],
   [{ isGuestAction }, 0],

@@ -1,6 +1,7 @@
 /** A guest's action that is sent more than once: by two tabs, or to two groups of a room that has split. */
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { inFlightMax } from './limits.js'
 import { createTable, log } from './test-table.js'
 
 const apart = { partition: 'continue', continueAfter: 2_000 } as const
@@ -26,13 +27,15 @@ it('[U10] a tab that leaves does not say of an action that it has failed, if a s
   const laptop = await dealer('laptop')
   const ann = await player(await laptop.invite('ann'), 'ann')
   const second = await guest(ann.ticket, 'ann')
-  const results = ['a', 'b'].map((word) => ann.game.dispatch(word).catch(({ code }) => code))
+  // The first tab does not send the last of these.
+  const words = Array.from({ length: inFlightMax + 1 }, (_, i) => `move ${i}`)
+  const results = words.map((word) => ann.game.dispatch(word).catch(({ code }) => code))
   second.table.game('game')
   results.push(ann.game.dispatch('c').catch(({ code }) => code))
   ann.table.leave()
   await network.advance(2_000)
-  expect(laptop.game.confirmed).toEqual(['a', 'b'])
-  expect(await soon(Promise.all(results))).toEqual(['outcome-unknown', 'outcome-unknown', 'room-left'])
+  expect(laptop.game.confirmed).toEqual(words)
+  expect(await soon(Promise.all(results))).toEqual([...words.map(() => 'outcome-unknown'), 'room-left'])
 })
 
 it('[U10] an action counts once if two tabs send it to two groups', async () => {

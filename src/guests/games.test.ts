@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type ReplicateOptions, replicate } from '../reducer/index.js'
+import { inFlightMax } from './limits.js'
 import { looksLikeOnline } from './member/games/online-shape.js'
 import { createTable, log } from './test-table.js'
 
@@ -42,7 +43,7 @@ describe('a guest of a game', () => {
   })
 
   it('[U10] gets a typed error for each bad action, and all go on', async () => {
-    const { dealer, player, soon } = await createTable<unknown[], unknown>(
+    const { dealer, player, soon, until } = await createTable<unknown[], unknown>(
       {
         initial: [],
         reduce(state, action) {
@@ -71,6 +72,7 @@ describe('a guest of a game', () => {
       { reason: 'not-allowed' },
       { limit: 'pendingActions' },
     ])
+    await until(() => eve.game.current?.at(-1) === 99, 100)
     expect(eve.game.current).toEqual(many.slice(0, 100).filter((one) => one !== 'forbidden'))
   })
 
@@ -93,10 +95,10 @@ describe('a guest of a game', () => {
     const { dealer, player, soon } = await createTable(log)
     const laptop = await dealer('laptop')
     const ann = await player(await laptop.invite('ann'))
-    const results = Promise.allSettled(['a', 'b'].map(ann.game.dispatch))
+    const results = Promise.allSettled(Array.from({ length: inFlightMax + 1 }, () => ann.game.dispatch('a')))
     await soon(laptop.guests.remove('ann'))
     expect(await soon(results)).toMatchObject([
-      { reason: { code: 'outcome-unknown' } },
+      ...Array(inFlightMax).fill({ reason: { code: 'outcome-unknown' } }),
       { reason: { reason: 'removed' } },
     ])
     await expect(ann.act('c')).rejects.toMatchObject({ reason: 'removed' })
@@ -154,7 +156,7 @@ describe('a guest of a game', () => {
     expect([game.current, game.dropped]).toMatchObject([state, dropped])
   })
 
-  it('[U10] finds an action that a merge has refused in dropped, until it dismisses that', async () => {
+  it('[U10] finds an action that a merge has refused in its own dropped alone, until it dismisses that', async () => {
     const { dealer, player, soon, until, network } = await createTable<string[], string>({
       initial: [],
       reduce(state, seat) {
@@ -165,10 +167,11 @@ describe('a guest of a game', () => {
     const apart = { partition: 'continue', continueAfter: 2_000 } as const
     const laptop = await dealer('laptop', {}, apart)
     const ann = await player(await laptop.invite('ann'), 'ann')
+    const ben = await player(await laptop.invite('ben'), 'ben')
     const tablet = await dealer('tablet', {}, apart)
     await ann.act('a')
     await network.settle()
-    network.partition(['laptop', 'ann'], ['tablet'])
+    network.partition(['laptop', 'ann', 'ben'], ['tablet'])
     await network.advance(15_000)
     await soon(Promise.all([...['b', 'c'].map(ann.game.dispatch), ...['b', 'x', 'y'].map(tablet.game.dispatch)]))
     network.heal()
@@ -176,6 +179,8 @@ describe('a guest of a game', () => {
     expect(ann.errors).toMatchObject([{ reason: 'dropped' }])
     const { game } = await player(ann.ticket, 'ann')
     expect([game.current, game.dropped]).toMatchObject([['a', 'b', 'x', 'y', 'c'], [{ action: 'b', message: 'taken' }]])
+    expect(ben.game.current).toEqual(game.current)
+    expect(ben.game.dropped).toEqual([])
     await soon(game.dismiss(game.dropped.map(({ id }) => id)))
     await ann.act('d')
     expect(ann.game.dropped).toEqual([])

@@ -39,7 +39,9 @@ export const handshakesMax = 300
 export const actionBytesMax: number = 8 * 1024
 /** The most pending actions of a guest's page in one game: five seconds' worth at the rate below. */
 export const pendingMax = 100
-/** The actions of one user that a member takes. One page is never faster, since each verdict comes with a view. */
+/** The most actions of a page in one game that are on their way at once: the rate below, at a round trip of a second. */
+export const inFlightMax = 20
+/** The actions of one user that a member takes. Each one is a write of the whole room. */
 export const actionRate: Rate = { perSecond: 20, burst: 40 }
 /** The new authors of one link. A page needs one when it loads, and one after each unknown outcome. */
 export const authorRate: Rate = { perSecond: 0.2, burst: 20 }

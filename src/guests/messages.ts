@@ -11,7 +11,16 @@ import * as s from '../shared/shape.js'
 import { userMax } from '../shared/user.js'
 import { encodeValue } from '../shared/value.js'
 import type { ShareReason } from './errors.js'
-import { actionBytesMax, cursorMax, documentBytesMax, droppedMax, editBytesMax, nameMax, roleMax } from './limits.js'
+import {
+  actionBytesMax,
+  cursorMax,
+  documentBytesMax,
+  droppedMax,
+  editBytesMax,
+  nameMax,
+  pendingMax,
+  roleMax,
+} from './limits.js'
 import { secretBytes } from './ticket.js'
 
 /** Rises when a message changes its meaning. */
@@ -121,7 +130,20 @@ const guestMessage = s.variant('type', {
   /** Asks for the views of a shared game, none of them older than `mark`. `version` is that of the page's rules, if it knows that. */
   play: { name, mark: s.nullable(mark), version: s.optional(s.integer()) },
   /** `mark` is that of the view in which the action was made. `isRepeat`: a member may have got it before. */
-  act: { name, ...actionId, action: bytes(1, actionBytesMax), version: s.integer(), mark, isRepeat: s.boolean },
+  act: {
+    name,
+    ...actionId,
+    action: bytes(1, actionBytesMax),
+    version: s.integer(),
+    mark,
+    isRepeat: s.boolean,
+    /** True if the action before it has no verdict yet. Only a member that has named its `inFlightMax` gets such an action. */
+    follows: s.optional(s.boolean),
+    /** Rises each time that the guest begins again with its oldest action. The verdict has it too. */
+    run: s.optional(s.integer()),
+    /** How many actions right before it the guest has given up. The game may lack those. */
+    skips: s.optional(s.integer(0, pendingMax)),
+  },
   dismiss: { name, ids: s.list(s.text(32), droppedMax) },
 })
 export type GuestMessage = s.Of<typeof guestMessage>
@@ -135,7 +157,14 @@ const anyBytes = bytes(0, memberMessageMax)
  * - `malformed`, `outdated`: it is no data that a game takes, or is for older rules.
  */
 const outcome = oneOf('applied', 'refused', 'unknown', 'gap', 'malformed', 'outdated', 'not-allowed', 'rules', 'dice')
-const verdict = s.object({ ...actionId, outcome, message: s.text() })
+const verdict = s.object({
+  ...actionId,
+  outcome,
+  message: s.text(),
+  run: s.optional(s.integer()),
+  /** True if the game lacks the action, and the member writes none of those that follow it. */
+  stops: s.optional(s.boolean),
+})
 export type Verdict = s.Of<typeof verdict>
 export const dropReason = oneOf('refused', 'outdated', 'diverged', 'unknown')
 
@@ -162,7 +191,7 @@ const memberMessage = s.variant('type', {
   /** The news of a game, which the guest takes in one step. What has not changed is null. */
   game: {
     name,
-    /** True in the answer to `play`. The guest then sends its oldest pending action. */
+    /** True in the answer to `play`. The guest then sends its pending actions. */
     isFirst: s.boolean,
     version: s.integer(),
     now: s.number(),
@@ -172,6 +201,10 @@ const memberMessage = s.variant('type', {
     /** A whole message: `view`, `patch` or `fault`. */
     view: s.nullable(anyBytes),
     verdict: s.nullable(verdict),
+    /** The verdicts after `verdict`, in order. */
+    later: s.optional(s.list(verdict)),
+    /** In the answer to `play`: how many actions may be on their way at once. Release 0.6.0 names none, and takes one. */
+    inFlightMax: s.optional(s.integer(1)),
     dropped: s.nullable(s.list(s.object({ id: s.text(), action: anyBytes, reason: dropReason, message: s.text() }))),
   },
   fault: { name, reason: oneOf<ShareReason>('not-shared', 'view', 'too-large', 'read-only', 'dice', 'old-member') },

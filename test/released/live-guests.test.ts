@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
 import type { InviteOptions, VisitOptions } from '../../src/guests/index.js'
+import { stream } from '../../src/guests/test-stream.js'
 import { log } from '../../src/guests/test-table.js'
 import { isInHistory, releasesFrom } from './builds.js'
 import { type GuestsCode, loadGuestsCode, platformOf, soon, today } from './guests-code.js'
@@ -21,7 +22,10 @@ async function openRoom(ofMember: GuestsCode, ofGuest: GuestsCode) {
   const isAuthor = ({ role }: { role: string }) => role === 'author'
   guests.share('board', room.store.observe('board'), { view: (found, { role }) => ({ role, board: found?.value }) })
   guests.shareDocument('text', provider, { mayEdit: isAuthor })
-  guests.shareGame('game', game, { view: (state) => state, mayAct: isAuthor })
+  guests.shareGame('game', game, {
+    view: (state) => state,
+    mayAct: (guest, word) => isAuthor(guest) && word !== 'forbidden',
+  })
 
   const invite = (options: InviteOptions) => soon(network, guests.invite(options))
 
@@ -111,6 +115,17 @@ for (const release of releasesFrom('0.6.0'))
         await network.settle()
         await soon(network, player.dispatch('e'))
         expect(player.current).toEqual(['e'])
+        expect(errors).toEqual([])
+      })
+
+      it('each action of a guest that awaits no verdict gets its result, in order', async () => {
+        const { network, errors, game, invite, visit } = await open()
+        const { page, table } = await visit(await invite({ role: 'author' }), 'ann')
+        const clock = platformOf(side === 'guest' ? today : old, page)
+        const words = ['a', 'b', 'no', 'c', 'forbidden', 'd', 'e']
+        const { results } = await soon(network, stream(clock, table.game('game').dispatch, words, 5))
+        expect(results).toEqual(['ok', 'ok', 'action-refused', 'ok', 'not-allowed', 'ok', 'ok'])
+        expect(game.confirmed).toEqual(['a', 'b', 'c', 'd', 'e'])
         expect(errors).toEqual([])
       })
 

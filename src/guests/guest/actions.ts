@@ -1,4 +1,4 @@
-/** A guest's pending actions in one game. Only the oldest is on its way, and it keeps its id until it has a verdict (U10). */
+/** A guest's pending actions in one game. The oldest ones are on their way, and each keeps its id while a member may write it (U10). */
 import { LimitExceededError, OutcomeUnknownError } from '../../client/errors.js'
 import { ActionRefusedError, GameError } from '../../reducer/game/errors.js'
 import { randomText } from '../../shared/random-text.js'
@@ -21,6 +21,8 @@ interface Pending {
   isRepeat?: boolean
   /** True once another open tab is known to have it too. That tab may send it to another history. */
   isShared?: boolean
+  /** How many actions right before it this page has given up, and no other page has. */
+  skips?: number
   /** Absent for the action of another page. */
   readonly caller?: Caller
 }
@@ -44,6 +46,12 @@ export class Actions {
   readonly #saved: Saved
   #pending: Pending[]
   #next = newAuthor()
+  /** How many of the oldest pending actions are on their way. */
+  #inFlight = 0
+  /** How many the member allows, and how many this page sends. A stop halves the second, since the actions go out again. */
+  #inFlightMax = 1
+  #ahead = 1
+  #run = 0
 
   constructor(name: string, saved: Saved) {
     const found = saved.read()
@@ -81,10 +89,18 @@ export class Actions {
     this.#next = newAuthor()
   }
 
-  /** The message for the oldest action, which then counts as sent. One that was made without a view belongs to this view. */
+  /** A member has begun to serve the game, and takes so many actions at once. */
+  open(inFlightMax: number): void {
+    this.#inFlightMax = inFlightMax
+    this.#ahead = inFlightMax
+    this.#rewind()
+  }
+
+  /** The message for the next action that may go, which then counts as sent. One that was made without a view belongs to this view. */
   offer(view: { readonly mark: string; readonly version: number; readonly epoch: string }): GuestMessage | null {
-    const [one] = this.#pending
-    if (!one) return null
+    const one = this.#pending[this.#inFlight]
+    // Only the counts of one author keep actions in order.
+    if (!one || this.#inFlight >= this.#ahead || one.saved.author !== this.#pending[0]?.saved.author) return null
     const { author, count, action } = one.saved
     const [mark, version] = [one.saved.mark ?? view.mark, one.saved.version ?? view.version]
     const isRepeat = this.#mayBeSent(one)
@@ -92,16 +108,25 @@ export class Actions {
     const epoch = !isRepeat || view.epoch.startsWith(one.saved.epoch) ? view.epoch : 'several'
     if (epoch !== one.saved.epoch) this.#change(one, { mark, version, epoch })
     Object.assign(one, { wasSent: true, isRepeat })
-    return { type: 'act', name: this.#name, author, count, action, version, mark, isRepeat }
+    const place = { follows: this.#inFlight > 0, run: this.#run, skips: one.skips ?? 0 }
+    this.#inFlight += 1
+    return { type: 'act', name: this.#name, author, count, action, version, mark, isRepeat, ...place }
   }
 
-  /** False if the verdict is not that of the oldest action. */
-  settle(verdict: Verdict): boolean {
-    const [one] = this.#pending
-    if (!one || idOf(one.saved) !== idOf(verdict)) return false
+  /** Ignores a verdict that does not answer the last message of the oldest action. */
+  settle(verdict: Verdict): void {
+    const [one, second] = this.#pending
+    if (!one || idOf(one.saved) !== idOf(verdict) || (verdict.run ?? this.#run) !== this.#run) return
     const isApplied = verdict.outcome === 'applied'
+    this.#land(verdict)
     // The member has judged it as sent only once. So it stays pending, and goes out again as a repeat.
-    if (!isApplied && !one.isRepeat && this.#isShared(one)) return true
+    if (!isApplied && !one.isRepeat && this.#isShared(one)) {
+      this.#rewind()
+      return
+    }
+    // An earlier member may have the second action, so that keeps its count. Another tab would take a skipped one for applied.
+    const isGivenUp = verdict.stops && !isApplied && one.caller && !this.#isShared(one)
+    if (isGivenUp && second?.wasSent && second.saved.author === one.saved.author) second.skips = (one.skips ?? 0) + 1
     const told = verdict.outcome === 'outdated' && this.#isShared(one) ? sentByTwoTabs : verdict
     const { outcome, message } = isApplied || one.saved.epoch !== 'several' ? told : sentToSeveral
     const isUnwritten = !one.isRepeat && ['not-allowed', 'malformed', 'dice'].includes(outcome)
@@ -112,7 +137,7 @@ export class Actions {
         this.#next.count += 1
       }
       one.wasSent = false
-      return true
+      return
     }
     this.#pending.shift()
     this.#saved.remove(one.saved)
@@ -124,7 +149,6 @@ export class Actions {
       if (one.caller) one.caller.reject(error)
       else this.#keep({ ...one.saved, failure: { reason, message: error.message } })
     }
-    return true
   }
 
   dismiss(ids: readonly string[]): void {
@@ -147,6 +171,21 @@ export class Actions {
   end(error: Error): void {
     this.rejectUnsent(error)
     for (const { caller } of this.#pending.splice(0)) caller?.reject(errorOf(this.#name, 'unknown', error.message))
+  }
+
+  /** The oldest action is no longer on its way. After a stop the others are not either, and this member has written none. */
+  #land({ stops }: Verdict): void {
+    this.#ahead = Math.min(this.#inFlightMax, stops ? Math.max(2, Math.floor(this.#ahead / 2)) : this.#ahead + 1)
+    if (stops) {
+      for (const later of this.#pending.slice(1, this.#inFlight)) later.wasSent = later.isRepeat === true
+      this.#rewind()
+    } else this.#inFlight = Math.max(0, this.#inFlight - 1)
+  }
+
+  /** The oldest action goes out next. */
+  #rewind(): void {
+    this.#inFlight = 0
+    this.#run += 1
   }
 
   #mayBeSent(one: Pending): boolean {

@@ -41,8 +41,8 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   #version: number | null
   /** The last news, and when it came, ms. */
   #last: (Pick<News, 'mark' | 'epoch' | 'version' | 'now'> & { readonly at: number }) | null = null
-  /** `closed`: no member serves this game. `busy`: an action is on its way. */
-  #line: 'closed' | 'free' | 'busy' = 'closed'
+  /** True while a member serves this game. */
+  #isServed = false
   /** The game's notices for this user. */
   #notices: NonNullable<News['dropped']> = []
   #dismissals: (Caller & { readonly ids: readonly string[] })[] = []
@@ -78,7 +78,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
       if (refusal) throw refusal
       const { mark = null, epoch = '' } = this.#last ?? {}
       this.#actions.add(action, { mark, epoch, version: this.#version }, { resolve, reject })
-      this.#sendAction()
+      this.#sendActions()
       this.#show()
     })
 
@@ -103,7 +103,7 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
   }
 
   unlinked(): void {
-    this.#line = 'closed'
+    this.#isServed = false
   }
 
   override receive(message: PartMessage): boolean {
@@ -136,22 +136,25 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     super.end(error)
   }
 
-  #take({ isFirst, version, now, mark, epoch, view, verdict, dropped }: News): boolean {
+  #take({ isFirst, version, now, mark, epoch, view, verdict, later = [], inFlightMax = 1, dropped }: News): boolean {
     const { name, platform } = this.#setup
     this.#version ??= version
     this.#refusal = null
     this.waiting = version < this.#version ? oldMember : null
     if (this.waiting) {
-      this.#line = 'closed'
+      this.#isServed = false
       if (isFirst) this.fail(new ShareError('old-member', name))
       return true
     }
     const wasOutdated = this.outdated
     this.outdated ||= version > this.#version
-    if (epoch !== this.#last?.epoch) this.#actions.changeAuthor()
+    // An epoch that has only grown names the game that has just begun, which lacks no earlier action.
+    if (!this.#last || !epoch.startsWith(this.#last.epoch)) this.#actions.changeAuthor()
     this.#last = { mark, epoch, version, now, at: platform.now() }
-    if ((verdict && this.#actions.settle(verdict)) || isFirst) this.#line = 'free'
-    this.#sendAction()
+    if (verdict) for (const one of [verdict, ...later]) this.#actions.settle(one)
+    if (isFirst) this.#actions.open(inFlightMax)
+    this.#isServed ||= isFirst
+    this.#sendActions()
     if (dropped) {
       this.#notices = dropped
       this.#sendDismissals()
@@ -165,11 +168,12 @@ export class PlayedGame extends GuestView implements GuestGame<Value, unknown> {
     return true
   }
 
-  #sendAction(): void {
-    const message = this.#line === 'free' && this.#last && this.#actions.offer(this.#last)
-    if (!message) return
-    this.#line = 'busy'
-    this.#setup.port.send(message)
+  #sendActions(): void {
+    while (this.#isServed && this.#last) {
+      const message = this.#actions.offer(this.#last)
+      if (!message) return
+      this.#setup.port.send(message)
+    }
   }
 
   /** Ends the dismissals whose notices are gone, and asks for the others. */

@@ -75,7 +75,7 @@ export interface GuestGame<V, A> extends Loadable<V | undefined> {
   readonly dropped: readonly DroppedAction<A>[]
   /**
    * Sends an action, and resolves when the room has agreed on it and the view has its result. It counts once, also
-   * through a reload or a change of member. Actions travel one at a time, in the order of the calls. They wait
+   * through a reload or a change of member. Actions count in the order of the calls, up to 20 a second. They wait
    * without a member or a majority, and the visit's `onWaiting` says so.
    *
    * Rejects with `ActionRefusedError` and the message that `reduce` has thrown, with `ShareError` if the action is

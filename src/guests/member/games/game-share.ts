@@ -1,11 +1,11 @@
-/** One shared game: each guest gets its view of the confirmed state, together with the verdict on its action (U11). */
+/** One shared game: each guest gets its view of the confirmed state, together with the verdicts on its actions (U11). */
 import { contentOf, idOf } from '../../../reducer/game/action.js'
 import type { Game, Notice } from '../../../reducer/game/game.js'
 import type { GuestPort } from '../../../reducer/page/guest-port.js'
 import type { Timer } from '../../../shared/instant.js'
 import { encodeValue } from '../../../shared/value.js'
 import { ShareError } from '../../errors.js'
-import { droppedMax } from '../../limits.js'
+import { droppedMax, inFlightMax } from '../../limits.js'
 import { type Verdict, writeMessage } from '../../messages.js'
 import type { MemberContext } from '../context.js'
 import { Round, type Viewer } from '../shares/round.js'
@@ -13,7 +13,8 @@ import { type Move, type Request, type Seat, type Share, type ShareContext, send
 import type { Turns } from '../shares/turns.js'
 import type { GameOptions } from '../types.js'
 import { type Mark, Marks } from './mark.js'
-import { type Act, hasOpenDice, Referee, type Turn } from './referee.js'
+import { hasOpenDice, Referee } from './referee.js'
+import { TurnQueue } from './turn-queue.js'
 
 /** The pause before a member tries again what had to wait, ms: the time of one action at the highest rate. */
 const retryAfter = 50
@@ -33,17 +34,14 @@ export interface GameSetup<S, A> {
 type Trouble = 'dice' | 'old-member' | null
 
 /** A guest that has opened the game. */
-interface Player extends Viewer {
+interface Player<S, A> extends Viewer {
   /** The mark of its last view at another member, until this member has caught up with that. */
   ahead: Mark | null
   /** What it was sent last. The epoch is null before the first message. */
   epoch: string | null
   droppedIds: string
   trouble: Trouble
-  /** An action goes through these three. The next one begins when the verdict is sent, so a flood costs no memory. */
-  next: Act | null
-  turn: Turn | null
-  verdict: Verdict | null
+  readonly queue: TurnQueue<S, A>
   /** The ids of the notices that it has dismissed, while the game has them. */
   dismissed: readonly string[]
   /** True once the member's app has heard of a fault with its actions. A guest must not flood `onError`. */
@@ -55,7 +53,7 @@ export class GameShare<S, A> implements Share {
   readonly #setup: GameSetup<S, A>
   readonly #marks: Marks
   readonly #referee: Referee<S, A>
-  readonly #players = new Map<Seat, Player>()
+  readonly #players = new Map<Seat, Player<S, A>>()
   /** The guests that may have news. */
   readonly #due = new Set<Seat>()
   readonly #detach: () => void
@@ -73,6 +71,7 @@ export class GameShare<S, A> implements Share {
     this.#marks = new Marks(member, port.engine.name)
     this.#referee = new Referee({
       ...{ member, port, name: share.name, marks: this.#marks, options },
+      moved: (seat) => this.#advance(seat),
       retry: () => this.#retry(),
     })
     this.#detach = port.attach({
@@ -95,7 +94,7 @@ export class GameShare<S, A> implements Share {
     const ahead = request.type === 'play' && request.mark !== null ? this.#marks.read(request.mark) : null
     this.#players.set(seat, {
       ...{ ahead, isFailing: false, epoch: null, droppedIds: '', trouble: null },
-      ...{ next: null, turn: null, verdict: null, dismissed: [], hasFaulted: false },
+      ...{ queue: new TurnQueue(seat, this.#referee), dismissed: [], hasFaulted: false },
     })
     this.#setup.port.usersChanged()
     this.#tell(seat)
@@ -103,6 +102,7 @@ export class GameShare<S, A> implements Share {
   }
 
   delete(seat: Seat): void {
+    this.#players.get(seat)?.queue.stop()
     this.#players.delete(seat)
     this.#due.delete(seat)
     this.#setup.port.usersChanged()
@@ -111,9 +111,9 @@ export class GameShare<S, A> implements Share {
   move(seat: Seat, move: Move): void {
     const player = this.#players.get(seat)
     if (!player) return
-    if (move.type === 'act') player.next = move
+    if (move.type === 'act') player.queue.add(move)
     else player.dismissed = move.ids
-    this.#advance(seat, player)
+    this.#advance(seat)
   }
 
   refresh(): void {
@@ -140,7 +140,6 @@ export class GameShare<S, A> implements Share {
       if (!view && !news.hasAny) continue
       header ??= { version: game.version, now: port.now(), mark: this.#marks.write(mark) }
       seat.link.send(writeMessage({ type: 'game', name, view, ...header, ...news.fields }))
-      if (player.next) this.#retry()
     }
     if (round?.fault) share.fail(round.fault)
   }
@@ -177,31 +176,25 @@ export class GameShare<S, A> implements Share {
     const seen = [game?.point.state, game?.ids[0], notices, this.#marks.history, trouble]
     const isChanged = seen.some((one, i) => one !== this.#seen[i])
     this.#seen = seen
-    for (const [seat, player] of this.#players) {
+    for (const seat of this.#players.keys()) {
       if (isChanged) this.#tell(seat)
-      this.#advance(seat, player)
+      this.#advance(seat)
     }
   }
 
-  #advance(seat: Seat, player: Player): void {
+  #advance(seat: Seat): void {
     const { port, share } = this.#setup
     const game = port.stored()
-    if (!game || this.#isBehind(seat, player, game)) return
+    const player = this.#players.get(seat)
+    if (!game || !player || this.#isBehind(seat, player, game)) return
     if (player.dismissed.length > 0) {
       const listed = noticesOf(game, seat).map(({ action }) => idOf(action))
       player.dismissed = player.dismissed.filter((id) => listed.includes(id))
       if (player.dismissed.length > 0) this.#referee.dismiss(seat, player.dismissed)
     }
-    if (player.next && !player.turn && !player.verdict) {
-      player.turn = this.#referee.begin(seat, player.next)
-      player.next = null
-    }
-    const { turn } = player
-    const ruling = turn && this.#referee.judge(game, turn)
-    if (!turn || !ruling) return
-    const { outcome, message, fault } = ruling
-    player.turn = null
-    player.verdict = { author: turn.act.author, count: turn.act.count, outcome, message }
+    const rulings = player.queue.advance(game)
+    if (rulings.length === 0) return
+    const fault = rulings.find((ruling) => ruling.fault)?.fault
     if (fault && !player.hasFaulted) queueMicrotask(() => share.fail(fault))
     player.hasFaulted ||= fault !== undefined
     this.#tell(seat)
@@ -209,7 +202,7 @@ export class GameShare<S, A> implements Share {
   }
 
   /** True while this member's view would be older than one that the guest has had. */
-  #isBehind(seat: Seat, player: Player, game: Game<S>): boolean {
+  #isBehind(seat: Seat, player: Player<S, A>, game: Game<S>): boolean {
     if (!player.ahead) return false
     if (this.#marks.isBefore(game, player.ahead)) {
       this.#askTimer ??= this.#setup.share.clock.after(askAfter, () => void this.#askMajority())
@@ -233,15 +226,15 @@ export class GameShare<S, A> implements Share {
   }
 
   /** What the guest lacks beside its view. It counts as sent. */
-  #newsFor(seat: Seat, player: Player, game: Game<S>, epoch: string): News {
+  #newsFor(seat: Seat, player: Player<S, A>, game: Game<S>, epoch: string): News {
     const notices = noticesOf(game, seat)
     const droppedIds = notices.map(({ action }) => idOf(action)).join()
-    const { verdict } = player
+    const [verdict = null, ...later] = player.queue.takeVerdicts()
     const isFirst = player.epoch === null
     const dropped = isFirst || droppedIds !== player.droppedIds ? notices.map(entryOf) : null
     const hasAny = verdict !== null || dropped !== null || epoch !== player.epoch
-    Object.assign(player, { epoch, droppedIds, verdict: null })
-    return { hasAny, fields: { isFirst, epoch, verdict, dropped } }
+    Object.assign(player, { epoch, droppedIds })
+    return { hasAny, fields: { isFirst, epoch, verdict, later, dropped, ...(isFirst && { inFlightMax }) } }
   }
 
   #tell(seat: Seat): void {
@@ -262,7 +255,13 @@ type DroppedEntry = Pick<Notice, 'reason' | 'message'> & { readonly id: string; 
 
 interface News {
   readonly hasAny: boolean
-  readonly fields: { isFirst: boolean; epoch: string; verdict: Verdict | null; dropped: DroppedEntry[] | null }
+  readonly fields: {
+    isFirst: boolean
+    epoch: string
+    verdict: Verdict | null
+    later: Verdict[]
+    dropped: DroppedEntry[] | null
+  }
 }
 
 /** A ticket may name the user of a member, whose own actions stay hidden. */

@@ -44,6 +44,8 @@ type Stage =
   | { readonly is: 'repeated' }
   | { readonly is: 'allowed'; readonly action: Action }
   | { readonly is: 'unchecked' | 'reading' | 'writing' }
+  /** An empty entry is being written for an earlier action that the guest has given up. */
+  | { readonly is: 'skipping' }
   | { readonly is: 'ended'; readonly ruling: Ruling }
 
 /** One action of a guest, from its arrival to its verdict. */
@@ -63,7 +65,9 @@ export interface RefereeSetup<S, A> {
   readonly port: GuestPort<S, A>
   readonly marks: Marks
   readonly options: GameOptions<S, A>
-  /** Asks for another call of `judge` in a moment. */
+  /** A read or a write has taken a turn of this guest further, so `judge` is due now. */
+  moved(seat: Seat): void
+  /** Asks for another call of `judge` in a moment, after a failure or at the limit of a rate. */
   retry(): void
 }
 
@@ -101,6 +105,12 @@ export class Referee<S, A> {
     return unknown('it was on its way when the room split')
   }
 
+  /** Takes a turn as far as its write, if the action before it is being written. `judge` gives its verdict later. */
+  writeAhead(game: Game<S>, turn: Turn): void {
+    const { mark, id } = turn
+    if (mark && this.#followsWrite(id) && !this.#obstacleIn(game, turn, mark)) this.judge(game, turn)
+  }
+
   /** Takes these notices of the guest's user out of the game. The caller repeats this while the game has them. */
   dismiss(seat: Seat, ids: readonly string[]): void {
     const { guest } = seat
@@ -119,25 +129,38 @@ export class Referee<S, A> {
     const { mark, act, seat, stage } = turn
     if (!mark) return ruling('malformed', 'its saved copy is damaged')
     if (stage.is === 'ended') return stage.ruling
-    if (stage.is === 'reading' || stage.is === 'writing' || mark.version > game.version) return null
+    if (['reading', 'writing', 'skipping'].includes(stage.is) || mark.version > game.version) return null
     if (stage.is === 'repeated') return this.#await(turn, 'reading', this.#searchDeleted(turn))
     const action = stage.is === 'allowed' ? stage.action : this.#check(turn, mark)
+    turn.stage = 'outcome' in action ? { is: 'ended', ruling: action } : { is: 'allowed', action }
     if ('outcome' in action) return action
-    turn.stage = { is: 'allowed', action }
+    if (this.#writing.has(idOf(action))) return this.#await(turn, 'writing', this.#write(turn, action))
     const fits = this.#obstacleIn(game, turn, mark) === null
-    const isJoining = this.#writing.has(idOf(action))
-    if (!isJoining && !this.#takeToken(seat, fits && act.count === 0)) return null
-    if (isJoining || fits) return this.#await(turn, 'writing', this.#write(turn, action))
-    return this.#await(turn, 'reading', this.#confirmObstacle(turn, mark))
+    const count = this.#followsWrite(turn.id) ? act.count : game.authors.next(action.author)
+    if (!this.#takeToken(seat, fits && count === 0)) return null
+    if (!fits) return this.#await(turn, 'reading', this.#confirmObstacle(turn, mark))
+    if (count < act.count) return this.#await(turn, 'skipping', this.#skip(turn, count, turn.stage))
+    return this.#await(turn, 'writing', this.#write(turn, action))
+  }
+
+  #followsWrite({ author, count }: Turn['id']): boolean {
+    return this.#writing.has(idOf({ author, count: count - 1 }))
+  }
+
+  /** A dismissal of nothing takes the count. If another member still writes the action of that count, the first counts. */
+  async #skip(turn: Turn, count: number, next: Stage): Promise<Stage | Ruling> {
+    const result = await this.#write(turn, this.#stamp(turn.seat.guest, { ...turn.id, count }, 'dismiss', []))
+    return result.outcome === 'applied' ? next : result
   }
 
   /** `work` gives the next stage or the turn's ruling. After null or a failure, the present stage is tried again. */
-  #await(turn: Turn, is: 'reading' | 'writing', work: Promise<Stage | Ruling | null>): null {
+  #await(turn: Turn, is: 'reading' | 'writing' | 'skipping', work: Promise<Stage | Ruling | null>): null {
     const before = turn.stage
     turn.stage = { is }
     const goOn = (next: Stage | Ruling | null): void => {
       turn.stage = next && 'outcome' in next ? { is: 'ended', ruling: next } : (next ?? before)
-      this.#setup.retry()
+      if (next) this.#setup.moved(turn.seat)
+      else this.#setup.retry()
     }
     work.then(goOn, () => goOn(null))
     return null
@@ -185,7 +208,7 @@ export class Referee<S, A> {
     if (!this.#setup.marks.belongsTo(game, mark)) return doubted(act, deleted, 'the game was deleted')
     if (act.isRepeat && game.authors.mayHaveDropped(id.author, mark.position))
       return unknown('hundreds of other pages have acted since it was sent')
-    if (id.count <= game.authors.next(id.author)) return null
+    if (id.count - (act.skips ?? 0) <= game.authors.next(id.author) || this.#followsWrite(id)) return null
     return doubted(act, ruling('gap'), 'the game lacks the action before it')
   }
 
