@@ -1,4 +1,103 @@
 /** Bugs on the way of a guest's action. Each is planted alone, and the tests that it names have to see it. */
 import type { RoomMutant } from './room-mutants.js'
 
-export const guestGameMutants: readonly RoomMutant[] = []
+const testOf = (file: string, title: string): RoomMutant['tests'] => ({ files: [`src/guests/${file}.test.ts`], title })
+
+export const guestGameMutants: readonly RoomMutant[] = [
+  {
+    name: "a guest gets other guests' dropped",
+    file: 'guests/member/games/game-share.ts',
+    find: 'action.user === guest.user && ',
+    replace: 'guest && ',
+    cites: ['U10'],
+    tests: testOf('games', 'its own dropped'),
+  },
+  {
+    name: 'an async mayAct allows everything',
+    file: 'guests/member/games/referee.ts',
+    find: 'mayAct?.(guest, value) === true',
+    replace: 'mayAct?.(guest, value)',
+    cites: ['U10'],
+    tests: testOf('game-guards', 'only true from mayAct'),
+  },
+  {
+    name: 'a member that is behind shows a guest an older view',
+    file: 'guests/member/games/game-share.ts',
+    find: '!round || player.ahead',
+    replace: '!round',
+    cites: ['U11'],
+    tests: testOf('game-sweeps', 'is behind'),
+  },
+  {
+    name: 'a guest reads the message of a fault of the rules',
+    file: 'guests/member/games/referee.ts',
+    find: 'cause && !isMeantForGuest(cause)',
+    replace: 'cause && !isMeantForGuest(cause) && !cause.message',
+    cites: ['U10'],
+    tests: testOf('games', 'each bad action'),
+  },
+  {
+    name: 'a guest sees a game whose dice it could work out',
+    file: 'guests/member/games/game-share.ts',
+    find: 'this.#trouble ? null : round',
+    replace: "this.#trouble === 'old-member' ? null : round",
+    cites: ['U12'],
+    tests: testOf('games', 'without secret dice'),
+  },
+  {
+    name: "a guest's first action counts again in the next game",
+    file: 'guests/member/games/referee.ts',
+    find: "act.isRepeat ? 'repeated' : 'unchecked'",
+    replace: "'unchecked'",
+    cites: ['U10'],
+    tests: testOf('game-tabs', 'next game'),
+  },
+  {
+    name: "a member writes a guest's action only after the verdict of the one before",
+    file: 'guests/member/games/turn-queue.ts',
+    find: 'if (this.#written.length > 0) this',
+    replace: 'if (this.#written.length < 0) this',
+    cites: ['U10'],
+    tests: testOf('game-stream', 'no lag'),
+  },
+  {
+    name: 'the actions behind a refusal by mayAct count as sent',
+    file: 'guests/guest/actions.ts',
+    find: 'later.wasSent = later.isRepeat === true',
+    replace: 'later.wasSent = true',
+    cites: ['U10'],
+    tests: testOf('game-stream', 'costs the actions'),
+  },
+  {
+    name: 'the actions behind one that was given up are lost',
+    file: 'guests/guest/actions.ts',
+    find: '(one.skips ?? 0) + 1',
+    replace: '0',
+    cites: ['U10'],
+    tests: testOf('game-stream', 'only member reloads'),
+  },
+  {
+    name: 'a guest skips an action that its second tab still awaits',
+    file: 'guests/guest/actions.ts',
+    find: 'one.caller && !this.#isShared(one)',
+    replace: 'one.caller',
+    cites: ['U10'],
+    tests: testOf('game-stream', 'wakes late'),
+  },
+  {
+    name: 'a guest takes a verdict of its earlier run',
+    file: 'guests/guest/actions.ts',
+    find: ' || (verdict.run ?? this.#run) !== this.#run',
+    replace: '',
+    cites: ['U10'],
+    tests: testOf('game-stream', 'earlier message'),
+  },
+  {
+    name: 'a member keeps each action of a flood',
+    file: 'guests/member/games/turn-queue.ts',
+    find: 'length < inFlightMax',
+    replace: 'length < inFlightMax ** 3',
+    cites: ['U13'],
+    tests: testOf('game-stream', 'keeps few'),
+  },
+]
