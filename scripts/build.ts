@@ -27,7 +27,7 @@ const dist = join(root, 'dist')
  * The most that an app with one lock may download until it holds that lock, bytes after gzip. On a slow
  * phone line (1.6 Mbit/s), 200,000 bytes take one second.
  */
-const budgets: FirstLockBytes = { 'among tabs': 190_000, 'with signaling': 212_900 }
+const budgets: FirstLockBytes = { 'among tabs': 190_400, 'with signaling': 213_350 }
 
 interface Size {
   readonly name: string

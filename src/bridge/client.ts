@@ -16,9 +16,19 @@ let starter: Awaited<ReturnType<typeof loadStart>> | null = null
 
 /**
  * Begins a life in the worker that `make` returns, or in the library's own. `locks` are the browser's
- * own Web Locks. A failure names the cause and how to fix it.
+ * own Web Locks. A failure names the cause and how to fix it. `needsAll`: the worker's second script
+ * loads beside the first.
  */
-export async function startWorker(locks: LockManager, make?: () => Worker): Promise<Reply<WorkerPort>> {
+export async function startWorker(
+  locks: LockManager,
+  make?: () => Worker,
+  needsAll = false,
+): Promise<Reply<WorkerPort>> {
+  // After a failure the worker asks for the script, and that load reports the cause.
+  if (needsAll && !make)
+    loadStart()
+      .then((module) => module.loadLateSource())
+      .catch(() => {})
   try {
     const [module, from] = await Promise.all([loadStart(), make ?? loadSource()])
     starter = module

@@ -29,7 +29,7 @@ export async function loadLateSource(): Promise<string> {
 export function whenLateSource(listener: (source: string) => void, signal: AbortSignal): void {
   listeners.add(listener)
   signal.addEventListener('abort', () => listeners.delete(listener))
-  if (isWanted) void completeWorkers()
+  if (isWanted || source) void completeWorkers()
 }
 
 /** Loads the text if a worker lacks it, and tries again for as long as one does. */

@@ -7,7 +7,7 @@ import { PageWorker } from './page-worker.js'
 import type { WorkerPort } from './port.js'
 import { failureOf, type Trouble } from './refusal.js'
 
-export { completeWorkers } from './late-script.js'
+export { completeWorkers, loadLateSource } from './late-script.js'
 
 /**
  * Longest wait for the worker's first message, ms. A busy phone needs more than 10 s, and a refused

@@ -118,6 +118,7 @@ describe('join', () => {
       iceServers: [],
       hasIceServers: false,
       serverRelay: true,
+      relayFirst: false,
       storage: 'indexeddb',
       learnerOnly: false,
       user: null,

@@ -50,6 +50,12 @@ export interface JoinOptions<P = Value> {
    */
   serverRelay?: boolean
   /**
+   * True: each link begins on the signaling server's relay, and moves to WebRTC when that connects,
+   * so `join` does not wait for WebRTC's handshakes. Large data waits about 3 s for the direct link.
+   * It has no effect where no server relays, or with `serverRelay: false`. Default: false.
+   */
+  relayFirst?: boolean
+  /**
    * Where the peer stores its identity and its log.
    *
    * - `indexeddb` (the default): they outlive the tab. If the browser does not allow storage, as in
@@ -169,6 +175,7 @@ export interface Joining {
   /** Whether the page gave `iceServers`, even an empty list. */
   readonly hasIceServers: boolean
   readonly serverRelay: boolean
+  readonly relayFirst: boolean
   readonly storage: 'indexeddb' | 'memory'
   readonly learnerOnly: boolean
   /** Null stands for the browser's id. */
@@ -203,6 +210,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   links: true,
   iceServers: true,
   serverRelay: true,
+  relayFirst: true,
   storage: true,
   role: true,
   user: true,
@@ -252,6 +260,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     iceServers: iceServersOf(given['iceServers']),
     hasIceServers: given['iceServers'] !== undefined,
     serverRelay: oneOf(given, 'serverRelay', [true, false]),
+    relayFirst: oneOf(given, 'relayFirst', [false, true]),
     storage: oneOf(given, 'storage', ['indexeddb', 'memory']),
     learnerOnly: oneOf(given, 'role', ['voter', 'learner']) === 'learner',
     user: given['user'] === undefined ? null : checkName(given['user'], 'options.user', userMax),

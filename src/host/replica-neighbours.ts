@@ -47,6 +47,7 @@ export function linksForChannels({ options, peers, relay }: NeighbourParts): Cha
     hears: (peerId) => peers.channels.hears(peerId),
     carriersTo: (peerId) => relay.routesTo(peerId),
     send: (to, item) => peers.channels.send(to, item),
+    linkTo: (to) => peers.channels.linkTo(to),
     buffered: (to) => peers.channels.buffered(to),
   }
 }

@@ -59,6 +59,8 @@ export interface ServerRoutes {
   readonly routes: ReadonlyMap<string, readonly string[]>
   /** True if the page has no WebRTC, so that there is no direct link to wait for. */
   readonly isOnlyWay?: boolean
+  /** True if links begin on the server while the direct ones connect (`relayFirst`). */
+  readonly isFirst?: boolean
 }
 
 /** A body on its way to or from `peerId` through a signaling server. */

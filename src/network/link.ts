@@ -12,6 +12,8 @@ export interface Link {
    */
   readonly peerId: string
   readonly kind: LinkKind
+  /** True while a direct link is expected to replace this one, or has done so. Large data does not use it then (F6). */
+  readonly isStopgap?: boolean
   /**
    * Sends one frame of any size; the link cuts and joins it. Frames of one lane arrive whole and in
    * order. A bulk frame delays a control frame by one piece at most. Never throws. On a link that

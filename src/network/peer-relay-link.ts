@@ -18,6 +18,8 @@ export interface PeerRelayLinkOptions {
   readonly kind: 'peer-relay' | 'server-relay'
   /** The most unacknowledged bytes of a lane. The same at both ends. */
   readonly windowBytes: number
+  /** The peers whose links are stopgaps at present. */
+  readonly stopgaps?: ReadonlySet<string>
   readonly peerId: string
   /** The peer or the server's route that carries the link. */
   readonly via: string
@@ -56,6 +58,10 @@ export class PeerRelayLink implements Link {
     this.kind = options.kind
     this.id = nextLinkId(options.kind, options.peerId)
     this.#lanes = { control: new RelayLane(), bulk: new RelayLane() }
+  }
+
+  get isStopgap(): boolean {
+    return this.#options.stopgaps?.has(this.peerId) ?? false
   }
 
   get tag(): Uint8Array {

@@ -53,6 +53,8 @@ export interface Medium {
   readonly openWithinMs: number
   /** True if a route loses nothing while `routesTo` lists it. Then silence does not end a link. */
   readonly isReliable: boolean
+  /** The peers whose links are stopgaps at present (`Link.isStopgap`). */
+  readonly stopgaps?: ReadonlySet<string>
 }
 
 const throughPeer: Medium = { kind: 'peer-relay', windowBytes, openWithinMs, isReliable: false }
@@ -91,7 +93,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
   readonly #options: PeerRelayOptions
   readonly #medium: Medium
   readonly #remotes = new Map<string, Remote>()
-  /** The last body of each peer from the time before the code had arrived. Only an `open` can matter then. */
+  /** The last body of each peer from the time before the code and the listener were there. Only an `open` can matter then. */
   readonly #early = new Map<string, { readonly via: string; readonly body: Uint8Array }>()
   #hasAskedForCode = false
   #ownIdentity: RelayIdentity | null = null
@@ -171,7 +173,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
   }
 
   receive(via: string, from: string, lane: SealedLane, body: Uint8Array): void {
-    if (!this.#needCode()) {
+    if (!this.#needCode() || !this.#listener) {
       const hasRoom = this.#early.has(from) || this.#early.size < neighboursMax
       if (lane === 'control' && hasRoom) this.#early.set(from, { via, body: body.slice() })
       return

@@ -1,7 +1,8 @@
 /**
  * Links through a signaling server, for peers that neither a direct link nor a third peer reaches
  * (F4). The page has the sockets and passes bodies on. Keys, numbers, windows and the return to a
- * direct link are those of `peer-relay.ts`. This file decides when such a link is opened.
+ * direct link are those of `peer-relay.ts`. This file decides when such a link is opened, which is at
+ * once with `relayFirst` (F6).
  */
 import type { FallbackNetwork, Reach, ServerPacket, ServerRoutes } from './carried.js'
 import type { LinkListener } from './link.js'
@@ -48,11 +49,18 @@ export class ServerRelayNetwork implements FallbackNetwork {
   #missingSince = new Map<string, number>()
   /** The peers whose patience is over. */
   readonly #due = new Set<string>()
+  /** With `isFirst`: the peers whose direct link is up or still expected. */
+  readonly #stopgaps = new Set<string>()
+  #isListening = false
 
   constructor({ now, send, isOnlyWay = false, ...identity }: ServerRelayOptions) {
     this.#isOnlyWay = isOnlyWay
     this.#now = now
-    this.#links = new PeerRelayNetwork({ ...identity, medium: throughServer, patience: 0 })
+    this.#links = new PeerRelayNetwork({
+      ...identity,
+      medium: { ...throughServer, stopgaps: this.#stopgaps },
+      patience: 0,
+    })
     this.#links.carry({
       get now(): number {
         return now()
@@ -67,6 +75,8 @@ export class ServerRelayNetwork implements FallbackNetwork {
 
   listen(listener: LinkListener): void {
     this.#links.listen(listener)
+    this.#isListening = true
+    this.#hurry()
   }
 
   close(): void {
@@ -77,6 +87,12 @@ export class ServerRelayNetwork implements FallbackNetwork {
   setRoutes(known: ServerRoutes): void {
     this.#known = known
     this.#links.routesChanged()
+    this.#hurry()
+  }
+
+  /** The next tick of an idle room may be a second away. */
+  #hurry(): void {
+    if (this.#isListening && this.#known.isFirst) this.tick(this.#reachOf)
   }
 
   /** The body may contain anything. */
@@ -90,12 +106,16 @@ export class ServerRelayNetwork implements FallbackNetwork {
     this.#reachOf = reachOf
     this.#missingSince = new Map()
     this.#due.clear()
+    this.#stopgaps.clear()
+    const isOnlyWay = this.#isOnlyWay || this.#known.isOnlyWay
     for (const peerId of this.#known.wanted) {
       const reach = reachOf(peerId)
-      if (reach === 'direct' || reach === 'relayed') continue
       const since = before.get(peerId) ?? now
+      const isEarly = this.#known.isFirst && !isOnlyWay && reach !== 'silent' && now - since < serverPatienceMs
+      if (isEarly && reach !== 'relayed') this.#stopgaps.add(peerId)
+      if (reach === 'direct' || reach === 'relayed') continue
       this.#missingSince.set(peerId, since)
-      if (this.#isOnlyWay || this.#known.isOnlyWay || now - since >= patienceOf[reach]) this.#due.add(peerId)
+      if (isOnlyWay || isEarly || now - since >= patienceOf[reach]) this.#due.add(peerId)
     }
     this.#links.tick()
   }

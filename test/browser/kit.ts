@@ -25,6 +25,7 @@ export type PageJoinOptions = Pick<
   | 'continueAfter'
   | 'create'
   | 'serverRelay'
+  | 'relayFirst'
   | 'iceServers'
   | 'secret'
 >

@@ -214,6 +214,14 @@ const frames: readonly RoomMutant[] = [
     cites: ['F4', 'M1'],
   },
   {
+    file: 'host/wire/peers.ts',
+    tests: { files: ['test/scenario/relay-first.test.ts'] },
+    name: 'a snapshot passes the server while a direct link is coming',
+    find: 'const { isStopgap } = connection.link',
+    replace: 'const isStopgap = false',
+    cites: ['F6'],
+  },
+  {
     ...carried,
     name: 'a sealed frame that comes again is heard again',
     find: "if (this.#state === 'down' || number < state.received) return",

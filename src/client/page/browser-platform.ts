@@ -28,6 +28,17 @@ const loadTransports = /* @__PURE__ */ chunk(linking, 'Meeting', () => import('.
 const loadAdmission = /* @__PURE__ */ chunk(linking, 'ServerAdmission', () => import('./network/server-admission.js'))
 
 const peers = new Set<PagePeer>()
+/** True once a room has asked for the network's code, so that the page may have a socket to share. */
+let hasNetwork = false
+
+/** Undefined if the page may not use this URL. The signaling client reports that. */
+function dial(url: string): WebSocket | undefined {
+  try {
+    return new WebSocket(url)
+  } catch {
+    return undefined
+  }
+}
 
 /** A worker that stays for some rooms needs a moment to free the identities of the others, before it freezes too. */
 function freezeAll(): void {
@@ -54,6 +65,9 @@ export const browserPlatform: PagePlatform = {
 
   async startWorker(given, connection, ended) {
     const { urls, transports, links, worker, keys } = given
+    const isRelayFirst = given.relayFirst && urls.length > 0
+    const sockets = isRelayFirst && !hasNetwork ? urls.map(dial) : []
+    hasNetwork ||= urls.length > 0
     // A room of tabs alone does not need it.
     const loading = urls.length + transports.length > 0 || links === 'webrtc' ? loadNetwork() : null
     // Open rooms do not load it, so that their import maps need no cipher.
@@ -66,7 +80,7 @@ export const browserPlatform: PagePlatform = {
     let isLoading = true
     loading
       ?.then(async ({ EarlyNetwork, mayDialEarly, PageNetwork, prepareNetwork }) => {
-        prepareNetwork(urls)
+        prepareNetwork(urls, sockets)
         const [isNew, seal, Admission] = await Promise.all([mayDialEarly(given), sealing, admitting])
         if (!isNew || !isLoading || ended.aborted) return
         early = new EarlyNetwork(
@@ -76,7 +90,7 @@ export const browserPlatform: PagePlatform = {
         )
       })
       .catch(() => {})
-    const started = await startWorker(browserLocks, worker ?? undefined)
+    const started = await startWorker(browserLocks, worker ?? undefined, isRelayFirst)
     isLoading = false
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value

@@ -1,11 +1,14 @@
 /**
  * An association joins two lives of pages, and carries the streams of all their channels. It numbers
- * its packets and sends none again: a gap ends it. Its window is that of large frames, measured from
+ * its packets and sends none again, except in a `Move`:
+ * a gap ends it. Its window is that of large frames, measured from
  * end to end, so a document fills neither a slow line nor the peer that passes it on.
  */
+import type { Link } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Body, type NumberedBody, type Packet, pieceMax } from '../wire/channel-packet.js'
 import { type Sample, SendWindow } from '../wire/send-window.js'
+import { Move } from './move.js'
 
 /** The most unacknowledged bytes: 10 MB a second at a round trip of 100 ms. */
 export const inFlightMax = 1024 * 1024
@@ -62,6 +65,7 @@ export class Association {
   isOpen = false
   /** By their numbers on the wire. */
   readonly streams = new Map<number, Stream>()
+  readonly move: Move
   readonly #now: () => number
   readonly #transmit: (via: PeerId, packet: Packet) => void
   readonly #window = new SendWindow()
@@ -85,7 +89,9 @@ export class Association {
     via: PeerId,
     now: () => number,
     transmit: (via: PeerId, packet: Packet) => void,
+    linkTo?: (via: PeerId) => Link | undefined,
   ) {
+    this.move = new Move(() => linkTo?.(this.via), now)
     this.peerId = peerId
     this.id = id
     this.via = via
@@ -94,6 +100,11 @@ export class Association {
     this.#transmit = transmit
     this.createdAt = now()
     this.#movedAt = this.createdAt
+  }
+
+  /** The number of the next packet to read. */
+  get expected(): number {
+    return this.#received
   }
 
   /** Sends a packet without a number. */
@@ -172,7 +183,7 @@ export class Association {
     for (const stream of this.#turns) {
       if (this.#inFlight === 0) this.#window.resume(this.#now())
       const window = Math.min(this.#window.bytes, inFlightMax)
-      if (this.#inFlight >= window) return
+      if (this.#inFlight >= window || this.move.holds('sent')) return
       this.#turns.delete(stream)
       const [message] = stream.unsent
       if (!message) continue
@@ -208,6 +219,7 @@ export class Association {
   /** Call it regularly. False: the other peer has not answered for too long. */
   check(): boolean {
     const now = this.#now()
+    if (!this.move.check()) return false
     if (!this.isOpen) {
       if (now - this.#movedAt < this.#openEvery) return true
       this.#openEvery = Math.min(2 * this.#openEvery, openEveryMax)
@@ -225,12 +237,15 @@ export class Association {
     if (!this.isOpen) this.tell({ type: 'open' })
     else {
       this.#unansweredSince ??= this.#movedAt
+      for (const packet of this.move.takeUnconfirmed()) this.#transmit(this.via, packet)
       this.send({ type: 'probe' })
     }
   }
 
   #emit(body: Body): void {
     if (this.#unacknowledged.length === 0) this.via = this.betterVia
-    this.#transmit(this.via, { association: this.id, sent: this.#sent, received: this.#acknowledged, body })
+    const packet = { association: this.id, sent: this.#sent, received: this.#acknowledged, body }
+    this.move.sent(packet)
+    this.#transmit(this.via, packet)
   }
 }

@@ -45,7 +45,7 @@ export class Channels {
   readonly #streams = new Map<number, Stream>()
   /** The unsettled messages of the page, by their numbers and in their order. */
   readonly #deliveries = new Map<number, Delivery>()
-  /** The senders whose acknowledgements are held back (`Arrivals.mustWait`). */
+  /** The senders whose acknowledgements are held back (`#mustWait`). */
   readonly #held = new Set<Association>()
   #serial = 0
   /** The searches for listening pages that are under way. */
@@ -116,7 +116,8 @@ export class Channels {
 
   /** A direct link to that peer is down, and perhaps there is another one. */
   parted(peerId: PeerId): void {
-    this.#routes.parted(peerId)
+    // With another link, each end finds a lost packet by its numbers.
+    if (!this.#options.links.hears(peerId)) this.#routes.parted(peerId)
     for (const association of [...this.#associations.values()])
       if (association.via === peerId || association.peerId === peerId) this.#reroute(association)
   }
@@ -158,6 +159,8 @@ export class Channels {
       if (!routes.includes(via) && !isUntold) this.#reroute(association)
       else if (!association.check()) this.#reset(association, 'unresponsive')
       else association.betterVia = routes[0] === peerId ? peerId : via
+      // The wait for a direct link may have ended.
+      association.fill()
     }
     if (this.#isUsed) for (const peerId of links.known()) this.#open(peerId)
     this.#release()
@@ -181,7 +184,14 @@ export class Channels {
   #create(peerId: PeerId, id: number, via: PeerId): Association | null {
     const { links, now } = this.#options
     if (peerId === links.self || this.#associations.size >= associationsMax) return null
-    const association = new Association(peerId, id, via, now, (next, packet) => this.#routes.send(next, peerId, packet))
+    const association = new Association(
+      peerId,
+      id,
+      via,
+      now,
+      (next, packet) => this.#routes.send(next, peerId, packet),
+      links.linkTo,
+    )
     this.#associations.set(peerId, association)
     return association
   }
@@ -199,9 +209,16 @@ export class Channels {
       if (body.type === 'open') this.#accept(neighbour, from, packet.association)
       else this.#routes.send(neighbour, from, resetOf(packet.association))
     } else if (body.type === 'open') association.tell({ type: 'ack' })
-    else if (!association.receive(packet) || !this.#handle(association, body)) {
+    else if (!association.move.defers(packet, association.expected)) this.#read(association, packet)
+  }
+
+  /** Reads a packet, and those that have overtaken it. */
+  #read(association: Association, first: Packet): void {
+    for (let packet: Packet | undefined = first; packet; packet = association.move.next(association.expected)) {
+      if (association.receive(packet) && this.#handle(association, packet.body)) continue
       this.#reset(association, 'lost')
-      if (association.isOpen) this.#open(from)
+      if (association.isOpen) this.#open(association.peerId)
+      return
     }
   }
 
@@ -263,16 +280,20 @@ export class Channels {
     } else if (body.type === 'cancel') this.#arrivals.cancel(association, body.stream)
     else if (body.type === 'taken') stream?.untaken.shift()?.settle(peerId, true)
     else if (body.type === 'unlisten' && stream) this.#endStream(stream, 'stopped')
-    if (this.#arrivals.mustWait(association)) this.#held.add(association)
+    if (this.#mustWait(association)) this.#held.add(association)
     else association.acknowledge()
     if (isAnswerDue) association.tell({ type: 'ack' })
     association.fill()
     return true
   }
 
+  #mustWait(sender: Association): boolean {
+    return this.#arrivals.mustWait(sender) || sender.move.holds('received')
+  }
+
   #release(): void {
     for (const association of this.#held) {
-      if (this.#arrivals.mustWait(association)) continue
+      if (this.#mustWait(association)) continue
       this.#held.delete(association)
       if (association.acknowledge()) association.tell({ type: 'ack' })
     }

@@ -2,6 +2,7 @@
  * The way of a packet: over a direct link, or through one common neighbour. Also passes on the
  * packets of two neighbours, and tells each of them when the link to the other one ends.
  */
+import type { Link } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import type { Packet } from '../wire/channel-packet.js'
 import type { ChannelItem } from '../wire/frame.js'
@@ -18,6 +19,8 @@ export interface ChannelLinks {
   carriersTo(peerId: PeerId): readonly PeerId[]
   /** False: there is no such link. */
   send(to: PeerId, item: ChannelItem): boolean
+  /** The link that `send` uses. */
+  readonly linkTo?: (peerId: PeerId) => Link | undefined
   /** How many bytes wait on the link to that peer. */
   buffered(to: PeerId): number
 }

@@ -1,4 +1,5 @@
 /** The direct links that carry the packets of channels. These belong to no history of the room, so strangers take part. */
+import type { Link } from '../../network/link.js'
 import type { PeerId } from '../../raft/entry.js'
 import { type Connection, type Connections, isThroughPeer } from './connections.js'
 import type { ChannelItem } from './frame.js'
@@ -30,6 +31,10 @@ export class DirectChannelLinks {
     const peer = connection && this.peerAt(connection)
     if (peer) this.#outbox.sendNow(connection, peer, 'bulk', [item])
     return peer !== null
+  }
+
+  linkTo(to: PeerId): Link | undefined {
+    return this.#to(to)?.link
   }
 
   buffered(to: PeerId): number {

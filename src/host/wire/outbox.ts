@@ -115,6 +115,12 @@ export class FrameOutbox {
     return connection.sender
   }
 
+  /** F6: waiting variables leave the server's link for this direct one. Raft and sessions repeat their data by themselves. */
+  moveTo(direct: Connection): void {
+    for (const { link, sender } of this.#connections.to(direct.link.peerId))
+      if (link.kind === 'server-relay') sender?.moveTo(this.#senderOf(direct), 'variables')
+  }
+
   greet(connection: Connection): void {
     const to = connection.link.peerId
     const toIncarnation = (connection.peer ?? connection.stranger)?.incarnation ?? null

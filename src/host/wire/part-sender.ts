@@ -65,6 +65,14 @@ export class PartSender {
     this.#fill(this.#window.bytes)
   }
 
+  /** Gives the frames of that flow that have not left in full to another link's sender. */
+  moveTo(other: PartSender, flow: Flow): void {
+    const queue = this.#queues.get(flow)
+    if (!queue) return
+    queue.unsent = 0
+    for (const { number, data } of queue.frames.splice(0)) other.add(flow, number, data)
+  }
+
   /** A reply also stands for the earlier parts of its flow. */
   replied({ flow, frame, end }: PartReply): void {
     const queue = this.#queues.get(flow)

@@ -376,12 +376,14 @@ export class Peers {
     const peer = connection.peer ?? connection.stranger
     if (!peer || version !== connection.version || !sameIncarnation(fromIncarnation, peer.incarnation))
       return this.#drop('stale')
+    // F6: without replies each end stops after its first window, and asks again every second.
+    const { isStopgap } = connection.link
     if (item.type === 'partReply') {
-      connection.sender?.replied(item)
+      if (!isStopgap) connection.sender?.replied(item)
       return null
     }
     const reply: PartReply = { type: 'partReply', flow: item.flow, frame: item.frame, end: endOf(item) }
-    this.#outbox.sendNow(connection, peer, 'control', [reply])
+    if (!isStopgap) this.#outbox.sendNow(connection, peer, 'control', [reply])
     const whole = connection.receiver.add(item, this.#now())
     if (!whole) return null
     const decoded = decodeFrame(whole, connection.receivedHead, this.#abilities.protocol)
@@ -455,6 +457,7 @@ export class Peers {
     this.#closeOlderLives(peer)
     // The peer can only address this life after a greeting that names it.
     if (frame.toIncarnation === null || !before) this.#greet(connection)
+    if (!before && !isCarried(connection)) this.#outbox.moveTo(connection)
     if (frame.lineage && !this.#handshake.lineage) this.#listener.roomFound(frame.lineage)
     if (connection.stranger) this.#listener.strangerMet(connection.stranger)
     if (connection.peer) this.#listener.met(connection.peer)

@@ -44,19 +44,26 @@ export class ReplicaLinks {
   /** The bytes still to come of the large messages that are arriving. */
   missingBytes(): number {
     let bytes = 0
-    for (const { receiver } of this.#connections)
-      if (this.#now() - receiver.movedAt('variables') < stalledAfter) bytes += receiver.missing('variables')
+    for (const { link, receiver } of this.#connections) {
+      const isGivenUp = link.isStopgap && this.#to(link.peerId)?.link !== link
+      if (!isGivenUp && this.#now() - receiver.movedAt('variables') < stalledAfter)
+        bytes += receiver.missing('variables')
+    }
     return bytes
   }
 
   /** Sends at once, as the only item of a frame. */
   send(to: PeerId, lane: Lane, body: Uint8Array): void {
-    for (const connection of [...this.#connections.to(to)].reverse()) {
-      const peer = this.peerAt(connection)
-      if (peer?.peerId !== to) continue
-      this.#outbox.sendNow(connection, peer, lane, [{ type: 'replica', body }])
-      return
-    }
+    const connection = this.#to(to)
+    const peer = connection && this.peerAt(connection)
+    if (peer) this.#outbox.sendNow(connection, peer, lane, [{ type: 'replica', body }])
+  }
+
+  /** The link of the log if it may carry these messages, or else the newest one that may. */
+  #to(peerId: PeerId): Connection | null | undefined {
+    return [...this.#connections.to(peerId), this.#connections.best(peerId)]
+      .reverse()
+      .find((one) => one && this.peerAt(one)?.peerId === peerId)
   }
 
   /** The peer at the other end of a link, if the link may carry these messages. */

@@ -7,6 +7,7 @@ import type { SnapshotSizes } from '../../host/log/state-machine.js'
 import type { Abilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import type { MachineState } from '../../machine/machine.js'
+import type { FallbackNetwork } from '../../network/carried.js'
 import type { Network } from '../../network/link.js'
 import type { Entry } from '../../raft/entry.js'
 import type { Clock } from '../../shared/instant.js'
@@ -33,6 +34,8 @@ export interface Surgery {
   /** What code of another version can do. */
   readonly abilities?: (self: Self) => Partial<Abilities>
   readonly network?: (network: Network, self: Self) => Network
+  /** The links through a signaling server. Default: none. */
+  readonly fallback?: (self: Self, thread: Thread, linkKey: Uint8Array | null) => FallbackNetwork
   /** The worker's second script. Default: it is there from the start. */
   readonly late?: (self: Self, thread: Thread) => Late<LateCode> | undefined
   readonly port?: (port: HostPort, clock: Clock) => HostPort

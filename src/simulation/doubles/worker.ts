@@ -131,6 +131,7 @@ export class SimWorker {
         linkKey,
         patience: self.resident ? residentPatienceMs : patienceMs,
       }),
+      ...(surgery.fallback && !self.resident && { fallback: surgery.fallback(self, this.thread, linkKey) }),
       seed: this.#stage.world.prng.fork(`host ${peerId} ${lifeOf(incarnation)}`).uint32(),
       randomText: () => histories.text(),
       snapshotSizes,

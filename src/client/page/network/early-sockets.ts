@@ -9,11 +9,14 @@ const keepMs = 5_000
 
 const spare = new Map<string, WebSocket>()
 
-/** Never throws. If this dial fails, the signaling client dials by itself and reports the cause. */
-export function dialEarly(url: string): void {
+/**
+ * Keeps `dialed` unless it has closed, or else dials. Never throws. If this dial fails, the signaling
+ * client dials by itself and reports the cause.
+ */
+export function dialEarly(url: string, dialed?: WebSocket): void {
   if (spare.has(url)) return
   try {
-    const socket = new WebSocket(url)
+    const socket = dialed && dialed.readyState <= WebSocket.OPEN ? dialed : new WebSocket(url)
     spare.set(url, socket)
     const drop = (): void => {
       if (spare.get(url) !== socket) return

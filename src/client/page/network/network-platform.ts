@@ -37,8 +37,8 @@ export interface NetworkPlatform {
 const sockets = new SocketPool(takeSocket)
 
 /** Dials a signaling server ahead of a room, unless the page has a socket with a place for it. */
-export function prepareSocket(url: string): void {
-  if (!sockets.hasPlace(url)) dialEarly(url)
+export function prepareSocket(url: string, dialed?: WebSocket): void {
+  if (!sockets.hasPlace(url)) dialEarly(url, dialed)
 }
 
 const noRelay = 'this page has no WebRTC, and the signaling server or the other peer does not relay'

@@ -60,9 +60,9 @@ const withoutServers = new WeakSet<RoomConnection>()
 /** A peer that was connected before the worker ran has greeted it after this long, ms: a few slow round trips. */
 const greetedWithin = 3_000
 
-/** Begins what needs no identity, while the worker starts. */
-export function prepareNetwork(urls: readonly string[]): void {
-  for (const url of urls) prepareSocket(url)
+/** Begins what needs no identity, while the worker starts. `dialed`: the sockets that the page has opened for these URLs. */
+export function prepareNetwork(urls: readonly string[], dialed: readonly (WebSocket | undefined)[]): void {
+  for (const [i, url] of urls.entries()) prepareSocket(url, dialed[i])
 }
 
 export class PageNetwork {
@@ -111,7 +111,10 @@ export class PageNetwork {
     this.#port = port
     this.#connection = connection
     this.#events = events
-    this.#serverRelay = new PageServerRelay(port, () => this.#signaling, platform.rtc === null)
+    this.#serverRelay = new PageServerRelay(port, () => this.#signaling, {
+      isOnlyWay: platform.rtc === null,
+      isFirst: joining.relayFirst,
+    })
     this.#mesh = this.#createMesh()
     this.#unreached = this.#createUnreached()
     this.#silence = new SilenceWatch(this.#mesh, () => this.#pingSignaling())

@@ -3,16 +3,22 @@ import type { RelayListener, SignalingClient } from '../../../signaling/client/c
 import type { RoutedPacket } from '../../../signaling/packet.js'
 import type { LinksPort } from './network-platform.js'
 
+/** When the worker opens a link through the server, as in `ServerRoutes`. */
+interface Use {
+  readonly isOnlyWay: boolean
+  readonly isFirst: boolean
+}
+
 export class PageServerRelay implements RelayListener {
   readonly #port: LinksPort
   readonly #signaling: () => SignalingClient | null
-  readonly #isOnlyWay: boolean
+  readonly #use: Use
   #wanted: readonly string[] = []
   /** What the worker was told last, as JSON. */
   #told = ''
 
-  constructor(port: LinksPort, signaling: () => SignalingClient | null, isOnlyWay: boolean) {
-    this.#isOnlyWay = isOnlyWay
+  constructor(port: LinksPort, signaling: () => SignalingClient | null, use: Use) {
+    this.#use = use
     this.#port = port
     this.#signaling = signaling
     port.onpacket = (packet) => signaling()?.relay(packet)
@@ -30,7 +36,7 @@ export class PageServerRelay implements RelayListener {
     const text = JSON.stringify([this.#wanted, [...routes]])
     if (text === this.#told) return
     this.#told = text
-    this.#port.relay({ comity: 'routes', routes: { wanted: this.#wanted, routes, isOnlyWay: this.#isOnlyWay } })
+    this.#port.relay({ comity: 'routes', routes: { wanted: this.#wanted, routes, ...this.#use } })
   }
 
   packet(packet: RoutedPacket): void {
