@@ -31,6 +31,8 @@ export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text
     create: !isInvitation,
     signaling: relays.length > 0 ? [...servers, nostr({ relays })] : servers,
     ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),
+    // With a signaling server, links begin on its relay while WebRTC connects.
+    relayFirst: true,
     until: 'local',
     onWaiting: (why) => onWaiting(why),
   })

@@ -26,6 +26,8 @@ export function useDocument({ id, secret }: Entry, { id: user, name }: Person): 
         state: name,
         // Only the server introduces pages to each other, so it can remove a person.
         admission: 'server',
+        // Links begin on the server's relay while WebRTC connects.
+        relayFirst: true,
         // This browser's copy opens at once, also offline.
         until: 'local',
         signal,
