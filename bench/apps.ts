@@ -44,6 +44,8 @@ export interface Query {
   readonly ticket?: string
   /** If present, a guest does without the server's relay. */
   readonly direct?: ''
+  /** If present, a member begins on the server's relay. */
+  readonly relayFirst?: ''
 }
 
 /** A page that has reached its goal, and is still open. */
@@ -53,6 +55,8 @@ export interface Visit {
   readonly origin: number
   /** From then until the goal, ms. */
   readonly after: number
+  /** Reloads the page with its cache and storage. Resolves with the ms from that navigation until the goal. */
+  reload(): Promise<number>
   close(): Promise<void>
 }
 
@@ -113,13 +117,17 @@ export async function visit(
   try {
     await prepare?.(context)
     const page = await context.newPage()
-    const reported = new Promise<Omit<Visit, 'close'>>((resolve, reject) => {
-      page.on('console', (message) => message.text().startsWith('{"result"') && resolve(JSON.parse(message.text())))
-      page.on('pageerror', reject)
-    })
-    const opened = page.goto(`${url}?${new URLSearchParams({ ...query })}`, { waitUntil: 'commit' })
-    const [report] = await within(goalWithin, `the app in room ${query.room}`, Promise.all([reported, opened]))
-    return { ...report, close: () => context.close() }
+    const reach = async (navigate: () => Promise<unknown>) => {
+      const reported = new Promise<Omit<Visit, 'close' | 'reload'>>((resolve, reject) => {
+        page.on('console', (message) => message.text().startsWith('{"result"') && resolve(JSON.parse(message.text())))
+        page.on('pageerror', reject)
+      })
+      const [report] = await within(goalWithin, `the app in room ${query.room}`, Promise.all([reported, navigate()]))
+      return report
+    }
+    const report = await reach(() => page.goto(`${url}?${new URLSearchParams({ ...query })}`, { waitUntil: 'commit' }))
+    const reload = async () => (await reach(() => page.reload({ waitUntil: 'commit' }))).after
+    return { ...report, reload, close: () => context.close() }
   } catch (error) {
     await context.close()
     throw error

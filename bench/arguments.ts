@@ -41,6 +41,7 @@ const coreNames = [
   'reducer',
   'download',
   'cold-start',
+  'reload',
   'guests',
   'returning',
   'guest-game',

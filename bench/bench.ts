@@ -34,6 +34,7 @@ import { benchPouring } from './pouring.js'
 import { benchRaft } from './raft.js'
 import { benchReducer } from './reducer.js'
 import { benchRejoin } from './rejoin.js'
+import { benchReload } from './reload.js'
 import { benchReplica } from './replica.js'
 import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
@@ -63,7 +64,7 @@ const cache = join(root, 'node_modules/.cache/comity')
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
   const loadsApps = args.cores.some((name) =>
-    ['download', 'cold-start', 'guests', 'returning', 'guest-game'].includes(name),
+    ['download', 'cold-start', 'reload', 'guests', 'returning', 'guest-game'].includes(name),
   )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
@@ -93,6 +94,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
+    if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
     if (args.cores.includes('guests')) {
       add(await benchGuestStart(folder, args.rounds))
       add(await benchAudience(folder, args.rounds, args.seconds))

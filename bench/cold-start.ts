@@ -25,6 +25,8 @@ interface Contender {
   readonly apps?: readonly [first: string, newcomer: string]
   /** The newcomer is a guest, with the ticket that the first page reports. */
   readonly guest?: 'relayed' | 'direct'
+  /** Both members begin on the server's relay. */
+  readonly relayFirst?: true
   open(): Promise<Server>
 }
 
@@ -41,9 +43,24 @@ const openSignaling = (): Promise<Server> => createSignalingServer({ host: '127.
 const yWebrtc: Contender = { id: 'y-webrtc', open: openYjsSignaling }
 
 /** `rounds`: the newcomers of each library, which take turns. `folder`: where the apps are built. */
-export function benchColdStart(folder: string, rounds: number): Promise<Part> {
+export async function benchColdStart(folder: string, rounds: number): Promise<Part> {
   const trystero = { id: 'trystero', open: () => startRelay() }
-  return compare(folder, rounds, [{ id: 'comity', open: openSignaling }, yWebrtc, trystero])
+  const relayed: Contender = {
+    id: 'comity with relayFirst',
+    apps: ['comity', 'comity'],
+    relayFirst: true,
+    open: openSignaling,
+  }
+  return withAim(
+    await compare(folder, rounds, [{ id: 'comity', open: openSignaling }, relayed, yWebrtc, trystero]),
+    relayed.id,
+  )
+}
+
+/** Gives the row of that id its aim beside y-webrtc. */
+function withAim(part: Part, id: string): Part {
+  const limit = { formula: yWebrtc.id, ms: median(part.rows.find((row) => row.id === yWebrtc.id)?.samples ?? []) }
+  return { ...part, rows: part.rows.map((row) => (row.id === id ? { ...row, limit, aim: { timesLimit: 1.1 } } : row)) }
 }
 
 /** The same for a guest: with its default options, and without the server's relay. */
@@ -54,12 +71,10 @@ export async function benchGuestStart(folder: string, rounds: number): Promise<P
     { ...common, id: 'guest without the relay', guest: 'direct' },
     yWebrtc,
   ])
-  const limit = { formula: yWebrtc.id, ms: median(part.rows.at(-1)?.samples ?? []) }
   return {
-    ...part,
+    ...withAim(part, 'guest'),
     id: 'guest-start',
     title: 'A guest with an empty cache sees a shared value: 1.6 Mbit/s, 150 ms',
-    rows: part.rows.map((row) => (row.id === 'guest' ? { ...row, limit, aim: { timesLimit: 1.1 } } : row)),
   }
 }
 
@@ -104,15 +119,16 @@ async function compare(folder: string, rounds: number, contenders: readonly Cont
 }
 
 async function measure(browser: Browser, library: Library, room: string): Promise<void> {
-  const { firstApp, app, server, guest } = library
+  const { firstApp, app, server, guest, relayFirst } = library
+  const common = { room, ...(relayFirst && { relayFirst: '' as const }) }
   const shares = `the value of ${room}`
-  const first = await visit(browser, firstApp.url, { room, server: server.url, shares }, rerouteWebRtc)
+  const first = await visit(browser, firstApp.url, { ...common, server: server.url, shares }, rerouteWebRtc)
   const line = new SlowLine(phoneLine)
   try {
     await sleep(headStart)
     const before = app.served.length
     const query = {
-      room,
+      ...common,
       server: await line.to(server.url),
       ...(guest && { ticket: String(first.result) }),
       ...(guest === 'direct' && { direct: '' as const }),
@@ -120,7 +136,8 @@ async function measure(browser: Browser, library: Library, room: string): Promis
     const newcomer = await visit(browser, await line.to(app.url), query, (context) => rerouteWebRtc(context, line))
     await newcomer.close()
     if (newcomer.result !== shares) throw new Error(`the newcomer in ${room} saw ${JSON.stringify(newcomer.result)}`)
-    if (line.datagrams === 0 && guest !== 'relayed') throw new Error(`the line has carried no WebRTC in ${room}`)
+    if (line.datagrams === 0 && guest !== 'relayed' && !relayFirst)
+      throw new Error(`the line has carried no WebRTC in ${room}`)
     library.samples.push(newcomer.after)
     const asked = app.served.slice(before).filter(({ at }) => at <= newcomer.origin + newcomer.after)
     library.bytes = asked.reduce((sum, { bytes }) => sum + bytes, 0)

@@ -9,6 +9,7 @@ export const shares: string | null = query.get('shares')
 /** For the page of a guest. */
 export const ticket: string = query.get('ticket') ?? ''
 export const serverRelay: boolean = !query.has('direct')
+export const relayFirst: boolean = query.has('relayFirst')
 
 /** Tells the benchmark that the app has reached its goal with this result, and when. */
 export function report(result: unknown): void {

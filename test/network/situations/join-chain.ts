@@ -6,13 +6,17 @@ import type { Seen } from '../lab/page.js'
 /** Between the homes, ms: long enough that disks and workers add little. */
 const roundTrip = 250
 /** The page carries the frames, so that it can note them. */
-const options = { iceServers: [stun], channels: 'page' as const }
+const common = { iceServers: [stun], channels: 'page' as const }
 const background = /^(ping|pong|condition|links|heartbeat|append\(0\))/
 
 /** From now on the page notes its signals, the states of ICE, and the frames on its links. */
 function tap(page: HomePage): Promise<void> {
   return page.evaluate(() => {
     const noteSignal = (way: string, data: unknown): void => {
+      if (typeof data !== 'string') {
+        lab.note(way, `packet of ${(data as ArrayBuffer).byteLength} bytes`)
+        return
+      }
       const [, kind] = /\\"type\\":\\"(\w+)/.exec(String(data)) ?? /"type":"([\w-]+)/.exec(String(data)) ?? []
       lab.note(way, `${kind} ${/ typ (\w+)/.exec(String(data))?.[1] ?? ''}`)
     }
@@ -64,25 +68,32 @@ function describe({ kind, text }: Seen): string {
 
 await situation(async ({ home, expect }) => {
   const homes = await Promise.all([home('ann'), home('bob'), home('cid')])
-  await (await homes[0].page()).enter('room', options)
-  for (const [i, newcomer] of homes.slice(1).entries()) {
+  for (const relayFirst of [false, true]) {
+    const [room, options] = [relayFirst ? 'relay-first' : 'direct', { ...common, relayFirst }]
     distance(homes, 0)
-    const page = await newcomer.page()
-    // This puts the library's chunks into the browser's cache.
-    await page.enter(`alone-${i}`, options)
-    await page.evaluate(() => lab.room.leave())
-    distance(homes, roundTrip)
-    await page.reload()
-    await tap(page)
-    const since = await page.evaluate(() => {
-      const [{ responseStart = 0 } = {}] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
-      return performance.timeOrigin + responseStart
-    })
-    const { ms, pending, error } = await page.enter('room', options)
-    for (const seen of await page.seen()) {
-      const step = describe(seen)
-      if (step) console.log(`  ${((seen.at - since) / roundTrip).toFixed(1)} ${step}`)
+    const pages = [await homes[0].page()]
+    await pages[0]?.enter(room, options)
+    for (const [i, newcomer] of homes.slice(1).entries()) {
+      distance(homes, 0)
+      const page = await newcomer.page()
+      pages.push(page)
+      // This puts the library's chunks into the browser's cache.
+      await page.enter(`${room}-${i}`, options)
+      await page.evaluate(() => lab.room.leave())
+      distance(homes, roundTrip)
+      await page.reload()
+      await tap(page)
+      const since = await page.evaluate(() => {
+        const [{ responseStart = 0 } = {}] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
+        return performance.timeOrigin + responseStart
+      })
+      const { ms, pending, error } = await page.enter(room, options)
+      for (const seen of await page.seen()) {
+        const step = describe(seen)
+        if (step) console.log(`  ${((seen.at - since) / roundTrip).toFixed(1)} ${step}`)
+      }
+      expect(!pending && !error, `${room}: peer ${i + 2} has joined in ${(ms / roundTrip).toFixed(1)} round trips`)
     }
-    expect(!pending && !error, `peer ${i + 2} has joined in ${(ms / roundTrip).toFixed(1)} round trips`)
+    for (const page of pages) await page.close()
   }
 })
