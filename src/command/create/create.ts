@@ -10,6 +10,9 @@ import { packageRoot, packInto } from './own-package.js'
 
 const flags = { react: { type: 'boolean' }, team: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
 
+/** What git, editors and file managers put into a folder that its user takes for empty. No starter has these names. */
+const harmless = ['.git', '.idea', '.vscode', '.DS_Store', 'Thumbs.db', 'desktop.ini']
+
 const help = `comity create FOLDER [options]
 
 Makes a Vite app with a private room in FOLDER, which has to be new or empty, and installs
@@ -50,8 +53,11 @@ function readFolder([folder, ...more]: readonly string[]): string {
     throw new UsageError('expected one folder, as in comity create my-app. See comity create --help')
   const stats = statSync(resolve(folder), { throwIfNoEntry: false })
   if (stats && !stats.isDirectory()) throw new UsageError(`${JSON.stringify(folder)} is a file: name a new folder`)
-  if (stats && readdirSync(resolve(folder)).length > 0)
-    throw new UsageError(`${JSON.stringify(folder)} is not empty: name a new folder`)
+  const other = stats && readdirSync(resolve(folder)).find((name) => !harmless.includes(name))
+  if (other)
+    throw new UsageError(
+      `${JSON.stringify(folder)} is not empty, since it has ${JSON.stringify(other)}: name a new folder`,
+    )
   return folder
 }
 
