@@ -1,12 +1,20 @@
 import type { Server } from 'node:http'
+import { resolve } from 'node:path'
 import { createSignalingServer } from 'comity/signaling'
 import type { Plugin } from 'vite'
+import { readLostValues } from './env.ts'
 import { readMeeting } from './src/meeting.ts'
 
 /** Adds a signaling server to Vite's own at `/signal`, and ends a build by saying how its pages meet. */
 export function signaling(): Plugin {
+  let lost = {}
   return {
     name: 'signaling',
+    config({ root = '.', envDir = '.' }, { mode }) {
+      if (envDir !== false) lost = readLostValues(resolve(root, envDir), mode)
+      const entries = Object.entries(lost).map(([name, value]) => [`import.meta.env.${name}`, JSON.stringify(value)])
+      return { define: Object.fromEntries(entries) }
+    },
     async configureServer({ httpServer }) {
       // Vitest has no HTTP server.
       if (!httpServer) return
@@ -15,7 +23,7 @@ export function signaling(): Plugin {
     },
     closeBundle() {
       const { command, env, logger } = this.environment.config
-      if (command === 'build') logger.info(`\n${readMeeting(env).description}\n`)
+      if (command === 'build') logger.info(`\n${readMeeting({ ...env, ...lost }).description}\n`)
     },
   }
 }

@@ -9,9 +9,10 @@ export interface Meeting {
 /** Reads the values of `.env.development` or `.env.production`. Throws a `TypeError` for a URL of the wrong kind. */
 export function readMeeting(env: Record<string, string | undefined>): Meeting {
   const list = (name: string, ...starts: string[]): string[] => {
-    const urls = env[name]?.match(/[^\s,]+/g) ?? []
+    const urls = env[name]?.match(/[^\s,;]+/g) ?? []
     const wrong = urls.find((url) => !starts.some((start) => url.startsWith(start)))
     if (wrong) throw new TypeError(`${name}: expected URLs that begin with ${starts.join(' or ')}, got ${wrong}`)
+    for (const url of urls) checkUrl(name, url)
     return urls
   }
   const servers = list('VITE_SIGNALING', 'wss://', 'ws://', '/')
@@ -25,4 +26,13 @@ export function readMeeting(env: Record<string, string | undefined>): Meeting {
       ? `Pages meet through ${ways.join(' and ')}.${limit}`
       : 'Only tabs of one browser meet. For other devices, name relays or a signaling server in .env.production.'
   return { servers, relays, stun, description }
+}
+
+function checkUrl(name: string, url: string): void {
+  if (/^stun:.*[/?@]/.test(url)) throw new TypeError(`${name}: expected stun:HOST or stun:HOST:PORT, got ${url}`)
+  try {
+    new URL(url.replace(/^stun:/, 'wss://'), 'https://localhost')
+  } catch {
+    throw new TypeError(`${name}: ${url} is not a valid URL`)
+  }
 }
