@@ -24,7 +24,8 @@ export async function followTutorial(app: Project): Promise<void> {
     const dev = (...flags: string[]) => desk.start('run', 'dev', '--', '--host', '127.0.0.1', ...flags)
     await share(desk, (await dev('--port', String(await freePort()))).url)
     await b.reload()
-    await expect(b.getByLabel('Note')).toHaveValue('Ship it')
+    await expect(b.getByLabel('Note')).toHaveText('Ship it')
+    await typeTogether(desk)
     await b.goto(a.url().slice(0, -5))
     await expect(b.locator('#status')).toContainText('This invite link is incomplete')
 
@@ -114,7 +115,7 @@ async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void
   await expect(a.locator('#status')).toHaveText('Only this page is here')
   await a.getByLabel('Note').fill('Ship it')
   await b.goto(await a.getByLabel('Invite link').inputValue())
-  await expect(b.getByLabel('Note')).toHaveValue('Ship it')
+  await expect(b.getByLabel('Note')).toHaveText('Ship it')
   await expect(b.locator('#status')).toHaveText('2 pages are here')
   for (const [page, button, words] of [
     [a, 'Speak', 'Another page speaks'],
@@ -126,6 +127,14 @@ async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void
     await press(page, button)
     await expect(b.locator('#microphone')).toHaveText(words)
   }
+}
+
+/** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */
+async function typeTogether({ a, b }: Desk): Promise<void> {
+  await a.getByLabel('Note').press('Home')
+  await b.getByLabel('Note').press('End')
+  await Promise.all([a.keyboard.type('Ada says: '), b.keyboard.type(' on Friday')])
+  for (const page of [a, b]) await expect(page.getByLabel('Note')).toHaveText('Ada says: Ship it on Friday')
 }
 
 function press(page: Page, name: string): Promise<void> {

@@ -15,6 +15,17 @@ const teamVersions: Readonly<Record<string, string>> = {
   'vite-plugin-pwa': '2.0.0',
 }
 
+/** The packages of a text that several people edit. */
+const editor = [
+  '@codemirror/commands',
+  '@codemirror/state',
+  '@codemirror/view',
+  'y-codemirror.next',
+  'y-indexeddb',
+  'y-protocols',
+  'yjs',
+]
+
 const plain = {
   scripts: {
     dev: 'node dev.js',
@@ -23,7 +34,7 @@ const plain = {
     build: 'tsc && vite build',
     preview: 'vite preview',
   },
-  packages: ['qr'],
+  packages: [...editor, 'qr'],
   tools: ['@types/node', 'selfsigned', 'send', 'typescript', 'vite', 'vitest'],
 }
 
@@ -39,22 +50,7 @@ const team = {
     build: 'tsc && tsc -p server && vite build',
     start: 'node dist/server/main.js',
   },
-  packages: [
-    '@codemirror/commands',
-    '@codemirror/state',
-    '@codemirror/view',
-    'better-auth',
-    'better-sqlite3',
-    'express',
-    'lmdb',
-    'node-datachannel',
-    'react',
-    'react-dom',
-    'y-codemirror.next',
-    'y-indexeddb',
-    'y-protocols',
-    'yjs',
-  ],
+  packages: [...editor, 'better-auth', 'better-sqlite3', 'express', 'lmdb', 'node-datachannel', 'react', 'react-dom'],
   tools: [
     '@types/better-sqlite3',
     '@types/express',

@@ -1,6 +1,8 @@
 import { createSecret } from 'comity'
 import { createNetwork } from 'comity/testing'
+import { ComityProvider } from 'comity/yjs'
 import { expect, onTestFinished, test } from 'vitest'
+import { Doc } from 'yjs'
 import { joinRoom, name } from './room.ts'
 
 test('an invited page reads the note, and cannot take a microphone that is held', async () => {
@@ -10,13 +12,13 @@ test('an invited page reads the note, and cannot take a microphone that is held'
 
   network.page().install()
   const ada = await joinRoom({ secret, isInvitation: false }, () => {})
-  await ada.variable('note').set('Ship it')
+  new ComityProvider(ada, 'note', new Doc()).doc.getText().insert(0, 'Ship it')
   await ada.locks.acquire('microphone')
 
   network.page().install()
   const ben = await joinRoom({ secret, isInvitation: true }, () => {})
-  const note = ben.variable('note')
+  const note = new ComityProvider(ben, 'note', new Doc()).doc.getText()
   expect(await ben.locks.acquire('microphone', { ifAvailable: true })).toBeNull()
   await network.settle()
-  expect(note.current).toBe('Ship it')
+  expect(note.toString()).toBe('Ship it')
 }, 60_000)

@@ -1,20 +1,10 @@
 import type { Room } from 'comity'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
+import { showNote } from './note.ts'
 import { joinRoom, meeting, readLink } from './room.ts'
 import { describeError, describeMicrophone } from './status.ts'
 
 const element = <T extends HTMLElement>(id: string): T => document.getElementById(id) as T
-
-/** A variable: each page may set it at any time, also offline. */
-function showNote(room: Room): void {
-  const input = element<HTMLTextAreaElement>('note')
-  const note = room.variable('note', { initial: '' })
-  note.subscribe((text) => {
-    input.value = text
-    input.disabled = false
-  })
-  input.oninput = () => note.set(input.value)
-}
 
 /** A lock: one page holds it, and the others wait in line. */
 function showMicrophone(room: Room): void {
@@ -56,7 +46,7 @@ function showStatus(text: string): void {
 
 async function start(): Promise<void> {
   const room = await joinRoom(await readLink(), showStatus)
-  showNote(room)
+  showNote(room, element('note'))
   showMicrophone(room)
   showInvite()
 }

@@ -1,7 +1,8 @@
 import type { Room } from 'comity'
-import { RoomProvider, useLock, useRoom, useVariable } from 'comity/react'
-import { type ReactNode, useState } from 'react'
+import { RoomProvider, useLock, useRoom } from 'comity/react'
+import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
+import { showNote } from './note.ts'
 import { meeting } from './room.ts'
 import { describeMicrophone } from './status.ts'
 
@@ -27,22 +28,15 @@ export function App({ room, status }: { room: Room | null; status: string }): Re
   )
 }
 
-/** A variable: each page may set it at any time, also offline. */
+/** A shared text: all pages may type at once, also offline. */
 function Note(): ReactNode {
-  const [note, setNote, isLoaded] = useVariable('note', { initial: '' })
+  const room = useRoom()
+  const parent = useRef<HTMLDivElement>(null)
+  useEffect(() => showNote(room, parent.current as HTMLElement), [room])
   return (
     <section>
-      <h2>
-        <label htmlFor="note">Note</label>
-      </h2>
-      <textarea
-        id="note"
-        rows={3}
-        placeholder="Every page in this room sees what you type"
-        value={note}
-        disabled={!isLoaded}
-        onChange={(event) => setNote(event.target.value)}
-      />
+      <h2>Note</h2>
+      <div id="note" ref={parent} />
     </section>
   )
 }
