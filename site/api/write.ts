@@ -26,20 +26,23 @@ function indexPage(entries: readonly Entry[]): string {
 }
 
 function overviewOf(entry: Entry): string[] {
-  const methodsOf = ({ members }: Item): Item[] =>
-    members.filter(({ kind, name }) => kind === 'method' && !name.startsWith('['))
+  // A type with methods lists its properties too: most calls of a room begin with one, as in `room.store.get`.
+  const membersOf = ({ members }: Item): Item[] => {
+    const named = members.filter(({ kind, name }) => kind !== 'constructor' && !name.startsWith('['))
+    return named.some(({ kind }) => kind === 'method') ? named : []
+  }
   const list = (title: string, kind: Item['kind']): string[] => {
-    const items = entry.exports.filter((item) => item.kind === kind && methodsOf(item).length === 0)
+    const items = entry.exports.filter((item) => item.kind === kind && membersOf(item).length === 0)
     return items.length === 0 ? [] : [`**${title}:** ${items.map((item) => linkTo(entry, item)).join(' ')}`]
   }
   const rows = entry.exports.flatMap((item) => {
-    const links = methodsOf(item).map((method) => linkTo(entry, method, item))
+    const links = membersOf(item).map((member) => linkTo(entry, member, item))
     return links.length === 0 ? [] : [`- **[${item.name}](${addressOf(entry, item)}):** ${links.join(' ')}`]
   })
   return [
     ...list('Functions', 'function'),
     ...list('Constants', 'constant'),
-    ...(rows.length === 0 ? [] : ['**Methods:**', rows.join('\n')]),
+    ...(rows.length === 0 ? [] : ['**Methods and properties:**', rows.join('\n')]),
     ...list('Classes', 'class'),
     ...list('Types', 'type'),
   ]

@@ -21,6 +21,7 @@ export function markdownOptions(sources: ReadonlyMap<string, string>): MarkdownO
     theme: { light: 'github-light-default', dark: 'github-dark-default' },
     config(markdown) {
       rewriteLinks(markdown, sources)
+      nameColumns(markdown)
       keepBraces(markdown)
       drawDiagrams(markdown)
     },
@@ -36,6 +37,22 @@ function rewriteLinks(markdown: MarkdownRenderer, sources: ReadonlyMap<string, s
         attribute,
         addressOf(targetOf(source, link), env.relativePath, attribute) + link.replace(/^[^#]*/, ''),
       )
+    }
+  })
+}
+
+/** Gives each cell of a guide's table with three or more columns its column's title, which a phone shows beside it. */
+function nameColumns(markdown: MarkdownRenderer): void {
+  markdown.core.ruler.push('column-titles', ({ tokens, env }) => {
+    if (!env.relativePath?.startsWith('guide/')) return
+    let titles: string[] = []
+    let column = 0
+    for (const [index, token] of tokens.entries()) {
+      if (token.type === 'table_open') titles = []
+      if (token.type === 'tr_open') column = 0
+      if (token.type === 'th_open')
+        titles.push(tokens[index + 1]?.children?.map(({ content }) => content).join('') ?? '')
+      if (token.type === 'td_open' && titles.length > 2) token.attrSet('data-column', titles[column++] ?? '')
     }
   })
 }

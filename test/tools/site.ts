@@ -23,6 +23,22 @@ const searches: Readonly<Record<string, string>> = {
   'hidden cards': 'guide/hidden-cards.html',
   offline: 'guide/offline.html',
   locks: 'guide/locks.html',
+  authentication: 'guide/private-rooms.html',
+  login: 'guide/private-rooms.html',
+  encryption: 'guide/private-rooms.html',
+  permissions: 'guide/guests.html',
+  persistence: 'guide/backups.html',
+  database: 'guide/store.html',
+  'getting started': 'guide/tutorial.html',
+  multiplayer: 'guide/games.html',
+  'collaborative editing': 'guide/yjs.html',
+  reconnect: 'guide/interruptions.html',
+  mutex: 'guide/locks.html',
+  hosting: 'guide/deployment.html',
+  troubleshooting: 'guide/inspector.html',
+  image: 'reference/photos.html',
+  photo: 'reference/photos.html',
+  upload: 'reference/photos.html',
   'room.locks.request': 'reference/api/comity.html#LockManager.request',
   'store.set': 'reference/api/comity.html#Store.set',
   createSecret: 'reference/api/comity.html#createSecret',
@@ -137,6 +153,7 @@ async function checkApi(page: Page, installed: string): Promise<void> {
   await page.goto('reference/api/')
   const listed = await page.locator('main a').evaluateAll((links) => links.map((a) => a.getAttribute('href')))
   expect(wanted).toContain('./comity.html#NoQuorumError')
+  wanted.push(...['locks', 'store', 'presence'].map((name) => `./comity.html#Room.${name}`))
   expect(wanted.filter((link) => !listed.includes(link))).toEqual([])
 
   await page.getByRole('link', { name: 'waitGraph', exact: true }).click()
@@ -173,6 +190,10 @@ async function checkPhone(page: Page): Promise<void> {
     await page.goto(path)
     expect(await page.evaluate(() => document.documentElement.scrollWidth), path).toBe(width)
   }
+  await page.goto('guide/choosing.html')
+  expect(await page.locator('#find-the-call + table').evaluate((table) => table.scrollWidth - table.clientWidth)).toBe(
+    0,
+  )
   await started(page)
   await page.getByRole('button', { name: 'Menu' }).click()
   await page.locator('.VPSidebar a[href$="guide/tutorial.html"]').click()
