@@ -4,6 +4,7 @@ import { encodeQR } from 'qr'
 import { freePort } from '../../scripts/port.js'
 import { khatru, noteguard, proofOfWork, strfry } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
+import { blockOf } from '../recipes/blocks.js'
 import { atDesk, type Desk, expect, samplesOf } from '../tools/desk.js'
 import type { Project } from '../tools/project.js'
 
@@ -57,6 +58,17 @@ export async function followTutorial(app: Project): Promise<void> {
   await atDesk(app.folder, (desk) => publish(desk, app, settings))
 }
 
+/** The README's sample, pasted over the app, works on a static host that has no `/signal`. */
+async function pasteReadme({ a }: Desk, app: Project, url: string): Promise<void> {
+  app.write(
+    app.read('index.html').includes('main.tsx') ? 'src/main.tsx' : 'src/main.ts',
+    blockOf('README.md', 'buzzer').text,
+  )
+  await app.run('npm', 'run', 'build')
+  await a.goto(url)
+  await expect(a.getByRole('button')).toHaveText('Buzz')
+}
+
 async function publish(desk: Desk, app: Project, settings: string): Promise<void> {
   const { a, b } = desk
   // A static host may have the app in a folder.
@@ -107,6 +119,8 @@ async function publish(desk: Desk, app: Project, settings: string): Promise<void
     await expect(a.locator('#status')).toContainText(words)
   await expect(a.getByLabel('Note')).toBeEditable()
   expect(useless.counts).toMatchObject({ events: 1, sockets: 1 })
+
+  await pasteReadme(desk, app, url)
 }
 
 /** The first page makes a room and invites the second. They share the note, and take turns at the microphone. */

@@ -24,7 +24,10 @@ async function share() {
   async function open(link: string) {
     const shown = { showTitle: vi.fn(), showNotes: vi.fn(), showError: vi.fn(), showWaiting: vi.fn() }
     const given = { ...shown, visit: party.network.page().visit, location: new URL(link), signaling: '/signal' }
-    return { ...shown, table: await party.soon(evaluate<Visit>(blockOf(manual, 'location.hash'), given, 'table')) }
+    return {
+      ...shown,
+      visiting: await party.soon(evaluate<Visit>(blockOf(manual, 'location.hash'), given, 'visiting')),
+    }
   }
   return { ...party, ...made, room, open }
 }
@@ -52,12 +55,12 @@ it('a reader gets an editor that is read-only, and an author one that edits the 
   await evaluate(blockOf(manual, 'shareDocument'), { guests, provider })
 
   for (const role of ['reader', 'author']) {
-    const { table } = await guest(await soon(guests.invite({ role })))
+    const { table: visiting } = await guest(await soon(guests.invite({ role })))
     const showEditor = (doc: Doc, _awareness: unknown, { editable }: { editable: boolean }) => {
       onTestFinished(() => doc.destroy())
       if (editable) doc.getText().insert(0, role)
     }
-    await soon(evaluate(blockOf(manual, 'new GuestProvider'), { table, GuestProvider, Doc, showEditor }))
+    await soon(evaluate(blockOf(manual, 'new GuestProvider'), { visiting, GuestProvider, Doc, showEditor }))
   }
   await network.settle()
 
@@ -70,12 +73,12 @@ it('the calls that end access tell a removed guest why, and leave the other tick
   const [removed, other] = [await open(link), await open(link)]
   const showGuests = vi.fn()
 
-  await soon(evaluate(blockOf(manual, 'keepGuests'), { guests, user: removed.table.user, showGuests }))
+  await soon(evaluate(blockOf(manual, 'keepGuests'), { guests, user: removed.visiting.user, showGuests }))
   await network.settle()
 
   expect(removed.showError).toHaveBeenCalledWith(expect.objectContaining({ name: 'TicketError', reason: 'removed' }))
   expect(showGuests).toHaveBeenLastCalledWith([
-    { user: other.table.user, role: 'reader', ticket: guests.tickets.current[0]?.id },
+    { user: other.visiting.user, role: 'reader', ticket: guests.tickets.current[0]?.id },
   ])
   expect(guests.tickets.current).toHaveLength(1)
 })

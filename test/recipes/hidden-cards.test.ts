@@ -31,7 +31,7 @@ interface Table {
 }
 
 interface Phone {
-  readonly table: Visit
+  readonly visiting: Visit
   readonly game: GuestGame<{ round: number; hand: number[]; top: number }, unknown>
   sit(): Promise<void>
 }
@@ -62,7 +62,7 @@ async function openLobby(latency = 10) {
     const opening = evaluate<Phone>(
       blockOf(page, 'showHand'),
       { ...given, ticket, visit: tab.visit },
-      '{ table, game, sit }',
+      '{ visiting, game, sit }',
     )
     const phone = await soon(opening)
     const { game } = phone
@@ -133,7 +133,7 @@ it('the table asks for a wake lock, its round outlasts a sleep, and a late move 
 
 it("a phone gets a card, cannot send the table's action, and plays in React", async () => {
   const { network, laptop, ann, shown } = await openLobby(0)
-  const { table, game } = ann
+  const { visiting, game } = ann
   await laptop.deal()
   await network.settle()
   const card = shown.showHand.mock.lastCall?.[0].hand[0]
@@ -142,12 +142,12 @@ it("a phone gets a card, cannot send the table's action, and plays in React", as
     await expect(game.dispatch(action)).rejects.toMatchObject({ reason: 'not-allowed' })
   await expect(game.dispatch({ type: 'play', round: 1, card: card + 1 })).rejects.toThrow('You cannot do that')
 
-  const Hand = await evaluate<React.FC<{ table: Visit }>>(
+  const Hand = await evaluate<React.FC<{ visiting: Visit }>>(
     blockOf(page, 'function Hand'),
     { ...shown, React, useGuestGame },
     'Hand',
   )
-  const { element, until } = render(React.createElement(Hand, { table }))
+  const { element, until } = render(React.createElement(Hand, { visiting }))
   await until(String(card))
   flushSync(() => element.querySelector('button')?.click())
   expect(element.querySelector('button')?.disabled).toBe(true)

@@ -70,8 +70,8 @@ it("a guest's board follows the title, and says when it is not live or has ended
   }
   const guests = serve()
   const ticket = await guests.invite()
-  const table = await network.page().visit(ticket, { onWaiting: () => {}, onError: () => {} })
-  const { until } = render(React.createElement(await component('Board'), { table }))
+  const visiting = await network.page().visit(ticket, { onWaiting: () => {}, onError: () => {} })
+  const { until } = render(React.createElement(await component('Board'), { visiting }))
 
   room.variable('title').set('Minutes')
   await until('Minutes')

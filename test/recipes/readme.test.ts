@@ -8,9 +8,10 @@ import { blockOf, itRunsEveryBlock, RecipeStory } from './harness.js'
 beforeAll(() => void vi.stubGlobal('document', { baseURI: 'http://localhost/' }))
 afterAll(() => void vi.unstubAllGlobals())
 
-async function open(story: RecipeStory, tab: SimTab) {
+async function open(story: RecipeStory, tab: SimTab, env = { VITE_SIGNALING: '/signal' }) {
   const { document, Event } = new JSDOM().window
-  await story.run(tab, blockOf('README.md', 'buzzer'), { document })
+  const block = blockOf('README.md', 'buzzer')
+  await story.run(tab, { ...block, text: block.text.replace('import.meta.env', 'env') }, { document, env })
   await story.pass(1_000)
   const input = document.querySelector('input') as HTMLInputElement
   const type = (text: string): void => {
