@@ -5,4 +5,10 @@ export default defineConfig({
   // Relative addresses let the build run in any folder of a static host.
   base: './',
   plugins: [signaling()],
+  build: {
+    rolldownOptions: {
+      // The editor gets a file of its own, which browsers keep when only the app changes.
+      output: { codeSplitting: { groups: [{ name: 'editor', test: /codemirror/ }] } },
+    },
+  },
 })

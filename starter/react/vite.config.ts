@@ -5,6 +5,12 @@ export default defineConfig({
   // Relative addresses let the build run in any folder of a static host.
   base: './',
   plugins: [signaling()],
-  // The 'use client' of comity/react is for Next.
-  build: { rolldownOptions: { checks: { moduleLevelDirective: false } } },
+  build: {
+    rolldownOptions: {
+      // The 'use client' of comity/react is for Next.
+      checks: { moduleLevelDirective: false },
+      // The editor gets a file of its own, which browsers keep when only the app changes.
+      output: { codeSplitting: { groups: [{ name: 'editor', test: /codemirror/ }] } },
+    },
+  },
 })
