@@ -239,7 +239,7 @@ export function asStore<T>(source: Observable<T>): { subscribe(run: (value: T) =
 }
 
 /** An error in a listener is reported as an uncaught one, and the other listeners are called. */
-function tell<T>(listener: (value: T) => void, value: T): void {
+export function tell<T>(listener: (value: T) => void, value: T): void {
   try {
     listener(value)
   } catch (error) {

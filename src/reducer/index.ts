@@ -7,7 +7,8 @@ import { GameError } from './game/errors.js'
 import { copyInitial } from './game/initial.js'
 import { Engine, type Rules } from './game/rules.js'
 import { mergeWhileClosed, rulesIn } from './page/closed.js'
-import { type ReducerRoom, Replica } from './page/replica.js'
+import { contextOf, type ReducerRoom } from './page/context.js'
+import { Replica } from './page/replica.js'
 import type { Replicated } from './replicated.js'
 import { prefixOf } from './stored/format.js'
 
@@ -118,7 +119,8 @@ export function replicate<S, A>(
     if (isByCall) merging.set(name, mergeWhileClosed(room, peer, game))
     for (const [oldest, end] of merging) if (merging.size > closedMax && merging.delete(oldest)) end()
   }
-  const replica = new Replica({ room, peer, engine, online, onError, onClosed })
+  const report: OnError = (error) => queueMicrotask(() => onError(error))
+  const replica = new Replica(contextOf({ room, peer, engine, report }), onClosed)
   const opened: Opened = { name, version, reduce, replica }
   all.add(opened)
   checkLater(all, opened, peer.connection.clock, onError)

@@ -3,7 +3,7 @@ import { checkInteger, checkMembers, checkText, typeOf } from '../../client/argu
 import { endWithBlock } from '../../client/disposal.js'
 import { type EntryPeer, peerOf } from '../../client/entry-peer.js'
 import { ComityError, RoomLeftError } from '../../client/errors.js'
-import { type Loadable, type Observable, report, type Subscription } from '../../client/observable.js'
+import { type Loadable, type Observable, type Subscription, tell } from '../../client/observable.js'
 import { type GuestPort, guestPortKey } from '../../reducer/page/guest-port.js'
 import type { Replicated } from '../../reducer/replicated.js'
 import { yjsKey } from '../../shared/guest-documents.js'
@@ -103,13 +103,7 @@ class RoomGuests implements KeeperGuests {
         'room: expected a private room, since any page can enter an open one as a member: join it with a secret from createSecret()',
       )
     if (typeof onError !== 'function') throw new TypeError('options.onError: expected a function')
-    const fail = (error: ComityError): void => {
-      try {
-        onError(error)
-      } catch (thrown) {
-        report(thrown)
-      }
-    }
+    const fail = (error: ComityError): void => tell(onError, error)
     const own = (peer.platform as Partial<ServingPlatform>).guestPlatform?.() ?? browserPlatform()
     const platform = keeping ? { ...own, createSocket: keeping.createSocket } : own
     this.#mayOpenDoor = !keeping

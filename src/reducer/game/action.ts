@@ -3,9 +3,11 @@ import { LimitExceededError } from '../../client/errors.js'
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
 import { freeze, pack, unpack } from './data.js'
 
-/** `online` is the app's action for a change of the users that are online. `dismiss` never reaches `reduce`. */
-export const actionKinds = ['app', 'online', 'dismiss'] as const
-export type ActionKind = (typeof actionKinds)[number]
+/**
+ * `reduce` gets `app`, a dispatch, and `online`, a change of the users that are online. The others are Comity's own:
+ * `dismiss` removes notices, `doubt` says that a refusal was not told (G7), and `spend` uses up a refusal's dice (G10).
+ */
+export type ActionKind = 'app' | 'online' | 'dismiss' | 'doubt' | 'spend'
 
 /** `same`: accepted without a change of the state. `dropped`: refused after it was confirmed, and its author is told. */
 export const outcomes = ['refused', 'same', 'changed', 'dropped'] as const
@@ -32,7 +34,7 @@ export interface Played extends Action {
 }
 
 export interface Content<A> {
-  /** What `reduce` gets. For `dismiss` it is the ids, or null to spend the dice of a refused action. */
+  /** What `reduce` gets. For `dismiss` it is the ids, for `doubt` an array with one `doubtOf`, and for `spend` null. */
   readonly value: A
   /** For `online`: the users, and how many such changes its page had seen. */
   readonly online?: readonly [users: readonly string[], seen: number]
@@ -72,12 +74,11 @@ export function isAccepted(outcome: Outcome): boolean {
   return outcome === 'same' || outcome === 'changed'
 }
 
-/** Release 0.5.0 takes this for a dismissal of nothing, and would then judge with other dice. */
-export function spendsDice(action: Action): boolean {
-  return action.kind === 'dismiss' && contentOf(action).value === null
+export function reachesReduce(kind: ActionKind): kind is 'app' | 'online' {
+  return kind === 'app' || kind === 'online'
 }
 
-/** The id that a page dismisses to say that it has told its app of no refusal of this action, but of an unknown outcome. */
+/** Names an action in a `doubt`. No notice has such an id, so release 0.5.0 dismisses none. */
 export function doubtOf(action: Action): string {
   return `${idOf(action)}?`
 }

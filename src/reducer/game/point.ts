@@ -1,5 +1,5 @@
 /** A state with all that the result of the next action depends on. */
-import { type Action, contentOf, isAccepted, type Outcome, spendsDice } from './action.js'
+import { type Action, contentOf, isAccepted, type Outcome, reachesReduce } from './action.js'
 import { diceFrom } from './dice.js'
 import { mixText } from './hash.js'
 import { hasNoReroll, unmarked } from './seed.js'
@@ -41,9 +41,9 @@ export function advance<S>(before: Point<S>, action: Action, outcome: Outcome, h
   const users = action.kind === 'online' && contentOf(action).online?.[0]
   const [known, seen] = before.online
   const point = users ? { ...before, online: [isAccepted(outcome) ? users : known, seen + 1] as const } : before
-  if (spendsDice(action) || (hasDrawn && outcome === 'refused'))
+  if (action.kind === 'spend' || (hasDrawn && outcome === 'refused'))
     return hasNoReroll(point.seed) ? point : { ...point, draws: drawn(point.draws, mixText(0, action.user)) }
-  if (!isAccepted(outcome) || action.kind === 'dismiss') return point
+  if (!isAccepted(outcome) || !reachesReduce(action.kind)) return point
   const draws = hasDrawn ? drawn(point.draws, mixText(0, action.user)) : point.draws
   return { ...point, time: Math.max(point.time, action.time), draws }
 }

@@ -1,6 +1,6 @@
 /** Runs the app's `reduce` and `migrate`. Every page comes to the same result, also for a faulty function. */
 import { type ComityError, LimitExceededError } from '../../client/errors.js'
-import { type Action, contentOf, encodeContent, isOfGuest, type Played } from './action.js'
+import { type Action, contentOf, encodeContent, isOfGuest, type Played, reachesReduce } from './action.js'
 import { freeze, isMutation } from './data.js'
 import { numbersOf, secretOf } from './dice.js'
 import { ActionRefusedError, GameError, ReducerError } from './errors.js'
@@ -135,7 +135,7 @@ export class Engine<S, A> {
 
   /** `dice`: the seed of `random()`, if the action has drawn before. */
   run(before: Point<S>, action: Action, dice: Played['dice'] = null): Result<S> {
-    if (action.kind === 'dismiss')
+    if (!reachesReduce(action.kind))
       return { ...action, outcome: 'same', dice: null, point: advance(before, action, 'same', false), refusal: null }
     const { reduce } = this.#rules
     let drawn: Played['dice'] = null
@@ -185,7 +185,7 @@ export class Engine<S, A> {
   convert<T extends Action>(action: T): T | null {
     const { version } = this
     const { migrateAction } = this.#rules
-    if (action.version === version || action.kind === 'dismiss') return { ...action, version }
+    if (action.version === version || !reachesReduce(action.kind)) return { ...action, version }
     if (!migrateAction || action.version > version) return null
     try {
       const content = contentOf(action)

@@ -94,7 +94,7 @@ export class Copies<S, A> {
     const isListWhole = isDeleted || (all.length > 0 && !list.isCut)
     const spent = new Map<string, 'merged' | 'listed'>()
     let room = isDeleted ? new Game(this.#engine) : game
-    // The room's game lives beside its own deletions, since it was imported.
+    // If the list names the room's present game, an import has restored that game, so those deletions no longer count.
     const against = all.filter((deletion) => deletionsOf(room, [deletion]).length === 0)
     const copies = [...this.#copies.values()].map((copy) => {
       const ended = this.#gameOf(copy)

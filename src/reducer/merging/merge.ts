@@ -110,10 +110,10 @@ function hasVerdictAgainst<S>({ recent, notices }: Game<S>, other: Game<S>): boo
   const isApplied = (action: Action): boolean =>
     outcomes.get(idOf(action)) ??
     (other.authors.has(action) && other.authors.wasRefused(action.author, action.count) === false)
-  const dismissals = recent.filter(({ kind, outcome }) => kind === 'dismiss' && isAccepted(outcome))
-  const doubts = new Set(dismissals.flatMap((action) => contentOf(action).value))
+  const doubts = recent.filter(({ kind, outcome }) => kind === 'doubt' && isAccepted(outcome))
+  const doubted = new Set(doubts.flatMap((action) => contentOf(action).value))
   const isTold = (one: Played): boolean =>
-    one.kind === 'app' && (one.outcome === 'dropped' || (one.outcome === 'refused' && !doubts.has(doubtOf(one))))
+    one.kind === 'app' && (one.outcome === 'dropped' || (one.outcome === 'refused' && !doubted.has(doubtOf(one))))
   return [...recent.filter(isTold), ...notices.map(({ action }) => action)].some(isApplied)
 }
 

@@ -1,8 +1,8 @@
 /** Tells the listeners of `onAction` each confirmed action once. */
 import { whenAborted } from '../../client/aborted.js'
 import { checkMembers, checkSignal } from '../../client/arguments.js'
-import { disposable, report, type Unsubscribe } from '../../client/observable.js'
-import { contentOf, isAccepted, type Played } from '../game/action.js'
+import { disposable, tell, type Unsubscribe } from '../../client/observable.js'
+import { contentOf, isAccepted, type Played, reachesReduce } from '../game/action.js'
 import type { Game } from '../game/game.js'
 import type { Point } from '../game/point.js'
 import type { Engine, Result } from '../game/rules.js'
@@ -16,8 +16,9 @@ export class Announcer<S, A> {
   /** The count of each author's next action that is new to this page. A merge never lowers it. */
   readonly #heard = new Map<string, number>()
 
-  constructor(engine: Engine<S, A>) {
+  constructor(engine: Engine<S, A>, signal: AbortSignal) {
     this.#engine = engine
+    signal.addEventListener('abort', () => this.#listeners.clear())
   }
 
   listen(listener: Listener<S, A>, options?: { signal?: AbortSignal }): Unsubscribe {
@@ -42,25 +43,15 @@ export class Announcer<S, A> {
   /** Tells the new ones among `latest`, which have led from the point `before` to `now`. */
   tell(latest: readonly Played[], before: Point<S>, now: Point<S>): void {
     const news = this.#newsOf(latest).filter(({ kind, outcome, version }) => {
-      return kind !== 'dismiss' && isAccepted(outcome) && version === this.#engine.version
+      return reachesReduce(kind) && isAccepted(outcome) && version === this.#engine.version
     })
     if (this.#listeners.size === 0) return
     const points = this.#pointsOf(news, before, now)
     for (const [i, played] of news.entries()) {
       const { time, state } = points[i] ?? now
       const confirmed = { action: contentOf<A>(played).value, user: played.user, time, state }
-      for (const listener of [...this.#listeners]) {
-        try {
-          if (this.#listeners.has(listener)) listener(confirmed)
-        } catch (error) {
-          report(error)
-        }
-      }
+      for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) tell(listener, confirmed)
     }
-  }
-
-  end(): void {
-    this.#listeners.clear()
   }
 
   #newsOf(latest: readonly Played[]): Played[] {

@@ -1,6 +1,8 @@
 /** The time of a reducer: the room's clock (C1), which this page reads now and then and continues by its own. */
-import type { Room } from '../../client/room.js'
-import type { Clock, Instant } from '../../shared/instant.js'
+
+import type { Instant } from '../../shared/instant.js'
+import type { Context } from './context.js'
+import type { Follower } from './follower.js'
 
 /** How old a reading may be before the next use asks for a new one, ms: a sleeping computer stops the page's clock. */
 const readEvery = 1_000
@@ -9,36 +11,31 @@ const lagMax = 2_000
 /** The least time between two writes that only store the room's clock, ms. A reload loses about that much. */
 const storeEvery = 2_000
 
-/** The time of the last action, and the most that an author has added to the room's clock, ms. */
-type Latest = { readonly time: number; readonly shift: number }
-
-export class GameClock {
-  readonly #clock: Clock
-  readonly #room: Pick<Room, 'metrics' | 'store'>
-  readonly #latest: () => Latest
+export class GameClock<S, A> {
+  readonly #context: Context<S, A>
+  readonly #follower: Pick<Follower<S, A>, 'view'>
   #reading: { readonly time: number; readonly at: Instant }
   #isReading = false
   #shift = 0
   /** The room's time at this page's last write for the clock. */
   #storedAt = 0
 
-  constructor(clock: Clock, room: Pick<Room, 'metrics' | 'store'>, latest: () => Latest) {
-    this.#clock = clock
-    this.#room = room
-    this.#latest = latest
-    this.#reading = { time: 0, at: clock.now() }
+  constructor(context: Context<S, A>, follower: Pick<Follower<S, A>, 'view'>) {
+    this.#context = context
+    this.#follower = follower
+    this.#reading = { time: 0, at: context.clock.now() }
   }
 
   /** What this page adds to the room's clock, ms. */
   get shift(): number {
-    return Math.max(this.#shift, this.#latest().shift)
+    return Math.max(this.#shift, this.#follower.view.game.shift)
   }
 
   now(): number {
-    const { monotonic, wall } = this.#clock.now()
+    const { monotonic, wall } = this.#context.clock.now()
     const { time, at } = this.#reading
     if (Math.abs(wall - at.wall) > readEvery && !this.#isReading) void this.read(true)
-    return Math.max(this.#latest().time, Math.floor(time + monotonic - at.monotonic) + this.shift)
+    return Math.max(this.#follower.view.game.point.time, Math.floor(time + monotonic - at.monotonic) + this.shift)
   }
 
   /**
@@ -47,23 +44,23 @@ export class GameClock {
    * `isInUse`: the app has asked for the time.
    */
   async read(isInUse = false): Promise<void> {
-    const latest = this.#latest().time
+    const latest = this.#follower.view.game.point.time
     this.#isReading = true
     // A room that has ended has no clock. Its calls report that.
-    const metrics = await this.#room.metrics().catch(() => null)
+    const metrics = await this.#context.room.metrics().catch(() => null)
     this.#isReading = false
     if (!metrics) return
     const { clusterTime: time, voters, raftLeader } = metrics
-    this.#reading = { time, at: this.#clock.now() }
+    this.#reading = { time, at: this.#context.clock.now() }
     if (time + this.shift < latest - lagMax) this.#shift = Math.ceil(latest - time)
-    if (isInUse && voters.length === 1 && raftLeader !== null) this.#store(time)
+    if (isInUse && voters.length === 1 && raftLeader !== null) this.#store(time, this.#follower.view.game.point.time)
   }
 
   /** The clock of the only voter begins again at its last entry after a reload. An empty transaction is such an entry. */
-  #store(time: number): void {
-    if (Math.abs(time - this.#storedAt) < storeEvery || time + this.shift - this.#latest().time < storeEvery) return
+  #store(time: number, latest: number): void {
+    if (Math.abs(time - this.#storedAt) < storeEvery || time + this.shift - latest < storeEvery) return
     this.#storedAt = time
     // The next use of the clock tries again.
-    this.#room.store.transact({}, { whenNoQuorum: 'reject' }).catch(() => {})
+    this.#context.room.store.transact({}, { whenNoQuorum: 'reject' }).catch(() => {})
   }
 }

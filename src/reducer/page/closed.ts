@@ -1,13 +1,11 @@
 /** Merges the copies of a game that this page has closed, so that the actions which it has made apart reach the room. */
 import type { EntryPeer } from '../../client/entry-peer.js'
 import type { Unmerged } from '../../client/unmerged.js'
-import { nameOf } from '../game/hash.js'
 import { readInitial } from '../game/initial.js'
 import { Engine, type EngineRules } from '../game/rules.js'
 import { isCopyFor } from '../merging/copies.js'
-import { prefixOf } from '../stored/format.js'
+import { type Context, contextOf, type ReducerRoom } from './context.js'
 import { Follower } from './follower.js'
-import type { ReducerRoom } from './replica.js'
 import { Writer } from './writer.js'
 
 /** What a page keeps of a closed game. It may close hundreds, so this has no state as objects. */
@@ -33,13 +31,14 @@ export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: EntryPeer, game:
     const isOwn = ({ id, key }: Unmerged): boolean => peer.unmerged.awaitsReducer(id) && isCopyFor(name, key)
     if (!writes.some((write) => isOwn(write) && !seen.has(write.id) && seen.add(write.id))) return
     if (stop && !stop.signal.aborted) return
-    stop = new AbortController()
     const engine = new Engine(name, { ...rules, initial: readInitial<S>(initial) })
     engine.hasGuests = hasGuests
-    const own = stop
+    // The next call of `replicate` finds the same faults, and reports them.
+    const context = contextOf({ room, peer, engine, report: () => {} })
+    stop = context.stop
     // The reason of an aborted signal has a stack, which can hold the engine.
-    void merge(room, peer, engine, own).then(() => {
-      if (stop === own) stop = null
+    void merge(context).then(() => {
+      if (stop === context.stop) stop = null
     })
   })
   return () => {
@@ -48,20 +47,12 @@ export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: EntryPeer, game:
   }
 }
 
-async function merge<S, A>(
-  room: ReducerRoom,
-  peer: EntryPeer,
-  engine: Engine<S, A>,
-  stop: AbortController,
-): Promise<void> {
-  const draw = (): string => nameOf(peer.platform.randomAuthor())
-  const name = draw()
+async function merge<S, A>(context: Context<S, A>): Promise<void> {
+  const { peer, engine, stop } = context
   const serve = (): void => writer.serve()
   const follower: Follower<S, A> = new Follower({
-    ...{ room, peer, engine, writer: name },
-    // The next call of `replicate` finds the same faults, and reports them.
-    report: () => {},
-    loading: async () => {},
+    ...context,
+    statusChanged: serve,
     changed: ({ fault, hasSpentCopy }) => {
       if (fault || follower.copies.isEmpty) stop.abort()
       else if (hasSpentCopy) void follower.review()
@@ -69,19 +60,16 @@ async function merge<S, A>(
     },
   })
   const writer: Writer<S, A> = new Writer({
-    ...{ room, engine, draw, name, clock: peer.connection.clock, prefix: prefixOf(engine.name) },
+    ...context,
+    follower,
     mirror: follower.mirror,
     mayWrite: () => follower.view.isPlan && !stop.signal.aborted,
-    view: () => follower.view,
     hasPending: () => false,
     seed: () => engine.newSeed(peer.platform.randomAuthor),
     wrote: serve,
-    overtaken: () => follower.refresh(),
   })
-  room.addEventListener('statuschange', serve)
   // The copies stay in the browser if the page leaves the room first.
-  await follower.follow(stop.signal).catch(() => {})
+  await follower.follow().catch(() => {})
   stop.abort()
-  room.removeEventListener('statuschange', serve)
   serve()
 }

@@ -1,20 +1,20 @@
 /** The list `dropped` of one page: the game's notices for its user, and the saved actions that could not go in. */
-import type { Clock, Timer } from '../../shared/instant.js'
+import type { Timer } from '../../shared/instant.js'
 import { type Action, contentOf, idOf } from '../game/action.js'
 import { GameError } from '../game/errors.js'
 import type { Notice } from '../game/game.js'
 import type { DroppedAction } from '../replicated.js'
+import type { Context } from './context.js'
 
 /** Time that an app has to read the list before `onError` hears of a new entry, ms: enough for a render. */
 const reportAfter = 1_000
 
-export class Dropped<A> {
+export class Dropped<S, A> {
   /** The same array until it changes. */
   list: readonly DroppedAction<A>[] = []
   /** True once the app has read the list. */
   isRead = false
-  readonly #clock: Clock
-  readonly #report: (error: GameError) => void
+  readonly #context: Context<S, A>
   /** The saved actions stay saved until they are dismissed, so the next page lists them again. */
   #own: readonly Notice[] = []
   #stored: readonly Notice[] = []
@@ -23,9 +23,9 @@ export class Dropped<A> {
   readonly #reported = new Set<string>()
   #timer: Timer | undefined
 
-  constructor(clock: Clock, report: (error: GameError) => void) {
-    this.#clock = clock
-    this.#report = report
+  constructor(context: Context<S, A>) {
+    this.#context = context
+    context.stop.signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
   /** For a saved action. */
@@ -35,8 +35,8 @@ export class Dropped<A> {
   }
 
   /** For the game's notices. */
-  show(notices: readonly Notice[], user: string): void {
-    const stored = notices.filter(({ action }) => action.user === user)
+  show(notices: readonly Notice[]): void {
+    const stored = notices.filter(({ action }) => action.user === this.#context.room.user)
     if (stored.length === this.#stored.length && stored.every((notice, i) => notice === this.#stored[i])) return
     this.#stored = stored
     this.#compute()
@@ -59,10 +59,6 @@ export class Dropped<A> {
     this.#compute()
   }
 
-  stop(): void {
-    this.#timer?.cancel()
-  }
-
   #compute(): void {
     const before = new Map(this.list.map((entry) => [entry.id, entry]))
     const notices = new Map([...this.#own, ...this.#stored].map((notice) => [idOf(notice.action), notice]))
@@ -74,7 +70,7 @@ export class Dropped<A> {
     if (list.length === this.list.length && list.every((entry, i) => entry === this.list[i])) return
     this.list = Object.freeze(list)
     this.#timer?.cancel()
-    if (!this.isRead) this.#timer = this.#clock.after(reportAfter, () => this.#reportUnread())
+    if (!this.isRead) this.#timer = this.#context.clock.after(reportAfter, () => this.#reportUnread())
   }
 
   #reportUnread(): void {
@@ -83,6 +79,6 @@ export class Dropped<A> {
     const [first] = news
     if (!first || this.isRead) return
     const message = `${news.length} of this user's actions were dropped (${first.message}). Show the list dropped to the user, then call dismiss()`
-    this.#report(new GameError('dropped', message, { cause: news }))
+    this.#context.report(new GameError('dropped', message, { cause: news }))
   }
 }

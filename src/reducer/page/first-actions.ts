@@ -3,8 +3,48 @@
  * whole life of that game, only the room's list of deleted games keeps the action out of the next one.
  */
 import { isOfGuest } from '../game/action.js'
-import { type DeletedList, type Deletion, hasAction } from '../stored/deleted.js'
+import { type DeletedList, type Deletion, hasAction, readList } from '../stored/deleted.js'
 import type { Pending } from './outbox.js'
+import type { Player } from './player.js'
+
+export class FirstActions<S, A> {
+  readonly #player: Player<S, A>
+  /** The read of the majority's list of deleted games. */
+  #listRead: 'due' | 'running' | 'fresh' = 'due'
+
+  constructor(player: Player<S, A>) {
+    this.#player = player
+  }
+
+  noteDeleted(list: DeletedList): void {
+    assignToDeleted(this.#player.outbox.pending, list, this.#player.context.engine.name)
+    this.#player.saved.forgetUsedSeed(list)
+  }
+
+  /**
+   * Whether the pending actions may begin a game. The watch may be behind the whole life of one. So a first action
+   * that may have been written before waits for the majority's list of deleted games.
+   */
+  mayBegin(): boolean {
+    const { pending } = this.#player.outbox
+    if (this.#listRead === 'fresh' || !pending.some((one) => one.isInDoubt && isFirst(one))) return true
+    if (this.#listRead === 'due') void this.#readList()
+    return false
+  }
+
+  async #readList(): Promise<void> {
+    this.#listRead = 'running'
+    // The watch tells of a room that has ended, and of another history.
+    const list = await readList(this.#player.context.room.store).catch(() => null)
+    if (list && this.#player.follower.mayWrite) {
+      this.#listRead = 'fresh'
+      this.noteDeleted(list)
+      this.#player.predictor.predictAll()
+      this.#player.serve()
+    }
+    this.#listRead = 'due'
+  }
+}
 
 /** The actions of guests do not count, since their referee looks at the list. */
 export function isFirst<S>({ game, action }: Pending<S>): boolean {
@@ -17,7 +57,7 @@ export function lastDeletionOf({ deletions }: DeletedList, name: string): string
 }
 
 /** Gives each first action that belongs to a deleted game the id of that game, so that it fits into no other. */
-export function assignToDeleted<S>(pending: readonly Pending<S>[], list: DeletedList, name: string): void {
+function assignToDeleted<S>(pending: readonly Pending<S>[], list: DeletedList, name: string): void {
   const deletions = list.deletions.filter((deletion) => deletion.name === name)
   const byAuthor = new Map<string, Deletion>()
   for (const one of pending.filter(isFirst)) {

@@ -1,18 +1,16 @@
 /** Follows a reducer's keys and this browser's copies of them, and finds the game that the page has to show. */
 
-import type { EntryPeer } from '../../client/entry-peer.js'
-import type { Room } from '../../client/room.js'
 import type { Change } from '../../client/store/watch.js'
 import type { Played } from '../game/action.js'
 import { type Fault, isFault, ReducerError } from '../game/errors.js'
 import { Game } from '../game/game.js'
-import type { Engine } from '../game/rules.js'
 import { formatOf } from '../game/seed.js'
 import { Copies } from '../merging/copies.js'
 import { type DeletedList, type Deletion, emptyList, newTo, readList, withList } from '../stored/deleted.js'
 import { headKey, partsWithin, prefixOf, readHead } from '../stored/format.js'
 import { Mirror } from '../stored/mirror.js'
 import { outdatedError, readMirror, touchOf } from '../stored/transactions.js'
+import type { Context } from './context.js'
 
 /** The mirror keeps its points for one to two times this long, ms: more than a batch takes to arrive. */
 const forgetEvery = 3_000
@@ -32,14 +30,10 @@ export interface View<S> {
   readonly deleted?: { readonly list: DeletedList; readonly added: readonly Deletion[] }
 }
 
-export interface FollowerPort<S, A> {
-  readonly room: Pick<Room, 'store' | 'status'>
-  readonly peer: Pick<EntryPeer, 'unmerged' | 'connection'>
-  readonly engine: Engine<S, A>
-  readonly writer: string
-  report(error: Fault): void
+export interface FollowerPort<S, A> extends Context<S, A> {
+  statusChanged(): void
   /** Is awaited before the first call of `changed`. */
-  loading(): Promise<void>
+  loading?(): Promise<void>
   /** `latest` has the game's new actions, and maybe earlier ones. `isResync`: the watch has missed changes. */
   changed(view: View<S>, latest: readonly Played[], isResync: boolean): void
 }
@@ -49,29 +43,27 @@ export class Follower<S, A> {
   readonly copies: Copies<S, A>
   view: View<S>
   readonly #port: FollowerPort<S, A>
-  readonly #prefix: string
   readonly #reported = new Set<string>()
   /** Called after each change. `isOver`: the watch has ended or begun again, so it may never bring a revision. */
   readonly #waiting = new Set<(isOver: boolean) => void>()
   /** False before the first whole state, and after the end. */
-  #isWhole = false
+  isLoaded = false
   #isEnded = false
   #review: Promise<unknown> = Promise.resolve()
   #nextReview: Promise<Game<S> | null> | null = null
   /** When the mirror last forgot its old points, ms of monotonic time. */
   #forgotAt = 0
-  #list: DeletedList = emptyList
-  /** Settles when the last read of `#list` has. */
+  /** The room's list of deleted games. It is at least as new as the beginning or the deletion of the mirror's game. */
+  list: DeletedList = emptyList
+  /** Settles when the last read of `list` has. */
   #listRead: Promise<void> = Promise.resolve()
 
   constructor(port: FollowerPort<S, A>) {
-    const { peer, engine, writer } = port
-    const prefix = prefixOf(engine.name)
+    const { peer, engine, prefix, name: writer } = port
     const diverged = `another page has other rules for ${prefix} under version ${engine.version}, or reduce is not pure. Past actions keep their results. Raise the option version with each change of initial or reduce`
     const foreign = (key: string): string =>
       `the key ${JSON.stringify(prefix + key)} is ignored: no reducer wrote it. Keep the app's keys outside ${prefix}`
     this.#port = port
-    this.#prefix = prefix
     this.view = { game: new Game(engine), isPlan: false, hasSpentCopy: false, fault: null }
     this.copies = new Copies(peer, engine)
     this.mirror = new Mirror({
@@ -81,23 +73,28 @@ export class Follower<S, A> {
     })
   }
 
-  /** The room's list of deleted games. It is at least as new as the beginning or the deletion of the mirror's game. */
-  get list(): DeletedList {
-    return this.#list
+  get mayWrite(): boolean {
+    return this.isLoaded && !this.view.fault && !this.#port.stop.signal.aborted
   }
 
-  /** Resolves when the room is left, and rejects when the signal aborts or the room fails. */
-  async follow(signal: AbortSignal): Promise<void> {
-    const { room, peer, loading } = this.#port
+  /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
+  get stored(): Game<S> | null {
+    return this.mayWrite && !this.view.isPlan ? this.mirror.history.game : null
+  }
+
+  /** Resolves when the room is left, and rejects when `stop` aborts or the room fails. */
+  async follow(): Promise<void> {
+    const { room, peer, stop, loading, statusChanged } = this.#port
+    room.addEventListener('statuschange', statusChanged)
     const unfollow = peer.unmerged.follow((writes) => {
       if (this.copies.take(writes)) this.refresh()
     })
     // An app that reads `room.unmerged` once has to find the copies that cannot be merged.
-    const release = peer.unmerged.hold(this.#prefix)
+    const release = peer.unmerged.hold(this.#port.prefix)
     let changes: Change[] = []
     let isFirst = true
     try {
-      for await (const change of room.store.watch(this.#prefix, { from: 0, signal })) {
+      for await (const change of room.store.watch(this.#port.prefix, { from: 0, signal: stop.signal })) {
         changes.push(change)
         if (!change.last) continue
         // The list has to be as new as the game that the mirror gets.
@@ -108,22 +105,23 @@ export class Follower<S, A> {
         if (isFirst) {
           // The clock goes on from the game's last action.
           this.view = this.#look()
-          await loading()
+          await loading?.()
           await this.#listRead
         }
-        this.#isWhole = !signal.aborted
+        this.isLoaded = !stop.signal.aborted
         this.#update(latest, change.resync === true)
         if (isFirst && this.view.hasSpentCopy && room.status === 'ready') void this.review().then(release)
         else if (isFirst) release()
         isFirst = false
       }
     } finally {
+      room.removeEventListener('statuschange', statusChanged)
       unfollow()
       release()
-      this.#isWhole = false
+      this.isLoaded = false
       this.#isEnded = true
       // The app may keep its closed games.
-      this.#list = emptyList
+      this.list = emptyList
       this.mirror.forgetPoints()
       for (const look of this.#waiting) look(true)
     }
@@ -174,14 +172,14 @@ export class Follower<S, A> {
 
   #readList(): void {
     const keep = (list: DeletedList): void => {
-      this.#list = list
+      this.list = list
     }
     // The watch tells of a room that has ended.
     this.#listRead = readList(this.#port.room.store, { consistency: 'local' }).then(keep, () => {})
   }
 
   #isOtherHead(change: Change): boolean {
-    if (change.type === 'resync' || change.key !== this.#prefix + headKey) return false
+    if (change.type === 'resync' || change.key !== this.#port.prefix + headKey) return false
     return change.type === 'delete' || readHead(change.value)?.id !== this.mirror.head?.id
   }
 
@@ -189,11 +187,11 @@ export class Follower<S, A> {
     const { mirror } = this
     for (const change of changes) {
       if (change.type === 'resync') mirror.clear()
-      else if (change.type === 'delete') mirror.delete(change.key.slice(this.#prefix.length))
-      else mirror.set(change.key.slice(this.#prefix.length), change.value, change.revision)
+      else if (change.type === 'delete') mirror.delete(change.key.slice(this.#port.prefix.length))
+      else mirror.set(change.key.slice(this.#port.prefix.length), change.value, change.revision)
     }
     const latest = mirror.commit()
-    const now = this.#port.peer.connection.clock.now().monotonic
+    const now = this.#port.clock.now().monotonic
     if (now >= this.#forgotAt + forgetEvery) {
       this.#forgotAt = now
       this.mirror.forgetOldPoints()
@@ -202,17 +200,15 @@ export class Follower<S, A> {
   }
 
   #update(latest: readonly Played[], isResync: boolean): void {
-    if (!this.#isWhole) return
+    if (!this.isLoaded) return
     const view = this.#look()
     const { fault } = view
     const isSteady = view.game === this.view.game
     const mayPass = fault?.reason === 'unreadable' && this.mirror.head !== null && !isResync
     this.view = view
     if (fault && !mayPass) this.#reportOnce(fault)
-    else if (fault) {
-      const { clock } = this.#port.peer.connection
-      clock.after(partsWithin, () => this.#isWhole && this.view.fault === fault && this.#reportOnce(fault))
-    }
+    else if (fault)
+      this.#port.clock.after(partsWithin, () => this.isLoaded && this.view.fault === fault && this.#reportOnce(fault))
     this.#port.changed(view, fault ? [] : isSteady ? latest : view.game.recent, isResync)
     for (const look of this.#waiting) look(isResync)
   }
@@ -230,10 +226,10 @@ export class Follower<S, A> {
     if (!isOld && copies.isEmpty) return { ...still, game, fault: null }
     try {
       const settled = mirror.settled()
-      const { game: merged, spent, added } = copies.mergeInto(settled, mirror, this.#list)
+      const { game: merged, spent, added } = copies.mergeInto(settled, mirror, this.list)
       const isPlan = isOld || merged !== settled
       const hasSpentCopy = spent.size > 0 || (merged === settled && copies.lists.size > 0)
-      const deleted = isPlan && !copies.isEmpty && { deleted: { list: this.#list, added } }
+      const deleted = isPlan && !copies.isEmpty && { deleted: { list: this.list, added } }
       return { game: isPlan ? merged : game, isPlan, hasSpentCopy, fault: null, ...deleted }
     } catch (fault) {
       if (!isFault(fault)) throw fault
@@ -243,10 +239,10 @@ export class Follower<S, A> {
 
   async #readAndEnd(): Promise<Game<S> | null> {
     const { copies } = this
-    const { room, engine, writer } = this.#port
+    const { room, engine, name } = this.#port
     const [asked, askedLists] = [copies.ids, [...copies.lists]]
     const [stored, list] = await Promise.all([
-      readMirror(room.store, engine, writer),
+      readMirror(room.store, engine, name),
       copies.isEmpty ? emptyList : readList(room.store),
     ])
     if (stored.fault || Math.max(stored.head?.version ?? 0, copies.version) > engine.version) return null
@@ -262,10 +258,10 @@ export class Follower<S, A> {
     const added = news.filter(({ name }) => name === engine.name || free.includes(name))
     // This tab may still be in the copy's own history. Without a later write, the copy that this history
     // leaves when it ends would count as the deleted one.
-    let touch = spent.some(([, as]) => as === 'merged') ? touchOf(this.#prefix, stored) : null
+    let touch = spent.some(([, as]) => as === 'merged') ? touchOf(this.#port.prefix, stored) : null
     if (lists.length > 0 && (added.length > 0 || news.length === 0)) {
       const heads = free.map((name) => ({ key: prefixOf(name) + headKey, revision: 0 }))
-      const own = { key: this.#prefix + headKey, revision: stored.parts.get(headKey)?.revision ?? 0 }
+      const own = { key: this.#port.prefix + headKey, revision: stored.parts.get(headKey)?.revision ?? 0 }
       touch = withList({ ...touch, compare: [own, ...heads, ...(touch?.compare ?? [])] }, list, added)
     }
     // The watch does not tell of a change of the list.

@@ -3,37 +3,39 @@
  * serves no guest, or else it would report them as gone.
  */
 import type { Channel, ChannelPeer } from '../../client/channels/channel.js'
-import type { Clock, Timer } from '../../shared/instant.js'
+import type { Room } from '../../client/room.js'
+import type { Timer } from '../../shared/instant.js'
+import { nameOf } from '../game/hash.js'
+import type { Context } from './context.js'
+import type { Audience } from './guest-port.js'
 
 /** The time in which arrivals are gathered, ms. So a crowd costs a few messages and a few actions. */
 const gatherFor = 100
 
-export interface GuestUsersPort {
-  readonly channel: Channel<readonly string[]>
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  /** The users of this page's guests. */
-  own(): string[]
+export interface GuestUsersPort<S, A> extends Context<S, A> {
+  readonly audiences: ReadonlySet<Audience>
   changed(): void
 }
 
-export class GuestUsers {
-  readonly #port: GuestUsersPort
+export class GuestUsers<S, A> {
+  readonly #port: GuestUsersPort<S, A>
+  readonly #channel: Channel<readonly string[]>
   /** By the peer ids of their members. */
   readonly #others = new Map<string, readonly string[]>()
   #own: readonly string[] = []
   #peers: readonly ChannelPeer[] = []
   #timer: Timer | null = null
 
-  constructor(port: GuestUsersPort) {
-    const { channel, signal, changed } = port
+  constructor(port: GuestUsersPort<S, A>) {
+    const { signal } = port.stop
     this.#port = port
+    this.#channel = (port.room as Room).channel(`comity:players/${nameOf(port.engine.name)}`)
     const hear = (users: readonly string[], from: string): void => {
       this.#others.set(from, users)
-      changed()
+      port.changed()
     }
-    channel.listen(hear, { signal })
-    channel.peers.subscribe((peers) => this.#meet(peers), { signal })
+    this.#channel.listen(hear, { signal })
+    this.#channel.peers.subscribe((peers) => this.#meet(peers), { signal })
     signal.addEventListener('abort', () => this.#timer?.cancel())
     this.ownChanged()
   }
@@ -43,12 +45,12 @@ export class GuestUsers {
   }
 
   ownChanged(): void {
-    const { clock, signal, own, changed } = this.#port
-    if (signal.aborted) return
+    const { clock, stop, audiences, changed } = this.#port
+    if (stop.signal.aborted) return
     this.#timer ??= clock.after(gatherFor, () => {
       const before = JSON.stringify(this.#own)
       this.#timer = null
-      this.#own = own()
+      this.#own = [...new Set([...audiences].flatMap((audience) => audience.users()))]
       if (JSON.stringify(this.#own) === before) return
       this.#send(this.#peers)
       changed()
@@ -64,6 +66,6 @@ export class GuestUsers {
 
   #send(peers: readonly ChannelPeer[]): void {
     // A message that is lost ends its stream, and the next stream gets the list again.
-    if (peers.length > 0) this.#port.channel.send(this.#own, { to: peers.map(({ peerId }) => peerId) }).catch(() => {})
+    if (peers.length > 0) this.#channel.send(this.#own, { to: peers.map(({ peerId }) => peerId) }).catch(() => {})
   }
 }

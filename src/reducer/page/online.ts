@@ -2,9 +2,10 @@
  * Finds the changes of the users that are online, for the option `online`. Each page can tell that a user has no
  * session. Only the leader says that a user with a session is silent, since pages with different links would disagree.
  */
-import type { EntryPeer } from '../../client/entry-peer.js'
-import type { Member, Room } from '../../client/room.js'
+
+import type { Member } from '../../client/room.js'
 import type { Timer } from '../../shared/instant.js'
+import type { Context } from './context.js'
 
 /** A user counts as gone this long after it was last known to be there, ms. A reload on a phone takes less. */
 const goneAfter = 5_000
@@ -20,9 +21,7 @@ const staleAfter = 2 * goneAfter
 /** Each member reports a change this much later than the one before it, ms, so that mostly one page writes. */
 const stagger = 200
 
-export interface OnlinePort {
-  readonly room: Pick<Room, 'members' | 'status'>
-  readonly peer: Pick<EntryPeer, 'connection' | 'members' | 'silences'>
+export interface OnlinePort extends Pick<Context<never, never>, 'room' | 'peer' | 'stop'> {
   /** The users as the game has them. Null while this page cannot report a change. */
   known(): readonly string[] | null
   /** The users of the guests that have opened the game, at all members. */
@@ -46,7 +45,10 @@ export class OnlineWatch {
   #timer: Timer | undefined
 
   constructor(port: OnlinePort) {
+    const { signal } = port.stop
     this.#port = port
+    port.room.members.subscribe(() => this.look(), { signal })
+    signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
   /** Called when the members, the room's status or the game have changed. */
@@ -80,10 +82,6 @@ export class OnlineWatch {
       for (const user of known) if (!staying.includes(user)) this.#absent.set(user, -Infinity)
       report(users)
     } else if (at < Infinity) this.#timer = clock.after(at - now, () => this.look())
-  }
-
-  stop(): void {
-    this.#timer?.cancel()
   }
 
   /** Also runs without a majority, so that the wait for a fork counts as a part of an absence. */

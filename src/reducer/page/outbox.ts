@@ -11,6 +11,9 @@ import type { Game } from '../game/game.js'
 import { nameOf } from '../game/hash.js'
 import type { Result } from '../game/rules.js'
 import { stampBytes } from '../stored/mirror.js'
+import type { Context } from './context.js'
+import type { Follower } from './follower.js'
+import type { Saved } from './saved.js'
 
 /** Largest batch, bytes of its actions: with its patch it fits the 64 KiB of a value in the store. */
 const batchBytesMax = 60 * 1024
@@ -26,6 +29,8 @@ export interface Pending<S> {
   game: string | null
   /** For a saved action without a game: `lastDeletionOf` as its page knew it, if that page had loaded. */
   readonly lastDeletion?: string | undefined
+  /** For a saved action: when it was dispatched, ms of wall time. */
+  readonly savedAt?: number
   /** The position of the game before its first write, or null before that. */
   sentAt: number | null
   /** Null until the reducer has loaded. */
@@ -40,58 +45,54 @@ export interface Pending<S> {
   readonly reject: (error: unknown) => void
 }
 
-export interface OutboxPort<S> {
-  /** The game in the store. Null before the load, during a fault, and while a merge or a migration is due. */
-  stored(): Game<S> | null
-  /** Names the room's history, if this page has one. */
-  history(): string | undefined
-  isReady(): boolean
+export interface OutboxPort<S, A> extends Context<S, A> {
+  readonly follower: Pick<Follower<S, A>, 'stored'>
+  readonly saved: Pick<Saved<S, A>, 'put' | 'remove'>
   /** Whether a batch may be written now. Begins the game if it has no head. */
   open(): boolean
   /** Resolves with false if the game's head has changed, so that nothing was written. */
   write(actions: readonly Result<S>[]): Promise<boolean>
   /** Reads the game from the majority, and calls `rejoin` with it. Never rejects. */
   review(): Promise<void>
-  /** An action has got another author. */
-  renamed(before: Action, one: Pending<S>): void
   /** This history has refused the action, and its dispatch ends with an unknown outcome. */
   doubted(action: Action): void
   /** Some actions were given up. */
   dropped(): void
 }
 
-export class Outbox<S> {
+export class Outbox<S, A> {
   pending: Pending<S>[] = []
   /** How many of `pending` the app has dispatched. */
   dispatched = 0
-  readonly #port: OutboxPort<S>
+  readonly #port: OutboxPort<S, A>
   /** The author and the count of this page's next action. */
-  #next: Pick<Action, 'author' | 'count'>
+  next: Pick<Action, 'author' | 'count'>
   #writes = 0
   /** Counts the calls of `repeat`. A write from before the last one proves nothing. */
   #round = 0
   /** What has failed. No further write starts until all others have ended. Without an error, the head had changed. */
   #failure: { readonly error?: unknown } | null = null
 
-  constructor(author: string, port: OutboxPort<S>) {
-    this.#next = { author, count: 0 }
+  constructor(port: OutboxPort<S, A>) {
+    this.next = { author: port.name, count: 0 }
     this.#port = port
   }
 
-  get next(): Pick<Action, 'author' | 'count'> {
-    return this.#next
+  /** The point after the last pending action. Undefined without one, and before the load. */
+  get predicted(): Result<S>['point'] | undefined {
+    return this.pending.at(-1)?.predicted?.point
   }
 
   add(one: Pending<S>): void {
     const { author, count } = one.action
-    if (author === this.#next.author) this.#next = { author, count: count + 1 }
+    if (author === this.next.author) this.next = { author, count: count + 1 }
     this.pending.push(one)
     if (isDispatch(one)) this.dispatched += 1
   }
 
   send(): void {
     if (this.pending.at(-1)?.stage !== 'unsent' || this.#failure || this.#writes >= writesMax) return
-    const game = this.#port.stored()
+    const game = this.#port.follower.stored
     if (!game) return
     const batch: Pending<S>[] = []
     let bytes = 0
@@ -105,7 +106,7 @@ export class Outbox<S> {
     if (batch.length === 0) void this.#port.review()
     if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
     for (const one of batch) {
-      if (this.#port.isReady()) one.history ??= this.#port.history()
+      if (this.#port.room.status === 'ready') one.history ??= this.#port.peer.connection.status?.history
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'
     }
@@ -114,7 +115,7 @@ export class Outbox<S> {
 
   /** True if a write of the action may have reached another history than the present one. */
   mayBeElsewhere({ history }: Pending<S>): boolean {
-    return history !== undefined && history !== this.#port.history()
+    return history !== undefined && history !== this.#port.peer.connection.status?.history
   }
 
   /** The store may have lost writes, as in a merge. All pending actions are written again. */
@@ -225,11 +226,11 @@ export class Outbox<S> {
     const author = old.charAt(0) + nameOf(idOf(first.action)).slice(1)
     const renamed = this.pending.slice(this.pending.indexOf(first)).filter(({ action }) => action.author === old)
     for (const [count, one] of renamed.entries()) {
-      const before = one.action
-      Object.assign(one, { action: { ...before, author, count }, sentAt: null })
-      this.#port.renamed(before, one)
+      this.#port.saved.remove(one.action)
+      Object.assign(one, { action: { ...one.action, author, count }, sentAt: null })
+      this.#port.saved.put(one)
     }
-    if (this.#next.author === old) this.#next = { author, count: renamed.length }
+    if (this.next.author === old) this.next = { author, count: renamed.length }
   }
 
   #reject(isChosen: (one: Pending<S>) => boolean, error: unknown): void {

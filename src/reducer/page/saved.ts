@@ -4,13 +4,15 @@
  */
 import * as v from 'valibot'
 import type { TextStorage } from '../../client/page/platform.js'
-import { type Action, actionKinds, contentOf, idOf } from '../game/action.js'
+import { type Action, contentOf, idOf } from '../game/action.js'
 import { isSecret } from '../game/dice.js'
 import { GameError } from '../game/errors.js'
-import type { Engine } from '../game/rules.js'
 import { gameIdOf, unmarked } from '../game/seed.js'
 import type { DeletedList } from '../stored/deleted.js'
-import { authorSchema, natural, prefixOf } from '../stored/format.js'
+import { authorSchema, encodeKind, natural, readKind, storedKinds } from '../stored/format.js'
+import type { Context } from './context.js'
+import { lastDeletionOf } from './first-actions.js'
+import type { Follower } from './follower.js'
 import type { Pending } from './outbox.js'
 
 const recordSchema = v.object({
@@ -19,7 +21,7 @@ const recordSchema = v.object({
   user: v.string(),
   time: natural,
   version: natural,
-  kind: v.picklist(actionKinds),
+  kind: v.picklist(storedKinds),
   /** Base64. */
   bytes: v.string(),
   game: v.nullable(v.string()),
@@ -33,9 +35,7 @@ const recordSchema = v.object({
   lastDeletion: v.optional(v.string()),
 })
 
-export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history' | 'lastDeletion'> & {
-  readonly savedAt: number
-}
+export type SavedAction = Pick<Pending<never>, 'action' | 'game' | 'sentAt' | 'history' | 'lastDeletion' | 'savedAt'>
 
 /** The beginning of the keys of all rooms and games. */
 const savedPrefix = 'comity:actions:'
@@ -46,28 +46,29 @@ const ownShare = 80 * 1024
 /** The keys are measured again after so many code units, since other games and tabs save too: about 100 small actions. */
 const measureEvery = 32 * 1024
 
-export class Saved {
-  readonly #storage: () => TextStorage | null
+export class Saved<S, A> {
+  readonly #context: Context<S, A>
+  readonly #follower: Follower<S, A>
   readonly #prefix: string
-  readonly #report: (error: GameError) => void
+  /** The seed of the game in the store. */
+  #storedSeed = ''
   #seed: string | null = null
   #hasFailed = false
   /** How many code units may be saved before the keys are measured again. Null if they are full, until one is removed. */
   #allowance: number | null = 0
 
-  /** `storage` returns null if the page saves nothing, and may throw. `room` is the room's local name. */
-  constructor(storage: () => TextStorage | null, room: string, name: string, report: (error: GameError) => void) {
-    this.#storage = storage
+  constructor(context: Context<S, A>, follower: Follower<S, A>) {
+    this.#context = context
+    this.#follower = follower
     // `forget` deletes the keys that begin like this, up to the reducer's prefix.
-    this.#prefix = `${savedPrefix}${room.length}:${room}:${prefixOf(name)}`
-    this.#report = report
+    this.#prefix = `${savedPrefix}${context.peer.localName.length}:${context.peer.localName}:${context.prefix}`
   }
 
   /** The actions of this user that earlier pages have left, and those of other tabs, each page's in their order. */
   actionsOf(user: string): SavedAction[] {
     const keys = this.#attempt(keysOf)
     const records = (keys ?? []).flatMap((key) => (key.startsWith(this.#prefix) && this.#read(key)) || [])
-    records.sort((a, b) => a.savedAt - b.savedAt)
+    records.sort((a, b) => Number(a.savedAt) - Number(b.savedAt))
     const authors = [...new Set(records.map(({ action }) => action.author))]
     records.sort(
       ({ action: a }, { action: b }) => authors.indexOf(a.author) - authors.indexOf(b.author) || a.count - b.count,
@@ -76,16 +77,20 @@ export class Saved {
   }
 
   /** Reports the first failure after a success. */
-  put(
-    { action, game, history, lastDeletion }: Omit<SavedAction, 'sentAt' | 'savedAt'>,
-    position: number,
-    savedAt: number,
-  ): void {
+  put({ action, ...one }: SavedAction): void {
+    if (action.kind === 'online') return
+    const { peer, engine, clock, report } = this.#context
+    const { status } = peer.connection
+    const { view, list, isLoaded } = this.#follower
+    const history = one.history ?? (status?.phase === 'ready' ? status.history : undefined)
+    const game = one.game ?? view.game.ids[0] ?? null
+    const lastDeletion = one.lastDeletion ?? (game === null && isLoaded ? lastDeletionOf(list, engine.name) : undefined)
+    const place = { game, position: view.game.position, savedAt: clock.now().wall, history, lastDeletion }
     const bytes = btoa(Array.from(action.bytes, (byte) => String.fromCharCode(byte)).join(''))
     try {
-      const storage = this.#storage()
+      const storage = storageOf(this.#context.peer)
       const key = this.#prefix + idOf(action)
-      const value = JSON.stringify({ ...action, bytes, game, position, savedAt, history, lastDeletion })
+      const value = JSON.stringify({ ...action, kind: storedKinds[encodeKind(action.kind)], bytes, ...place })
       if (storage) this.#reserve(storage, key.length + value.length)
       storage?.setItem(key, value)
       this.#hasFailed = false
@@ -93,7 +98,7 @@ export class Saved {
       const remedy =
         this.#allowance === null ? 'Wait for earlier actions' : 'Free some space, or allow this site to store data'
       const message = `localStorage has not saved a pending action, so a reload before the room has confirmed it would drop it. ${remedy} (${cause})`
-      if (!this.#hasFailed) this.#report(new GameError('unsaved', message, { cause }))
+      if (!this.#hasFailed) report(new GameError('unsaved', message, { cause }))
       this.#hasFailed = true
     }
   }
@@ -104,27 +109,28 @@ export class Saved {
   }
 
   /** The seed with which this browser would begin the game, so that a reload gives its first action no other dice. */
-  seed(engine: Pick<Engine<never, never>, 'format' | 'newSeed' | 'marked'>, random: () => string): string {
+  seed(): string {
+    const { engine, peer } = this.#context
     const fits = (seed?: string | null): seed is string => !!seed && isSecret(seed) === engine.format > 2
     if (fits(this.#seed)) return engine.marked(this.#seed)
     const stored = this.#attempt((storage) => storage.getItem(this.#prefix))
     // Earlier releases read this key too, and would take a marked seed for an open one.
-    const seed = fits(stored) ? stored : unmarked(engine.newSeed(random))
+    const seed = fits(stored) ? stored : unmarked(engine.newSeed(peer.platform.randomAuthor))
     this.#attempt((storage) => storage.setItem(this.#prefix, seed))
     this.#seed = seed
     return engine.marked(seed)
   }
 
-  /** The game has begun. The next one of this name gets another seed. */
-  forgetSeed(): void {
+  /** Forgets the seed once its game has begun, also if that was deleted before any page of this browser saw it. */
+  forgetUsedSeed({ deletions }: DeletedList): void {
+    const { head, history } = this.#follower.mirror
+    const hasBegun = head && history.game.point.seed !== this.#storedSeed
+    const seed = !head && (this.#seed ?? this.#attempt((storage) => storage.getItem(this.#prefix)))
+    const isDeleted = seed && deletions.some(({ games }) => games.includes(gameIdOf(seed)))
+    this.#storedSeed = history.game.point.seed
+    if (!hasBegun && !isDeleted) return
     this.#seed = null
     this.#attempt((storage) => storage.removeItem(this.#prefix))
-  }
-
-  /** Forgets the seed if its game has begun and was deleted, while no page of this browser saw it. */
-  forgetSeedOf({ deletions }: DeletedList): void {
-    const seed = this.#seed ?? this.#attempt((storage) => storage.getItem(this.#prefix))
-    if (seed && deletions.some(({ games }) => games.includes(gameIdOf(seed)))) this.forgetSeed()
   }
 
   /** Throws a `RangeError` if so many more code units would leave the app too little of the storage. */
@@ -140,11 +146,10 @@ export class Saved {
 
   #read(key: string): SavedAction | undefined {
     return this.#attempt((storage) => {
-      const { game, position, savedAt, history, lastDeletion, ...stamp } = v.parse(
-        recordSchema,
-        JSON.parse(storage.getItem(key) ?? ''),
-      )
-      const action = { ...stamp, bytes: Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0)) }
+      const record = v.parse(recordSchema, JSON.parse(storage.getItem(key) ?? ''))
+      const { game, position, savedAt, history, lastDeletion, ...stamp } = record
+      const bytes = Uint8Array.from(atob(stamp.bytes), (letter) => letter.charCodeAt(0))
+      const action = { ...stamp, kind: readKind(storedKinds.indexOf(stamp.kind), bytes), bytes }
       contentOf(action)
       return { action, game, sentAt: position, savedAt, history, lastDeletion }
     })
@@ -153,12 +158,21 @@ export class Saved {
   /** Undefined if the browser refuses, or another program has written the key. Only `put` has to tell the app. */
   #attempt<T>(use: (storage: TextStorage) => T): T | undefined {
     try {
-      const storage = this.#storage()
+      const storage = storageOf(this.#context.peer)
       return storage ? use(storage) : undefined
     } catch {
       return undefined
     }
   }
+}
+
+/** Null for a room in memory, and in Node. Throws if the browser does not allow `localStorage`. */
+function storageOf({ storage, platform }: Context<never, never>['peer']): TextStorage | null {
+  if (storage === 'memory') return null
+  if (platform.textStorage) return platform.textStorage()
+  if (typeof document === 'undefined') return null
+  if (localStorage === null) throw new TypeError('it is null, as in a WebView without DOM storage')
+  return localStorage
 }
 
 function keysOf(storage: TextStorage): string[] {

@@ -1,27 +1,36 @@
 /**
- * Decides when this page writes a checkpoint, and replaces the stored game for a merge or a migration.
+ * Writes a game's keys: this page's batches, a checkpoint when one is due, and the whole game for a merge or a migration.
  *
- * A replacement has to cover every batch. So the page first closes the gate in the game's head, which
+ * A replacement has to cover every batch (G5). So the page first closes the gate in the game's head, which
  * makes later batches fail, and opens it again with the new game. If that page ends between
  * the two, the next page with an action opens the gate again.
  */
 import { LimitExceededError } from '../../client/errors.js'
-import type { Room } from '../../client/room.js'
 import type { Transaction } from '../../client/store/transaction.js'
-import type { Clock, Timer } from '../../shared/instant.js'
+import type { Timer } from '../../shared/instant.js'
 import type { Action } from '../game/action.js'
 import { freeze } from '../game/data.js'
 import { isOutcomeUnknown, isStoreFull } from '../game/errors.js'
 import type { Game } from '../game/game.js'
 import { mixText } from '../game/hash.js'
-import type { Engine } from '../game/rules.js'
+import { patchOf } from '../game/patch.js'
+import type { Result } from '../game/rules.js'
 import { gameIdOf } from '../game/seed.js'
 import { withList } from '../stored/deleted.js'
-import { type Head, openGate, partsWithin, pastKeys, type StoredBatch } from '../stored/format.js'
+import {
+  batchKey,
+  encodeBatch,
+  type Head,
+  openGate,
+  partsWithin,
+  pastKeys,
+  type StoredBatch,
+} from '../stored/format.js'
 import type { Covered, History } from '../stored/history.js'
 import type { Mirror } from '../stored/mirror.js'
-import { checkpointOf, gateOf, headOf, rewriteOf } from '../stored/transactions.js'
-import type { View } from './follower.js'
+import { batchOf, checkpointOf, gateOf, headOf, rewriteOf } from '../stored/transactions.js'
+import type { Context } from './context.js'
+import type { Follower } from './follower.js'
 
 /** A checkpoint is due at so many batches or bytes: few enough for a newcomer to apply at once. */
 const due = { batches: 64, bytes: 256 * 1024 }
@@ -51,26 +60,15 @@ const bytesPerMs = 50
 /** The pause after the store has refused a write, ms. A pending action that needs the write ends it. */
 const retryAfter = 10_000
 
-export interface WriterPort<S, A> {
-  readonly room: Pick<Room, 'store' | 'status'>
-  readonly clock: Clock
-  readonly prefix: string
-  readonly engine: Engine<S, A>
+export interface WriterPort<S, A> extends Context<S, A> {
+  readonly follower: Pick<Follower<S, A>, 'view' | 'refresh'>
   readonly mirror: Mirror<S, A>
-  /** This page's name in its batches. */
-  readonly name: string
-  /** False until the reducer has loaded, and while it has a fault. */
   mayWrite(): boolean
-  view(): View<S>
   hasPending(): boolean
   /** The seed for a game that has none, or needs a secret one. */
   seed(): string
-  /** 12 random letters or digits. */
-  draw(): string
   /** A write has ended. `error`: the store has refused it, and no action can be written without it. */
   wrote(error?: unknown): void
-  /** A replacement has failed, since the game or the list of deleted games has changed. */
-  overtaken(): void
 }
 
 /** A transaction, for a limit on the keys of the past, and from when it is due, ms of monotonic time. */
@@ -105,6 +103,9 @@ export class Writer<S, A> {
   #tries = 0
   #retryAt = 0
   #squeezed: Squeezed[] = []
+  #batches = 0
+  /** The highest position in a key of this page. A merge can lower that of the game. */
+  #position = 0
 
   constructor(port: WriterPort<S, A>) {
     this.#port = port
@@ -133,8 +134,28 @@ export class Writer<S, A> {
     return this.#isBusy && this.#doneFor === mirror.history ? this.#founding : null
   }
 
-  /** Applies the actions in a replacement, which needs no further key. Resolves with false if that has to be tried again. */
-  squeeze(actions: readonly Action[]): Promise<boolean> {
+  /** `shift` is that of the game's clock. Resolves with false if the head has changed, so that nothing was written. */
+  async writeBatch(actions: readonly Result<S>[], shift: number): Promise<boolean> {
+    const { room, prefix, name, mirror } = this.#port
+    const { position, chain, point, authors } = mirror.history.game
+    const head = this.openHead()
+    if (!head) return false
+    const { state, hash } = actions.at(-1)?.point ?? point
+    const value = encodeBatch({
+      ...{ game: head.id, version: head.version, writer: name, shift, actions },
+      saw: [chain, point.hash],
+      after: authors.last,
+      result: [hash, patchOf(point.state, state)],
+    })
+    this.#position = Math.max(this.#position, position)
+    const set = prefix + batchKey(this.#position, name, this.#batches++)
+    try {
+      const transaction = batchOf(prefix, head, { set, value }, actions)
+      return (await room.store.transact(transaction, { whenNoQuorum: 'wait' })).succeeded
+    } catch (error) {
+      if (!isStoreFull(error)) throw error
+    }
+    // A replacement needs no further key, so it can apply the actions in a full store.
     return new Promise((resolve, reject) => {
       this.#squeezed.push({ actions, resolve, reject })
       this.serve()
@@ -168,13 +189,15 @@ export class Writer<S, A> {
 
   /** The game that has to replace the stored one, or null. */
   get #plan(): Game<S> | null {
-    const { game, isPlan } = this.#port.view()
+    const { game, isPlan } = this.#port.follower.view
     return isPlan ? game : null
   }
 
   get #isFree(): boolean {
-    const { mirror, view } = this.#port
-    return !this.#isBusy && (this.#doneFor !== mirror.history || this.#doneWith !== view().deleted?.list.revision)
+    const { mirror, follower } = this.#port
+    return (
+      !this.#isBusy && (this.#doneFor !== mirror.history || this.#doneWith !== follower.view.deleted?.list.revision)
+    )
   }
 
   get #isFull(): boolean {
@@ -188,13 +211,13 @@ export class Writer<S, A> {
   }
 
   #next(now: number): Job | null {
-    const { prefix, mirror, view, hasPending, draw } = this.#port
+    const { prefix, mirror, follower, hasPending, draw } = this.#port
     const { head, history } = mirror
     const isPlanned = this.#plan !== null || this.#squeezed.length > 0
     const rewrite = (at: number): Job => ({
       at,
       make: (parts) => {
-        const { deleted } = view()
+        const { deleted } = follower.view
         const transaction = rewriteOf(prefix, mirror, this.#target(), parts)
         return deleted
           ? withList(transaction, deleted.list, deleted.added.length > 0 ? deleted.added : null)
@@ -264,7 +287,7 @@ export class Writer<S, A> {
   }
 
   async #run({ make, isRewrite }: Job): Promise<void> {
-    const { room, clock, prefix, mirror, view, wrote, overtaken } = this.#port
+    const { room, clock, prefix, mirror, follower, wrote } = this.#port
     const { history, head } = mirror
     const squeezed = [...this.#squeezed]
     const isNeeded = this.#isNeeded
@@ -272,7 +295,7 @@ export class Writer<S, A> {
       room.store.transact(ops, { whenNoQuorum: 'wait' })
     this.#isBusy = true
     this.#doneFor = history
-    this.#doneWith = view().deleted?.list.revision
+    this.#doneWith = follower.view.deleted?.list.revision
     this.#founding = null
     let refusal: unknown
     try {
@@ -282,7 +305,7 @@ export class Writer<S, A> {
         return transact(make(pastKeys.filter((key) => mirror.parts.has(key)).length || 1))
       })
       if (isRewrite && succeeded) this.#tries = 0
-      else if (isRewrite) overtaken()
+      else if (isRewrite) follower.refresh()
       if (isRewrite) this.#release(squeezed, ({ resolve }) => resolve(succeeded))
     } catch (thrown) {
       const error = withRemedy(thrown)

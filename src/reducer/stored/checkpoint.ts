@@ -4,13 +4,13 @@
  */
 import * as v from 'valibot'
 import { decodeValue, encodeValue, type Value } from '../../shared/value.js'
-import { actionKinds, contentOf, isAccepted, outcomes, type Played } from '../game/action.js'
+import { contentOf, isAccepted, outcomes, type Played } from '../game/action.js'
 import { Authors } from '../game/authors.js'
 import { freeze, pack, unpack } from '../game/data.js'
 import { Game, type Notice, type Past } from '../game/game.js'
 import { mix } from '../game/hash.js'
 import type { Point } from '../game/point.js'
-import { authorSchema, bytesSchema, type Head, natural, partBytes, pastKeys } from './format.js'
+import { authorSchema, bytesSchema, encodeKind, type Head, natural, partBytes, pastKeys, readKind } from './format.js'
 
 /** Actions that a checkpoint keeps for a merge. With 40 bytes each they fit into one key. */
 export const recentMax = 1_000
@@ -163,7 +163,7 @@ function encodeActions(actions: readonly Played[]): Value {
   const authors: Value[] = []
   const rows = actions.map(({ author, user, version, count, time, kind, outcome, dice, bytes }) => {
     if (!places.has(author + version)) places.set(author + version, authors.push([author, user, version]) - 1)
-    const judged = [actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, isAccepted(outcome) ? bytes : nothing]
+    const judged = [encodeKind(kind), outcomes.indexOf(outcome), dice, isAccepted(outcome) ? bytes : nothing]
     return [places.get(author + version), count, time, ...judged]
   })
   return [authors, rows]
@@ -172,7 +172,7 @@ function encodeActions(actions: readonly Played[]): Value {
 function readActions([authors, rows]: v.InferOutput<typeof actionsSchema>): Played[] {
   return rows.map(([place, count, time, kind, outcome, dice, bytes]) => {
     const [author = '', user = '', version = 0] = authors[place] ?? []
-    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
+    const judged = { kind: readKind(kind, bytes), outcome: outcomes[outcome] ?? 'refused' }
     return { author, user, version, count, time, dice, bytes, ...judged }
   })
 }

@@ -2,8 +2,8 @@
  * The room's list of deleted games, in one key for all reducers. It lets a merge tell a game that was deleted from
  * one that the room never had.
  *
- * A deletion ends the room's game only at the moment at which it enters the list. So a game that the store has
- * beside its entry was imported later, and lives.
+ * One transaction deletes a game's head and adds the game to this list (G9). If the store has a game that the list
+ * names, `room.import()` has therefore restored it since, and a merge must not delete it again.
  */
 import * as v from 'valibot'
 import type { ReadOptions, Store } from '../../client/store/store.js'

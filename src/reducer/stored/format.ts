@@ -12,7 +12,7 @@
  */
 import * as v from 'valibot'
 import type { Value } from '../../shared/value.js'
-import { actionKinds, contentOf, guestOf, isOfGuest, outcomes, type Played } from '../game/action.js'
+import { type ActionKind, contentOf, guestOf, isOfGuest, outcomes, type Played, reachesReduce } from '../game/action.js'
 
 export const headKey = 'state/head'
 export const stateKeys: readonly string[] = ['state/0', 'state/1', 'state/2', 'state/3']
@@ -23,6 +23,8 @@ export const partBytes = 60 * 1024
 export const partsWithin = 3_000
 /** The gate while batches may be written. It is as long as a closed one, so that a full store takes either. */
 export const openGate = '-'.repeat(13)
+/** The formats have only these kinds of action. They store `doubt` and `spend` as a `dismiss` with another content. */
+export const storedKinds = ['app', 'online', 'dismiss'] as const
 
 export const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 export const authorSchema = v.pipe(v.string(), v.maxLength(12))
@@ -104,9 +106,21 @@ export function readHead(value: Value): Head | null {
   return v.is(headSchema, value) ? value : null
 }
 
+/** Its index in `storedKinds`. */
+export function encodeKind(kind: ActionKind): number {
+  return storedKinds.indexOf(reachesReduce(kind) ? kind : 'dismiss')
+}
+
+/** `bytes` is empty for an action of a checkpoint that had no effect. Throws as `contentOf` does. */
+export function readKind(index: number, bytes: Uint8Array): ActionKind {
+  if (storedKinds[index] !== 'dismiss' || bytes.length === 0) return storedKinds[index] ?? 'app'
+  const { value } = contentOf({ bytes })
+  return value === null ? 'spend' : String(value).endsWith('?') ? 'doubt' : 'dismiss'
+}
+
 export function encodeBatch({ actions, ...rest }: Batch): Value {
   const played = actions.map(({ author, count, time, kind, outcome, dice, bytes }) => {
-    return [author, count, time, actionKinds.indexOf(kind), outcomes.indexOf(outcome), dice, bytes]
+    return [author, count, time, encodeKind(kind), outcomes.indexOf(outcome), dice, bytes]
   })
   return { ...rest, user: actions.find((action) => !isOfGuest(action))?.user ?? '', played }
 }
@@ -115,11 +129,11 @@ export function encodeBatch({ actions, ...rest }: Batch): Value {
 export function readBatch(value: Value): Batch | null {
   if (!v.is(batchSchema, value)) return null
   const { game, version, writer, user, shift, saw, after, result } = value
-  const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
-    const judged = { kind: actionKinds[kind] ?? 'app', outcome: outcomes[outcome] ?? 'refused' }
-    return { author, count, user, time, version, dice, bytes, ...judged }
-  })
   try {
+    const actions = value.played.map(([author, count, time, kind, outcome, dice, bytes]): Played => {
+      const judged = { kind: readKind(kind, bytes), outcome: outcomes[outcome] ?? 'refused' }
+      return { author, count, user, time, version, dice, bytes, ...judged }
+    })
     actions.forEach(contentOf)
     const named = actions.map((action) => ({ ...action, user: guestOf(action)?.[0] ?? user }))
     return { game, version, writer, shift, saw, after, actions: named, result }

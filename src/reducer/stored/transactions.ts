@@ -1,7 +1,7 @@
 /** The transactions by which a page changes a reducer's keys. */
 import type { Store } from '../../client/store/store.js'
 import type { Operation, Transaction } from '../../client/store/transaction.js'
-import { type Action, spendsDice } from '../game/action.js'
+import type { Action } from '../game/action.js'
 import { Authors } from '../game/authors.js'
 import { GameError } from '../game/errors.js'
 import type { Game } from '../game/game.js'
@@ -34,7 +34,7 @@ function setUnder(prefix: string, head: Head, ...sets: Operation[]): Transaction
  * of release 0.5.0, which would judge the following actions with other dice, reads and writes no further batch.
  */
 export function batchOf(prefix: string, head: Head, set: Operation, actions: readonly Action[]): Transaction {
-  if (head.format > 2 || !actions.some(spendsDice)) return setUnder(prefix, head, set)
+  if (head.format > 2 || !actions.some(({ kind }) => kind === 'spend')) return setUnder(prefix, head, set)
   return setUnder(prefix, head, { set: prefix + headKey, value: { ...head, format: 3 } }, set)
 }
 
