@@ -48,7 +48,7 @@ describe('with a version', () => {
     expect([again.game.confirmed, again.game.dropped, again.errors]).toEqual([{ score: goals + 3, jokers: 1 }, [], []])
   })
 
-  it('an older page is told, keeps its state and writes nothing', async () => {
+  it('[G12] an older page is told, keeps its state and writes nothing', async () => {
     const table = new Table()
     const [ada] = await table.seat(['ada'], old)
     await table.play(ada, ['goal'])
@@ -185,7 +185,7 @@ describe('with a forgotten version', () => {
     expect([tab.errors, ada.errors]).toMatchObject([diverged, diverged])
   })
 
-  it('each action has the result of its own rules, also in races', async () => {
+  it('[G3] each action has the result of its own rules, also in races', async () => {
     const table = new Table()
     const [tab, ada, ben] = [
       await table.open('old', old),

@@ -14,7 +14,7 @@ describe('a refusal after a draw', () => {
     },
   }
 
-  it('gives the next try other dice, and is not applied later', async () => {
+  it('[G10] gives the next try other dice, and is not applied later', async () => {
     const table = new Table()
     const [ada, ben] = await table.seat(['ada', 'ben'], sixes)
     const results = await table.run(Promise.allSettled(words(120).map(() => ada.game.dispatch(null))))

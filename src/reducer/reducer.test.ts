@@ -121,18 +121,21 @@ describe('dispatch', () => {
     expect(counts.at(-1)).toBe(0)
   })
 
-  it.each([0, 15, 25, 35, 45])('applies an action once if its page is cut off after %i ms for long', async (ms) => {
-    const [ada, ben, cy] = await three(sum)
-    const done = cy.game.dispatch(1)
-    await network.advance(ms)
-    network.partition(['cy'])
-    await network.advance(20_000)
-    await oneByOne(ada.game, Array(140).fill(10))
-    network.heal()
-    await run(done)
-    await network.settle()
-    expect([ada, ben, cy].map(({ game }) => game.current)).toEqual([1401, 1401, 1401])
-  })
+  it.each([0, 15, 25, 35, 45])(
+    '[G1] applies an action once if its page is cut off after %i ms for long',
+    async (ms) => {
+      const [ada, ben, cy] = await three(sum)
+      const done = cy.game.dispatch(1)
+      await network.advance(ms)
+      network.partition(['cy'])
+      await network.advance(20_000)
+      await oneByOne(ada.game, Array(140).fill(10))
+      network.heal()
+      await run(done)
+      await network.settle()
+      expect([ada, ben, cy].map(({ game }) => game.current)).toEqual([1401, 1401, 1401])
+    },
+  )
 
   it('takes a thousand actions of one task, and large ones, in their order', async () => {
     const [, ben, cy] = await three({

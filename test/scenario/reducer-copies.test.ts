@@ -5,7 +5,7 @@ import { Story } from './story.js'
 
 const list = { initial: [] as string[], reduce: (state: string[], word: string) => [...state, word] }
 
-it('[N4] a tab that finds the copy of its own history, which another tab has left, still brings its actions', async () => {
+it('[N4][G8] a tab that finds the copy of its own history, which another tab has left, still brings its actions', async () => {
   const story = new Story('two tabs', abroad)
   const { ether } = story.sim
   const office = await ready(story, visit(story))

@@ -122,27 +122,30 @@ describe('if both have acted', () => {
   it.each([
     ['ada', 'cy'],
     ['cy', 'ada'],
-  ])('the author of a refused action is told until it dismisses that: %s loses against %s', async (loser, winner) => {
-    const { table, players } = await split(list, ['first'])
-    const [lost, won] = loser === 'ada' ? [players[0], players[2]] : [players[2], players[0]]
-    await table.play(lost, ['seat', 'kept'])
-    await table.play(won, ['seat', `${winner}1`, `${winner}2`])
-    await table.meet()
-    expect(won.game.current).toEqual(['first', 'seat', `${winner}1`, `${winner}2`, 'kept'])
-    expect([won.game.dropped, lost.errors]).toMatchObject([[], [{ reason: 'dropped' }]])
-    lost.page.close()
-    const [again, tab] = [await table.open(loser, list), await table.open(loser, list)]
-    const entry = { id: expect.any(String), action: 'seat', reason: 'refused', message: 'seat is taken' }
-    expect([again.game.dropped, tab.game.dropped]).toEqual([[entry], [entry]])
-    const dismissed = again.game.dismiss(again.game.dropped.map(({ id }) => id))
-    expect(again.game.dropped).toEqual([])
-    await table.run(dismissed)
-    await table.network.advance(1_000)
-    expect([tab.game.dropped, (await table.open(loser, list)).game.dropped]).toEqual([[], []])
-    expect([again.errors, tab.errors]).toEqual([[], []])
-  })
+  ])(
+    '[G6] the author of a refused action is told until it dismisses that: %s loses against %s',
+    async (loser, winner) => {
+      const { table, players } = await split(list, ['first'])
+      const [lost, won] = loser === 'ada' ? [players[0], players[2]] : [players[2], players[0]]
+      await table.play(lost, ['seat', 'kept'])
+      await table.play(won, ['seat', `${winner}1`, `${winner}2`])
+      await table.meet()
+      expect(won.game.current).toEqual(['first', 'seat', `${winner}1`, `${winner}2`, 'kept'])
+      expect([won.game.dropped, lost.errors]).toMatchObject([[], [{ reason: 'dropped' }]])
+      lost.page.close()
+      const [again, tab] = [await table.open(loser, list), await table.open(loser, list)]
+      const entry = { id: expect.any(String), action: 'seat', reason: 'refused', message: 'seat is taken' }
+      expect([again.game.dropped, tab.game.dropped]).toEqual([[entry], [entry]])
+      const dismissed = again.game.dismiss(again.game.dropped.map(({ id }) => id))
+      expect(again.game.dropped).toEqual([])
+      await table.run(dismissed)
+      await table.network.advance(1_000)
+      expect([tab.game.dropped, (await table.open(loser, list)).game.dropped]).toEqual([[], []])
+      expect([again.errors, tab.errors]).toEqual([[], []])
+    },
+  )
 
-  it('each action keeps its dice', async () => {
+  it('[G6] each action keeps its dice', async () => {
     const dice = {
       initial: [] as number[],
       reduce: (all: number[], _: 0, { random }: ActionContext) => [...all, random()],
@@ -226,7 +229,7 @@ describe('if both have acted', () => {
     expect(merge(engine, here, there)).toBe(here)
   })
 
-  it('an action that is dispatched during the merge follows the actions that its page has seen', async () => {
+  it('[G1] an action that is dispatched during the merge follows the actions that its page has seen', async () => {
     const { table, players } = await split(list, ['first'])
     const [ada, , cy] = players
     await table.play(ada, ['a', 'b', 'c'])
@@ -240,7 +243,7 @@ describe('if both have acted', () => {
     expect(ada.game.current).toEqual(['first', 'a', 'b', 'c', 'question', 'answer'])
   })
 
-  it('the merge gets through while the room dispatches in each frame', async () => {
+  it('[G5] the merge gets through while the room dispatches in each frame', async () => {
     const { table, players } = await split(list, ['first'])
     const [ada, ben, cy] = players
     await table.play(cy, ['cy'])

@@ -79,7 +79,7 @@ it.each(instants)('a refusal stays if a leader that was cut off after %i ms has 
   expect(refused).not.toContain(one.game.current['seat'])
 })
 
-it('a late browser with more actions does not bring a dropped action back', async () => {
+it('[G7] a late browser with more actions does not bring a dropped action back', async () => {
   const table = new Table(apart)
   const [ann, bob, cy] = await table.seat(five, seats)
   await table.play(cy, ['first'])
@@ -97,7 +97,7 @@ it('a late browser with more actions does not bring a dropped action back', asyn
   expect([ann.game.dropped.map(({ action }) => action), cy.game.dropped]).toEqual([['seat 1'], []])
 })
 
-it('a page lists a dropped action only once the room has that merge', async () => {
+it('[G7] a page lists a dropped action only once the room has that merge', async () => {
   const table = new Table(apart)
   const [ann, , cy] = await table.seat(['ann', 'bob', 'cy'], seats)
   await table.play(ann, ['first'])

@@ -9,7 +9,7 @@ const users = ['ada', 'ben', 'cy'] as const
 const instants = isThorough ? [0, 10, 20, 30, 40, 50, 60, 70, 80, 100, 120, 160] : [0, 20]
 
 describe.each(instants)('a first action stays out of the next game if, after %i ms,', (ms) => {
-  it.each([[[]], [['rematch']]])('its page closes, and that game has %j', async (rematch) => {
+  it.each([[[]], [['rematch']]])('[G9] its page closes, and that game has %j', async (rematch) => {
     const table = new Table()
     const [ada, , cy] = await table.seat(users, list)
     cy.game.dispatch('first').catch(() => {})

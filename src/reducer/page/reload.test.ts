@@ -94,7 +94,7 @@ describe('a pending action', () => {
     expect(ada.game.current).toBe(1)
   })
 
-  it('is listed if the room refuses it, until the user dismisses that', async () => {
+  it('[G2] is listed if the room refuses it, until the user dismisses that', async () => {
     const { table, ada } = await drawn(['seat', 'other'])
     await table.play(ada, ['seat'])
     table.network.heal()
@@ -119,7 +119,7 @@ describe('a pending action', () => {
     expect([cy.game.confirmed, cy.game.dropped]).toMatchObject([state, dropped])
   })
 
-  it('waits for its own user, and is deleted by forget()', async () => {
+  it('[G2] waits for its own user, and is deleted by forget()', async () => {
     const { table, ada } = await drawn(['private'])
     table.network.heal()
     const other = await table.open('cy', list, { user: 'guest', linger: 0 })

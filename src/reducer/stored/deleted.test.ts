@@ -34,7 +34,7 @@ describe.each([
     expect(players[1].game.current).toEqual([...rematch, 'w0'])
   })
 
-  it('an import brings it back, and the actions of the other group count', async () => {
+  it('[G9] an import brings it back, and the actions of the other group count', async () => {
     const { table, players } = await split()
     const { room, game } = players[deleting]
     await table.network.advance(1_000)
