@@ -64,7 +64,7 @@ export const reducerMutants: readonly RoomMutant[] = [
     find: 'engine.run(this.point, action, played.dice)',
     replace: 'engine.run(this.point, action)',
     cites: ['G6'],
-    tests: { files: ['src/reducer/merging/merge.test.ts'], title: 'each action keeps its dice' },
+    tests: { files: ['src/reducer/merging/merge.test.ts'], title: 'a roll stays as it was' },
   },
   {
     name: 'a merge refuses a confirmed action without a notice',

@@ -193,6 +193,21 @@ describe('if both have acted', () => {
     for (const { game } of players) expect(game.current).toEqual(['b', 'c', 'a', 'd', 'e'])
   })
 
+  it('[G6] a roll stays as it was, although its user has also rolled in the other group', () => {
+    const engine = new Engine<number[], null>('game', {
+      initial: [],
+      reduce: (rolls, _, { random }) => [...rolls, random()],
+    })
+    const afterRoll = (author: string): Game<number[]> => {
+      const game = Object.assign(new Game(engine), { ids: ['id'], point: { ...engine.initial, seed: 'seed' } })
+      const bytes = encodeContent({ value: null })
+      game.add(engine.step(game.point, { author, count: 0, user: 'ada', time: 0, version: 0, kind: 'app', bytes }))
+      return game
+    }
+    const [room, ended] = [afterRoll('laptop'), afterRoll('phone')]
+    expect(merge(engine, room, ended)?.point.state).toEqual([...room.point.state, ...ended.point.state])
+  })
+
   it('they become one also if a saved action has reached both', () => {
     const engine = new Engine('game', list)
     const gameOf = (id: string, played: [author: string, word: string][]) => {
