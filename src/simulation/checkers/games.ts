@@ -11,16 +11,8 @@ import { isFault } from '../../reducer/game/errors.js'
 import type { DroppedAction, Replicated } from '../../reducer/index.js'
 import { encodeValue } from '../../shared/value.js'
 import type { World } from '../doubles/world.js'
-import {
-  type Deploys,
-  handOf,
-  type Match,
-  type MatchView,
-  type Move,
-  type Row,
-  type Step,
-  viewOf,
-} from '../nights/night-rules.js'
+import type { Deploys, Match, MatchView, Move, Row, Step } from '../nights/night-rules.js'
+import { handOf, viewOf } from './match-view.js'
 
 export interface Player {
   /** The name of its page. */

@@ -4,6 +4,7 @@ import { ShareError, TicketError } from '../../guests/errors.js'
 import type { visitOn } from '../../guests/guest/visit.js'
 import type { Guests, serveGuests } from '../../guests/index.js'
 import type { Replicated } from '../../reducer/index.js'
+import { viewOf } from '../checkers/match-view.js'
 import { DeviceClock } from '../doubles/clock.js'
 import { SimGuests } from '../doubles/guests.js'
 import type { Prng } from '../doubles/prng.js'
@@ -11,7 +12,7 @@ import { Thread } from '../doubles/thread.js'
 import type { World } from '../doubles/world.js'
 import type { SimPage } from '../page.js'
 import type { NightGames } from './night-games.js'
-import { type Match, type Step, viewOf } from './night-rules.js'
+import type { Match, Step } from './night-rules.js'
 
 export type OpenVisit = typeof visitOn
 

@@ -26,15 +26,6 @@ export interface Match {
 /** What one guest sees: the state without `reports`, and a hand that no other guest may see. */
 export type MatchView = Omit<Match, 'reports'> & { readonly hand: string }
 
-/** The hand changes with each move, so that each patch has a secret too. */
-export function viewOf({ reports: _, ...open }: Match, { user }: { readonly user: string }): MatchView {
-  return { ...open, hand: handOf(open, user) }
-}
-
-export function handOf({ rows }: Pick<Match, 'rows'>, user: string): string {
-  return `card ${rows.length} of ${user}`
-}
-
 /** What the app does at a deploy: nothing, raise `version`, or also convert old actions. */
 export type Deploys = 'forgotten' | 'version' | 'converted'
 
