@@ -45,6 +45,8 @@ const coreNames = [
   'guests',
   'returning',
   'guest-game',
+  'guest-views',
+  'hidden-member',
   'crowd',
   'crowd-simulated',
 ] as const

@@ -21,6 +21,8 @@ import { benchSimulatedCrowdBeside } from './crowd-simulated.js'
 import { benchDownload } from './download.js'
 import { benchFailover } from './failover.js'
 import { benchGuestGame } from './guest-game.js'
+import { benchGuestViews } from './guest-views.js'
+import { benchHiddenMember } from './hidden-member.js'
 import { benchHolder } from './holder.js'
 import { benchIdle } from './idle.js'
 import { benchJoining } from './joining.js'
@@ -64,7 +66,9 @@ const cache = join(root, 'node_modules/.cache/comity')
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
   const loadsApps = args.cores.some((name) =>
-    ['download', 'cold-start', 'reload', 'guests', 'returning', 'guest-game'].includes(name),
+    ['download', 'cold-start', 'reload', 'guests', 'returning', 'guest-game', 'guest-views', 'hidden-member'].includes(
+      name,
+    ),
   )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
@@ -101,6 +105,8 @@ async function main(args: BenchArguments): Promise<void> {
     }
     if (args.cores.includes('returning')) add(await benchReturning(folder, args.rounds))
     if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
+    if (args.cores.includes('guest-views')) add(await benchGuestViews(folder, args.rounds))
+    if (args.cores.includes('hidden-member')) add(await benchHiddenMember(folder, args.rounds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))
     if (args.cores.includes('crowd-simulated')) add(await benchSimulatedCrowdBeside(args.beside))
     if (browser && args.places.length > 0) {
