@@ -40,8 +40,13 @@ function copyOf(value: unknown, like: Copy, depth: number): Copy {
   return node
 }
 
+/** As `Object.is`, which engines call where they inline `===`. */
+function isIdentical(a: unknown, b: unknown): boolean {
+  return (a === b && a !== 0) || Object.is(a, b)
+}
+
 function matches(value: unknown, copy: Copy, depth: number): boolean {
-  if (typeof value !== 'object' || value === null) return value === copy && value !== 0 ? true : Object.is(value, copy)
+  if (typeof value !== 'object' || value === null) return isIdentical(value, copy)
   return isNode(copy) && matchesNode(value, copy, depth)
 }
 
@@ -139,7 +144,9 @@ function copyItems(items: readonly unknown[], old: readonly Copy[], depth: numbe
     const like = next < old.length ? old[next] : parts.at(-1)
     const part = copyOf(items[i], like, depth)
     parts.push(part)
-    if (part === like || !isNode(part) || old.length === 0 || isSame(part, like)) continue
+    if (part === like || !isNode(part) || old.length === 0) continue
+    // If the next items agree, this one has only changed.
+    if (matches(items[i + 1], old[next + 1], depth)) continue
     const place = find(part)
     if (place >= 0) next = place
   }
@@ -163,9 +170,9 @@ function copyValues(keys: readonly Copy[], values: readonly unknown[], like: Nod
 function growth(old: readonly Copy[], now: readonly Copy[]): number {
   if (old === now) return 0
   let [oldEnd, end, bytes] = [old.length, now.length, 0]
-  for (; oldEnd > 0 && end > 0 && Object.is(old[oldEnd - 1], now[end - 1]); end--) oldEnd -= 1
+  for (; oldEnd > 0 && end > 0 && isIdentical(old[oldEnd - 1], now[end - 1]); end--) oldEnd -= 1
   for (let i = 0; i < oldEnd || i < end; i++) {
-    if (i < oldEnd && i < end && Object.is(old[i], now[i])) continue
+    if (i < oldEnd && i < end && isIdentical(old[i], now[i])) continue
     bytes += (i < end ? bytesOf(now[i]) : 0) - (i < oldEnd ? bytesOf(old[i]) : 0)
   }
   return bytes

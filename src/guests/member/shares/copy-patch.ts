@@ -15,6 +15,12 @@ export function patchBetween(before: Copy, after: Copy): Patch | null {
   const steps: Step[] = []
   let run: [type: 0, from: number, count: number] | null = null
   for (let i = 0, next = 0; i < now.length; i++) {
+    // Nearly all items of a long list take this way.
+    if (run && after.kind === 'Array' && old[next] === now[i] && isNode(now[i])) {
+      run[2] += 1
+      next += 1
+      continue
+    }
     const hasNext = next < old.length
     let from = hasNext && isSame(old[next], now[i]) ? next : findOld(now[i])
     // An item in the place of one that is gone is probably its new version.

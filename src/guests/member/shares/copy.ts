@@ -34,6 +34,8 @@ export interface Node {
 
 /** How many searches scan a list before it gets an index. Most changes need fewer, and an index costs as much. */
 const scansMax = 16
+/** The most parts of a collection that a comparison reads twice: the fields of a usual object. */
+const fieldsMax = 16
 
 export function isNode(copy: Copy): copy is Node {
   return typeof copy === 'object' && copy !== null
@@ -64,8 +66,8 @@ export function bytesOf(copy: Copy): number {
 
 /** True if both values have the same encoding. */
 export function isSame(a: Copy, b: Copy): boolean {
+  if (a === b && a !== 0) return true
   if (!isNode(a) || !isNode(b)) return Object.is(a, b)
-  if (a === b) return true
   if (a.kind !== b.kind || a.contentBytes !== b.contentBytes) return false
   return a.encoded && b.encoded
     ? areSameBytes(a.encoded, b.encoded)
@@ -80,13 +82,12 @@ export function areSameBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 /** Returns a search for the place of an equal copy. It gives -1 if there is none, or if an earlier one has its hash. */
 export function finderIn(copies: readonly Copy[]): (copy: Copy) => number {
-  let tags: Copy[] | undefined
   let index: Map<Copy, number> | undefined
   let scans = 0
   return (copy) => {
-    tags ??= copies.map(tagOf)
-    if (++scans > scansMax) index ??= new Map(tags.map((tag, place) => [tag, place] as const).reverse())
-    const place = index ? (index.get(tagOf(copy)) ?? -1) : tags.indexOf(tagOf(copy))
+    const tag = tagOf(copy)
+    if (++scans > scansMax) index ??= new Map(copies.map((one, place) => [tagOf(one), place] as const).reverse())
+    const place = index ? (index.get(tag) ?? -1) : copies.findIndex((one) => tagOf(one) === tag)
     return place >= 0 && isSame(copies[place], copy) ? place : -1
   }
 }
@@ -95,8 +96,8 @@ function areSame(a: readonly Copy[], b: readonly Copy[]): boolean {
   if (a === b) return true
   if (a.length !== b.length) return false
   // Views often differ only in a name beside a long list, so the plain values come first.
-  for (let i = 0; i < a.length; i++) if (!isNode(a[i]) && !Object.is(a[i], b[i])) return false
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i] && !isSame(a[i], b[i])) return false
+  if (a.length <= fieldsMax && a.some((copy, i) => !isNode(copy) && !Object.is(copy, b[i]))) return false
+  for (let i = 0; i < a.length; i++) if (!isSame(a[i], b[i])) return false
   return true
 }
 

@@ -10,10 +10,14 @@ import { patchBetween } from './copy-patch.js'
 
 /** How many different views of a round are kept for further guests. Most apps have one for each role. */
 const recentMax = 8
+/** How many of those with the same size a new view is compared with. Views for each user often have one size. */
+const comparedMax = 2
 
 /** A view as one or more guests have it. */
 interface Shown {
   readonly copy: Copy
+  /** Its encoded size. */
+  readonly bytes: number
 }
 
 /** A view of one round, and the messages that lead to it from each earlier view. */
@@ -78,10 +82,12 @@ export class Round<T> {
     } catch (cause) {
       return new ShareError('view', name, { cause })
     }
-    if (bytesOf(copy) > viewBytesMax) return new ShareError('too-large', name)
-    const known = recent.find(({ shown }) => isSame(shown.copy, copy))
+    const bytes = bytesOf(copy)
+    if (bytes > viewBytesMax) return new ShareError('too-large', name)
+    const alike = recent.filter(({ shown }) => shown.bytes === bytes).slice(-comparedMax)
+    const known = alike.find(({ shown }) => isSame(shown.copy, copy))
     if (known) return known
-    const rendered: Rendered = { shown: { copy }, messages: new WeakMap() }
+    const rendered: Rendered = { shown: { copy, bytes }, messages: new WeakMap() }
     if (recent.push(rendered) > recentMax) recent.shift()
     return rendered
   }
@@ -91,7 +97,7 @@ export class Round<T> {
     const after = rendered.shown.copy
     if (isSame(before, after)) return null
     const patch = patchOf(before, after)
-    if (!patch || patch.length >= bytesOf(after)) return this.#wholeOf(rendered)
+    if (!patch || patch.length >= rendered.shown.bytes) return this.#wholeOf(rendered)
     return writeMessage({ type: 'patch', name: this.#name, patch })
   }
 
