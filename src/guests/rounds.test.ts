@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ObservableValue } from '../client/observable.js'
 import { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
+import { Saved } from './guest/saved.js'
 import type { Guest } from './index.js'
 import { createTable, log } from './test-table.js'
 
@@ -30,28 +31,33 @@ async function createScene(users: readonly string[]) {
 }
 
 describe.each([1_000, 60_000])('a hidden member whose timers run once in %i ms', (grain) => {
-  it.each(['one after the other', 'at once'])('[U7] shows three moves %s as fast as a visible one', async (how) => {
-    const { thread, players, until, network } = await createScene(['bob', 'eve'])
-    async function play(last: string): Promise<number> {
-      let isAnswered = false
-      const moves = async () => {
-        for (const word of ['one', 'no', last]) {
-          const move = players[0]?.game.dispatch(word).catch(() => {})
-          if (how !== 'at once' || word === last) await move
+  it.each(['one after the other', 'at once', 'that another tab has too'])(
+    '[U7] shows three moves %s as fast as a visible one',
+    async (how) => {
+      const { thread, players, until, network } = await createScene(['bob', 'eve'])
+      const touching = vi.spyOn(Saved.prototype, 'isTouched').mockReturnValue(how === 'that another tab has too')
+      onTestFinished(() => touching.mockRestore())
+      async function play(last: string): Promise<number> {
+        let isAnswered = false
+        const moves = async () => {
+          for (const word of ['one', 'no', last]) {
+            const move = players[0]?.game.dispatch(word).catch(() => {})
+            if (how !== 'at once' || word === last) await move
+          }
+          isAnswered = true
         }
-        isAnswered = true
+        void moves()
+        return until(() => isAnswered && players[1]?.game.current?.at(-1) === last)
       }
-      void moves()
-      return until(() => isAnswered && players[1]?.game.current?.at(-1) === last)
-    }
-    const visible = await play('visible')
+      const visible = await play('visible')
 
-    thread.timerGrain = grain
-    for (const pause of [0, 30, 250, 700, 4_000]) {
-      await network.advance(pause)
-      expect(await play(`after ${pause}`)).toBeLessThanOrEqual(1.5 * visible)
-    }
-  })
+      thread.timerGrain = grain
+      for (const pause of [0, 30, 250, 700, 4_000]) {
+        await network.advance(pause)
+        expect(await play(`after ${pause}`)).toBeLessThanOrEqual(1.5 * visible)
+      }
+    },
+  )
 
   it("[U7] bounds its rounds in a flood of changes, and sends the last one by a guest's next ping", async () => {
     const { thread, source, numbers, hooks, until, network } = await createScene(['bob'])
