@@ -26,19 +26,23 @@ for (const [member, newcomer] of [
         const b = await openTab(context)
         await loadBuild(b, newcomer)
         // WebRTC connects only after the relay has carried the first window of the log.
-        await b.page.exposeFunction('relayed', () =>
-          expect.poll(() => server.metrics().relayBytes, { intervals: [20], timeout: 30_000 }).toBeGreaterThan(12_000),
-        )
-        await b.page.evaluate(() => {
-          const { prototype } = RTCPeerConnection
-          for (const name of ['setRemoteDescription', 'addIceCandidate']) {
-            const call = Reflect.get(prototype, name)
-            Reflect.set(prototype, name, async function (this: RTCPeerConnection, given: unknown) {
-              await Reflect.get(window, 'relayed')()
-              return call.call(this, given)
-            })
-          }
-        })
+        const relayed = () =>
+          expect.poll(() => server.metrics().relayBytes, { intervals: [20], timeout: 30_000 }).toBeGreaterThan(12_000)
+        for (const { page } of [a, b]) {
+          await page.exposeFunction('relayed', relayed)
+          await page.evaluate(() => {
+            const { prototype } = RTCPeerConnection
+            const add: (candidate?: RTCIceCandidateInit | null) => Promise<void> = prototype.addIceCandidate
+            Reflect.set(
+              prototype,
+              'addIceCandidate',
+              async function (this: RTCPeerConnection, candidate: RTCIceCandidateInit) {
+                await Reflect.get(window, 'relayed')()
+                return add.call(this, candidate)
+              },
+            )
+          })
+        }
         const began = Date.now()
         await b.join('club', { ...options, ...(newcomer === 'present' && { relayFirst: true }) })
         // On a busy machine the direct link can take longer than large data waits for it.
