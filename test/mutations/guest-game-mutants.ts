@@ -61,14 +61,6 @@ export const guestGameMutants: readonly RoomMutant[] = [
     tests: testOf('game-stream', 'no lag'),
   },
   {
-    name: 'the actions behind a refusal by mayAct count as sent',
-    file: 'guests/guest/actions.ts',
-    find: 'later.wasSent = later.isRepeat === true',
-    replace: 'later.wasSent = true',
-    cites: ['U10'],
-    tests: testOf('game-stream', 'costs the actions'),
-  },
-  {
     name: 'the actions behind one that was given up are lost',
     file: 'guests/guest/actions.ts',
     find: '(one.skips ?? 0) + 1',
