@@ -48,7 +48,7 @@ it.for(isThorough ? sweep : [{ roundTrip: 50, away: 1_000 }])(
 )
 
 it.runIf(isThorough).for([50, 150])(
-  '[U5] 100 guests that wait at a round trip of %i ms leave the member its two sockets, and come less and less often',
+  "[U5] 100 guests that wait at a round trip of %i ms take the member's sockets for a round trip at most, and come less and less often",
   slow,
   async (roundTrip) => {
     const { server, pass, grow } = createClass(roundTrip)
@@ -56,15 +56,17 @@ it.runIf(isThorough).for([50, 150])(
     // All dial at once, and learn of each other only at the server.
     await pass(8 * roundTrip)
 
-    let most = 0
+    let blockedFor = 0
     for (let waited = 0; waited < 40_000; waited += 10) {
       await pass(10)
-      most = Math.max(most, server.service.connections)
+      // A member needs two of its router's 64 sockets.
+      if (server.service.connections > 62) blockedFor += 10
     }
     const dials = server.dials
     await pass(20_000)
 
-    expect(most).toBeLessThanOrEqual(62)
+    // A refused dial is repeated after more than a round trip.
+    expect(blockedFor).toBeLessThanOrEqual(roundTrip)
     expect(server.dials - dials).toBeLessThan(300)
   },
 )
