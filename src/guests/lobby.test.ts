@@ -18,6 +18,20 @@ it('[U6] keepGuests keeps the listed users although they are away, and no other'
   expect(joe.table.error).toMatchObject({ reason: 'revoked' })
 })
 
+it('[U6] a later keepGuests can only shorten the list', async () => {
+  const { member, guest, soon } = await createParty()
+  const { guests } = await member('ann')
+  const ticket = await soon(guests.invite())
+  const [eve, joe, kim] = [await guest(ticket, 'eve'), await guest(ticket, 'joe'), await guest(ticket, 'kim')]
+
+  await soon(guests.revoke(ticket, { keepGuests: [eve.table.user, joe.table.user] }))
+  await soon(guests.revoke(ticket, { keepGuests: [eve.table.user, kim.table.user] }))
+
+  await expect(guest(ticket, 'kim')).rejects.toMatchObject({ reason: 'revoked' })
+  await expect(guest(ticket, 'joe')).rejects.toMatchObject({ reason: 'revoked' })
+  expect((await guest(ticket, 'eve')).table.user).toBe(eve.table.user)
+})
+
 it.for([
   ['eve', 'options.keepGuests: expected a boolean or an array'],
   [['eve', undefined], 'options.keepGuests[1]'],

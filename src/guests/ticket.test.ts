@@ -1,10 +1,11 @@
+import { createHash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { outcomeOf } from '../../test/damage.js'
 import { IncompatiblePeerError } from '../client/errors.js'
 import { TicketError } from './errors.js'
 import { keyBytes } from './noise.js'
-import { readTicket, secretBytes, writeTicket } from './ticket.js'
+import { readTicket, secretBytes, ticketIdOf, writeTicket } from './ticket.js'
 
 const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
 const parts = fc.record({ publicKey: bytes(keyBytes), secret: bytes(secretBytes) }, { noNullPrototype: true })
@@ -45,6 +46,16 @@ it('[U2] a ticket that is cut, or has one letter changed, dropped or added, is d
       expect(wrong.filter((one) => one !== text && reasonOf(one) !== 'damaged')).toEqual([])
     }),
     { numRuns: 6, examples: [[withDigitFirst, '6']] },
+  )
+})
+
+it("[U2] a ticket's id is a hash, so the store does not have its secret", () => {
+  fc.assert(
+    fc.property(parts, ({ publicKey, secret }) => {
+      const hash = createHash('sha256').update('comity guest ticket 1').update(publicKey).update(secret)
+
+      expect(ticketIdOf({ publicKey, secret })).toBe(hash.digest('hex').slice(0, 32))
+    }),
   )
 })
 

@@ -74,7 +74,7 @@ it('[T1] gives peers that are never online together tokens that a fence admits',
   expect(saved).toEqual([ann, bob, ann, bob])
 })
 
-it('[K11] keeps a private room apart from the open one, and forgets only the one that is named', async () => {
+it('[K5] keeps a private room apart from the open one, and forgets only the one that is named', async () => {
   const directory = temporaryPath()
   const secret = await createSecret('room')
   const [open, closed] = [await enter({ directory }), await enter({ directory, secret })]

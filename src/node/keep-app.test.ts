@@ -11,6 +11,8 @@ import { createPlatform } from '../signaling/client/platform.js'
 import { createSignalingServer, type ServedRoom } from '../signaling/index.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
+import { LmdbStorage } from '../storage/lmdb/log.js'
+import type { WriteBatch } from '../storage/storage.js'
 import { forget } from './index.js'
 import { shareBoard, startOffice, until } from './test-serving.js'
 import { useQuickTime } from './test-time.js'
@@ -25,7 +27,7 @@ async function append({ document }: ServedRoom, more: string): Promise<void> {
   await held.flush()
 }
 
-describe('W1: a keeper runs the code of the app', slow, () => {
+describe('[W1] a keeper runs the code of the app', slow, () => {
   it('has one copy for pages, guests and the app, and stores the edits of all', async () => {
     const office = await startOffice()
     const { address, ticket } = await office.found('board', 'author')
@@ -96,6 +98,20 @@ describe('W1: a keeper runs the code of the app', slow, () => {
     },
   )
 
+  it('[U9] admits no guest without serve, also while withRoom has the room open', async () => {
+    const office = await startOffice({ serve: undefined as never })
+    const { address, ticket } = await office.found()
+    const heard: unknown[] = []
+    await office.server.withRoom(address, async () => {
+      office.look(ticket, { onWaiting: ({ reason }) => heard.push(reason) }).then(
+        () => heard.push('admitted'),
+        () => {},
+      )
+      await until(() => expect(['no-member', 'admitted']).toContain(heard.at(-1)))
+    })
+    expect(heard).not.toContain('admitted')
+  })
+
   it('names the cause when withRoom cannot have a room', async () => {
     const office = await startOffice({ serve: undefined as never, limits: { openRooms: 1 } })
     const { server } = office
@@ -133,7 +149,7 @@ describe('W1: a keeper runs the code of the app', slow, () => {
   })
 })
 
-describe('W2: a guest opens its room', slow, () => {
+describe('[W2] a guest opens its room', slow, () => {
   it.each(isThorough ? [false, true] : [true])(
     'at night after a restart, and keeps it open until it leaves (WebRTC: %s)',
     async (webrtc) => {
@@ -246,7 +262,7 @@ describe('W2: a guest opens its room', slow, () => {
   })
 })
 
-describe("W3: one room's trouble stays in that room", slow, () => {
+describe("[W3] one room's trouble stays in that room", slow, () => {
   const fail = (): never => {
     throw new Error('no database')
   }
@@ -337,7 +353,19 @@ describe("W3: one room's trouble stays in that room", slow, () => {
   })
 })
 
-describe('W4: after all editors have vanished and the server has crashed', slow, () => {
+describe('[W4] after all editors have vanished and the server has crashed', slow, () => {
+  /** A peer stores its commit index a few ms after an answer (R2). This holds that back, so that the crash comes first. */
+  function holdCommitsUntilNextEntry(): void {
+    const { write } = LmdbStorage.prototype
+    const held = new Map<LmdbStorage, WriteBatch[]>()
+    vi.spyOn(LmdbStorage.prototype, 'write').mockImplementation(async function (this: LmdbStorage, batch) {
+      const batches = [...(held.get(this) ?? []), batch]
+      held.set(this, batches)
+      if (batch.groups.some(({ entries }) => entries.length > 0))
+        await Promise.all(batches.splice(0).map((one) => write.call(this, one)))
+    })
+  }
+
   /** Restarts from the disk as it is right after the last call, on a port that the editors do not know. */
   async function crash(trustStoredTickets: boolean, last: 'invite' | 'revoke') {
     const office = await startOffice({ trustStoredTickets })
@@ -348,6 +376,7 @@ describe('W4: after all editors have vanished and the server has crashed', slow,
     const directory = joinPath(office.folder, 'crashed')
     const ticket = await office.server.withRoom(address, async ({ room, guests }) => {
       await until(() => expect(room.members.current.filter(({ role }) => role === 'voter')).toHaveLength(3))
+      holdCommitsUntilNextEntry()
       if (last === 'invite') await guests.revoke(ended)
       const made = await guests.invite()
       if (last === 'revoke') await guests.revoke(ended)
@@ -358,6 +387,7 @@ describe('W4: after all editors have vanished and the server has crashed', slow,
       return made
     })
     for (const { room } of editors) await room.leave()
+    vi.restoreAllMocks()
     await office.restart({ directory, trustStoredTickets })
     return { office, address, ticket, ended }
   }

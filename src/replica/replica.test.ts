@@ -146,7 +146,7 @@ it('updates that were set together count as one step', () => {
   expect(replica.clock.get('ann')?.number).toBe(3)
 })
 
-it('a replaced value does not come back from a replica that was away for 5,000 authors', () => {
+it('[V1] a replaced value does not come back from a replica that was away for 5,000 authors', () => {
   const [away, here] = [emptyReplica(), emptyReplica()]
   apply(here, new Writer('old').set(away, { x: 'old', y: 'old' }, 1))
   new Writer('new').set(here, { x: 'new', y: null }, 2)

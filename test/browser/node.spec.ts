@@ -79,7 +79,7 @@ for (const [link, isPrivate] of [
 
 for (const type of ['offer', 'answer'] as const) {
   test(
-    `[K7] [K11] Node gets no link by an ${type} with another fingerprint`,
+    `[K7] Node gets no link by an ${type} with another fingerprint`,
     unless(type === 'offer'),
     async ({ meet, context, enter }) => {
       const meadow = await meet('three browsers')

@@ -34,7 +34,7 @@ async function answerTo(url: string, token: string | undefined): Promise<unknown
 
 type Case = [name: string, make: () => string | undefined | Promise<string>]
 
-describe('a server that requires tokens', () => {
+describe('[K15] a server that requires tokens', () => {
   it.each<Case>([
     ['of createToken', () => createToken({ key, room, ttl: 3_600_000 })],
     ['of createToken for every room', () => createToken({ key, room: null, ttl: 3_600_000 })],

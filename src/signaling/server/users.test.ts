@@ -124,6 +124,19 @@ it('[W5] only a guest needs no user, and a hook that throws is no final refusal'
   expect((await enter(server, 'ann')).answer['code']).toBe('server-error')
 })
 
+it('[W5] an empty name is no user', async (context) => {
+  const { start, enter } = setUp(context)
+  const server = await start({ userOf: () => '' })
+  context.expect((await enter(server, 'ann')).answer['code']).toBe('unauthorized')
+})
+
+it.for(['guest', 'member'])("[W5] authorize decides on a %s at the guests' address", async (browserId, context) => {
+  const { start, enter } = setUp(context)
+  const server = await start({ authorize: ({ token }) => token === 'ann' })
+  context.expect((await enter(server, 'ann', { browserId })).answer.type).toBe('entered')
+  context.expect((await enter(server, 'bob', { browserId })).answer['code']).toBe('unauthorized')
+})
+
 it('names a wrong option or argument', async (context) => {
   const { expect } = context
   const { start, bench } = setUp(context)
