@@ -4,6 +4,7 @@ import { guestGameMutants } from './guest-game-mutants.js'
 import { mutants } from './mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
 import { type RoomMutant, roomMutants } from './room-mutants.js'
+import { ruleMutants } from './rule-mutants.js'
 import { viewMutants } from './view-mutants.js'
 
 /** The lists by the names that `--of` takes. */
@@ -14,4 +15,5 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   'guest-game': guestGameMutants,
   view: viewMutants,
   access: accessMutants,
+  rule: ruleMutants,
 }

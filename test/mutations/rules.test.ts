@@ -1,32 +1,41 @@
 /**
- * Every rule of the protocol has a test whose title begins with its id, and a planted bug that does the obvious thing instead.
- * Whether each planted bug still fits the sources is for `npm run mutations` to say: a reworded line fails no test.
+ * Every rule in protocol.md has a test whose title begins with its id, and a planted bug that breaks it.
+ * Whether each planted bug still fits the sources, and is caught, is for `npm run mutations` to say: a reworded line fails no test.
  */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { root } from '../../scripts/tree.js'
 import { plantedBugs } from '../simulation/planted.js'
-import { mutants } from './mutants.js'
-import { roomMutants } from './room-mutants.js'
+import { lists } from './lists.js'
 import { titledFiles } from './titles.js'
 
-/** The rules of what is built. */
-const rules = [
-  ...['F1', 'F2', 'F3', 'F4', 'F5', 'L1', 'L2', 'L3', 'L4', 'C1', 'C2', 'C3'],
-  ...['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S8', 'S9', 'S10', 'T1', 'T2'],
-  ...['M1', 'M2', 'M3', 'M4', 'M5', 'M6', 'N1', 'N2', 'N3', 'N7', 'N8', 'R1', 'R3'],
-  ...['K2', 'K3', 'K4', 'K5', 'K6', 'K8', 'K9'],
-]
+/** The rules that no bug can break, each with the reason. */
+const withoutCode: Readonly<Record<string, string>> = {
+  K10: 'It says that stored data is not encrypted. The code that keeps rooms apart belongs to K5.',
+  K11: 'It says that no code hides data from a member, so there is no guard to take out.',
+  K14: "It says that no code checks a member's rights or claims, so there is no guard to take out.",
+}
 
-describe('every rule of the protocol', () => {
+const protocol = readFileSync(join(root, 'docs/internals/protocol.md'), 'utf8')
+const rules: string[] = protocol.match(/(?<=^### )[A-Z]+\d+\b/gm) ?? []
+const withCode = rules.filter((rule) => !(rule in withoutCode))
+const planted = new Set([
+  ...Object.values(lists).flatMap((list) => list.flatMap(({ cites }) => cites)),
+  ...plantedBugs.flatMap(({ rule }) => rule.split(' ')),
+])
+
+describe('every rule of the protocol that has code', () => {
   it('has a test that says so in its title', () => {
     const titled = titledFiles()
-    expect(rules.filter((rule) => !titled.has(rule))).toEqual([])
+    expect(withCode.filter((rule) => !titled.has(rule))).toEqual([])
   })
 
-  it('has a planted bug that does the obvious', () => {
-    const planted = new Set([
-      ...[...mutants, ...roomMutants].flatMap(({ cites }) => cites),
-      ...plantedBugs.flatMap(({ rule }) => rule.split(' ')),
-    ])
-    expect(rules.filter((rule) => !planted.has(rule))).toEqual([])
+  it('has a planted bug', () => {
+    expect(withCode.filter((rule) => !planted.has(rule))).toEqual([])
   })
+})
+
+it('each rule that is listed as without code is in the protocol, and has no planted bug', () => {
+  expect(rules.filter((rule) => rule in withoutCode && !planted.has(rule))).toEqual(Object.keys(withoutCode))
 })

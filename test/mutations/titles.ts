@@ -6,7 +6,7 @@ import { root } from '../../scripts/tree.js'
 /** Ids of rules, and the test files with a title that begins with that id. Paths are relative to the repository. */
 export function titledFiles(): Map<string, Set<string>> {
   const titled = new Map<string, Set<string>>()
-  for (const folder of ['src', 'test'])
+  for (const folder of ['demo', 'src', 'test'])
     for (const name of readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })) {
       if (!/\.(test|spec)\.ts$|-cases\.ts$/.test(name)) continue
       const file = `${folder}/${name}`
