@@ -61,6 +61,14 @@ export const guestGameMutants: readonly RoomMutant[] = [
     tests: testOf('game-stream', 'no lag'),
   },
   {
+    name: 'the actions behind a refusal by mayAct count as sent',
+    file: 'guests/guest/actions.ts',
+    find: 'later.wasSent = later.isRepeat === true',
+    replace: 'later.wasSent = true',
+    cites: ['U13'],
+    tests: testOf('game-stream', 'row of refusals'),
+  },
+  {
     name: 'the actions behind one that was given up are lost',
     file: 'guests/guest/actions.ts',
     find: '(one.skips ?? 0) + 1',
