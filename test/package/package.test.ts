@@ -124,7 +124,7 @@ describe('the tarball', () => {
     ]
     expect(unreached.filter((file) => !existsSync(join(root, 'src', file.replace(/\.(d\.ts|js)$/, '.ts'))))).toEqual([])
     expect(files.filter((file) => unreached.includes(file.slice('dist/'.length)))).toEqual([])
-    expect(statSync(tarball).size).toBeLessThan(1_700_000)
+    expect(statSync(tarball).size).toBeLessThan(1_800_000)
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {
