@@ -33,6 +33,30 @@ it('a founder whose claim has just ended is loading, and misses members only two
   expect(reasons).toEqual(['loading', 'no-member'])
 })
 
+it('a founder is loading between its look for members and its claim, whenever the look ends', () => {
+  for (let lookEnds = 1_700; lookEnds < 3_600; lookEnds += 50) {
+    vi.useFakeTimers({ now: 0 })
+    const isWithin = (from: number, ms: number) => Date.now() >= from && Date.now() < from + ms
+    const isClaiming = () => isWithin(lookEnds - 1_700, 1_700) || isWithin(lookEnds + 200, 1_000)
+    const watch = new WaitWatch({
+      connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
+      surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: isClaiming() }),
+      leaseIfContinuing: () => null,
+      goOn: async () => {},
+      warn: () => {},
+      isLeft: () => false,
+    })
+    const reasons: string[] = []
+    watch.listen(({ reason }) => reasons.push(reason))
+    watch.start(false)
+    watch.workerStarted()
+    vi.advanceTimersByTime(lookEnds + 1_400)
+    watch.stop()
+    expect(reasons, `the look ends after ${lookEnds} ms`).toEqual(['loading'])
+    vi.useRealTimers()
+  }
+})
+
 it.each([
   ['has told nothing yet', null],
   ['has not begun its look', { phase: 'joining' }],

@@ -71,6 +71,8 @@ export interface WaitWatchOptions {
 
 /** A page hears why it waits this long after its start, ms. An ordinary join takes less. */
 const tellAfter = 2_500
+/** A founding is noted this long before the first look, ms: less than a transport's search for members takes. */
+const noteBefore = 1_000
 /** Signaling and other tabs get this long after the worker's start to show a member, ms. It fits into `tellAfter`. */
 const showWithin = 2_000
 /** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
@@ -170,7 +172,7 @@ export class WaitWatch {
   #begin(tellIn: number, isAlone: boolean): void {
     const { clock } = this.#options.connection
     const since = clock.now().monotonic
-    const timer = clock.after(tellIn, () => this.#look())
+    const timer = clock.after(tellIn && tellIn - noteBefore, () => (tellIn ? this.#noteClaim() : this.#look()))
     this.#wait = {
       since,
       retryAt: since,
@@ -179,6 +181,13 @@ export class WaitWatch {
       hasWarned: false,
       timer,
     }
+  }
+
+  /** The first look may fall between the end of a transport's search for members and the founder's claim. */
+  #noteClaim(): void {
+    const { clock } = this.#options.connection
+    if (this.#options.surroundings().isClaiming) this.#claimingAt = clock.now().monotonic
+    if (this.#wait) this.#wait.timer = clock.after(noteBefore, () => this.#look())
   }
 
   #look(): void {
