@@ -37,8 +37,9 @@ it('each method and function of the diagrams exists', () => {
   const methods = found(diagrams, /\b([A-Z]\w+\.\w+)/g)
   const exists = (name: string): boolean => {
     const [owner, method] = name.split('.')
-    const declares = (source: string): boolean => new RegExp(`^export class ${owner}\\b`, 'm').test(source)
-    return sources.some((source) => declares(source) && new RegExp(`^  (async )?${method}[(<]`, 'm').test(source))
+    const declares = (source: string): boolean => new RegExp(`^export (class|interface) ${owner}\\b`, 'm').test(source)
+    const member = new RegExp(`^  ((async )?${method}[(<]|readonly ${method} = \\()`, 'm')
+    return sources.some((source) => declares(source) && member.test(source))
   }
   expect(methods).not.toEqual([])
   expect(methods.filter((name) => !exists(name))).toEqual([])

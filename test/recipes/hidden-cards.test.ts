@@ -181,7 +181,7 @@ it('the test of the view passes, and fails for a view that returns the whole sta
 
 it('[U13] the reference has the values of the limits', () => {
   expect(tableOf('docs/reference/guest-games.md', 'Limits').map(([, value]) => Number(value))).toEqual([
-    ...[limits.actionBytesMax / 1024, limits.pendingMax, limits.actionRate.perSecond],
+    ...[limits.actionBytesMax / 1024, limits.pendingMax, limits.inFlightMax, limits.actionRate.perSecond],
     ...[limits.userAuthorRate.burst, limits.authorRate.burst, limits.droppedMax],
   ])
 })
