@@ -38,13 +38,23 @@ async function split(rivals: readonly string[] = []) {
 
 it('a newcomer of the smaller group keeps her seat and her moves, and no user is removed', async () => {
   const { table, ann, eve } = await split()
-  const seats = { ...ann.game.current, eve: eve.game.current['eve'] }
+  // If she returns before Dee, the leader seats her before the merge, with another card.
+  const seats = { ...ann.game.current, eve: { points: 2 } }
   await table.meet()
   expect(eve.game.dropped).toEqual([])
   for (const { game, heard } of [ann, eve]) {
     expect(game.current).toMatchObject(seats)
     expect(heard.filter(Array.isArray).at(-1)).toHaveLength(5)
   }
+})
+
+it('a merge seats a newcomer with the dice of her arrival', async () => {
+  const { table, ann, eve } = await split()
+  const seat = eve.game.current['eve']
+  const seated = new Promise((resolve) => ann.game.subscribe((seats) => seats['eve'] && resolve(seats['eve'])))
+  table.network.heal()
+  table.network.partition(['eve'])
+  expect(await table.run(seated)).toEqual(seat)
 })
 
 it('a user whom the larger group has counted as gone keeps her moves', async () => {
