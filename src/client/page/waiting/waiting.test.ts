@@ -13,11 +13,11 @@ const clock = {
 
 afterEach(() => vi.useRealTimers())
 
-it('a founder whose claim has just ended is loading, and misses members only two seconds later', () => {
-  vi.useFakeTimers({ now: 0 })
+/** Returns the reasons that the founder hears from now on. */
+function watchFounder(isClaiming: () => boolean) {
   const watch = new WaitWatch({
     connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
-    surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: Date.now() < 3_000 }),
+    surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: isClaiming() }),
     leaseIfContinuing: () => null,
     goOn: async () => {},
     warn: () => {},
@@ -27,6 +27,12 @@ it('a founder whose claim has just ended is loading, and misses members only two
   watch.listen(({ reason }) => reasons.push(reason))
   watch.start(false)
   watch.workerStarted()
+  return reasons
+}
+
+it('a founder whose claim has just ended is loading, and misses members only two seconds later', () => {
+  vi.useFakeTimers({ now: 0 })
+  const reasons = watchFounder(() => Date.now() < 3_000)
   vi.advanceTimersByTime(4_500)
   expect(reasons).toEqual(['loading'])
   vi.advanceTimersByTime(1_000)
@@ -37,21 +43,8 @@ it('a founder is loading between its look for members and its claim, whenever th
   for (let lookEnds = 1_700; lookEnds < 3_600; lookEnds += 50) {
     vi.useFakeTimers({ now: 0 })
     const isWithin = (from: number, ms: number) => Date.now() >= from && Date.now() < from + ms
-    const isClaiming = () => isWithin(lookEnds - 1_700, 1_700) || isWithin(lookEnds + 200, 1_000)
-    const watch = new WaitWatch({
-      connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
-      surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: isClaiming() }),
-      leaseIfContinuing: () => null,
-      goOn: async () => {},
-      warn: () => {},
-      isLeft: () => false,
-    })
-    const reasons: string[] = []
-    watch.listen(({ reason }) => reasons.push(reason))
-    watch.start(false)
-    watch.workerStarted()
+    const reasons = watchFounder(() => isWithin(lookEnds - 1_700, 1_700) || isWithin(lookEnds + 200, 1_000))
     vi.advanceTimersByTime(lookEnds + 1_400)
-    watch.stop()
     expect(reasons, `the look ends after ${lookEnds} ms`).toEqual(['loading'])
     vi.useRealTimers()
   }

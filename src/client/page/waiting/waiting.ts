@@ -172,7 +172,9 @@ export class WaitWatch {
   #begin(tellIn: number, isAlone: boolean): void {
     const { clock } = this.#options.connection
     const since = clock.now().monotonic
-    const timer = clock.after(tellIn && tellIn - noteBefore, () => (tellIn ? this.#noteClaim() : this.#look()))
+    const timer = tellIn
+      ? clock.after(tellIn - noteBefore, () => this.#noteClaim())
+      : clock.after(0, () => this.#look())
     this.#wait = {
       since,
       retryAt: since,
