@@ -135,6 +135,7 @@ describe('a guest of a game', () => {
     await expect(cached.game.loaded).rejects.toMatchObject({ reason: 'outdated' })
     const again = await player(ann.ticket, 'ann')
     await again.act('c')
+    await until(() => early.game.current?.length === 3)
     expect(early.game.current).toEqual(['a', 'migrated', 'c'])
   })
 

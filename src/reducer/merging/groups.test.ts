@@ -171,7 +171,7 @@ describe('madeAt', () => {
       how === 'loaded' ? cy.game : replicate(cy.room, 'game', { ...stamps, reduce: (...all) => stamps.reduce(...all) })
     game.dispatch('fold').catch(() => {})
     cy.page.close()
-    await table.network.advance(40_000)
+    await table.network.advance(41_000)
     await table.play(ann, ['later'])
     table.network.heal()
     await table.open('cy', stamps)
