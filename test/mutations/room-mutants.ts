@@ -2046,6 +2046,14 @@ export const roomMutants: readonly RoomMutant[] = [
     tests: { files: ['src/node/removal.test.ts'], title: 'smuggled' },
   },
   {
+    name: 'removal: a removed page gets a lock that its worker is releasing',
+    file: 'client/page/network/server-admission.ts',
+    find: 'connection.leaseClock.end()',
+    replace: '',
+    cites: ['W6'],
+    tests: { files: ['src/client/page/network/server-admission.test.ts'], title: 'on its way' },
+  },
+  {
     name: "removal: a cut hides the leaver's peer, and keeps its direct link",
     file: 'client/page/network/server-admission.ts',
     find: 'this.#mesh.removePeer(peerId)',

@@ -41,6 +41,7 @@ export class LeaseClock {
   #validFrom = Number.NEGATIVE_INFINITY
   /** The page was frozen after its last confirmed message. */
   #wasFrozen = false
+  #isEnded = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -65,6 +66,11 @@ export class LeaseClock {
     this.#echo = null
   }
 
+  /** Nothing is certain ever again, so no further grant is delivered. */
+  end(): void {
+    this.#isEnded = true
+  }
+
   /** The page is being frozen, or runs again. Only messages that are sent after that count. */
   setFrozen(isFrozen: boolean): void {
     this.#echo = null
@@ -77,7 +83,7 @@ export class LeaseClock {
    * room's clock certainly has not reached `endsAt`.
    */
   isCertain(lease: number, endsAt: number | null = null): boolean {
-    if (!this.#echo) return false
+    if (!this.#echo || this.#isEnded) return false
     const elapsed = elapsedAtMost(this.#echo.sentAt, this.#clock.now())
     if (elapsed >= lease - leaseMargin(lease)) return false
     return endsAt === null || latestRoomTime(this.#echo.clusterTime, elapsed) < endsAt

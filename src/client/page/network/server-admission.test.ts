@@ -1,8 +1,13 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { SignalingClient, type SignalingEvent } from '../../../signaling/client/client.js'
 import { FakePlatform } from '../../../signaling/test-kit.js'
+import { RemovedError } from '../../errors.js'
+import { RoomLocks } from '../../locks/locks.js'
+import { TestPort, testScope } from '../../test-port.js'
+import { RoomConnection } from '../connection/connection.js'
 import { ServerAdmission } from './server-admission.js'
 
+const granted = { type: 'lock.granted', token: 7, since: 1 } as const
 const peer = (peerId: string, user?: string) => ({ peerId, browserId: 'browser', relays: true, user })
 
 /** A page that has entered beside Bob's peer `b`. Its mesh has a link to each peer. */
@@ -10,14 +15,16 @@ function enter() {
   const platform = new FakePlatform()
   const cut: string[] = []
   const events: SignalingEvent[] = []
-  const connection = {
-    clock: { after: (ms: number, run: () => void) => ({ cancel: platform.setTimer(run, ms) }) },
-    call: () => new Promise(() => {}),
-    loseHolds: vi.fn(),
-    fail: vi.fn(),
-  }
+  const connection = new RoomConnection({
+    now: () => ({ monotonic: platform.now(), wall: platform.now() }),
+    after: (ms, run) => ({ cancel: platform.setTimer(run, ms) }),
+  })
+  const port = new TestPort()
+  connection.attach(port)
+  port.hear(connection.clock.now())
+  const locks = new RoomLocks(testScope(connection))
   const mesh = { removePeer: (peerId: string) => cut.push(peerId), findingsOf: () => ({}) as never }
-  const admission = new ServerAdmission(mesh, connection as never)
+  const admission = new ServerAdmission(mesh, connection)
   const client = new SignalingClient({
     ...platform,
     urls: ['ws://localhost'],
@@ -37,7 +44,7 @@ function enter() {
     hear({ type: 'signal', from, data: '' })
     return events.length > 0 || client.routes.has(from)
   }
-  return { platform, client, connection, cut, hear, isHeard }
+  return { platform, client, connection, port, locks, cut, hear, isHeard }
 }
 
 it('[W5] takes nothing from a client without a user, also under the id of a known peer', () => {
@@ -81,13 +88,25 @@ it('[W6] hears nothing of a cut peer that the server still seats, until the serv
   expect(isHeard('b')).toBe(true)
 })
 
-it('[W6] a removed page loses its holds at once, and stops before the cut if its room does not answer', () => {
-  const { platform, hear, connection } = enter()
+it('[W6] a removed page loses its holds at once, and stops before the cut if its room does not answer', async () => {
+  const { platform, hear, connection, port, locks } = enter()
+  const [lock] = await Promise.all([locks.acquire('title'), port.settle('lock.request', granted, true)])
   hear({ type: 'removed', ms: 4_000 })
-  expect(connection.loseHolds).toHaveBeenCalled()
-  expect(connection.fail).not.toHaveBeenCalled()
+  expect(lock.state).toBe('lost')
+  expect(connection.ended).toBeNull()
   platform.advance(3_999)
-  expect(connection.fail).toHaveBeenCalledOnce()
+  expect(connection.ended).toBeInstanceOf(RemovedError)
+})
+
+it('[W6] a removed page does not get a lock whose grant was on its way from the worker', async () => {
+  const { platform, hear, connection, port, locks } = enter()
+  const call = locks.acquire('title').then(({ state }) => state)
+  hear({ type: 'removed', ms: 4_000 })
+  await port.settle('lock.request', granted, true)
+  platform.advance(1)
+  port.hear(connection.clock.now())
+  platform.advance(3_998)
+  await expect(call).rejects.toBeInstanceOf(RemovedError)
 })
 
 it('cuts no link for a malformed frame', () => {

@@ -32,7 +32,7 @@ interface Introduction {
 
 type Fields = Readonly<Record<string, unknown>>
 type Mesh = Pick<MeshManager, 'removePeer' | 'findingsOf'>
-type Connection = Pick<RoomConnection, 'call' | 'clock' | 'ended' | 'fail' | 'loseHolds'>
+type Connection = Pick<RoomConnection, 'call' | 'clock' | 'ended' | 'fail' | 'leaseClock' | 'loseHolds'>
 
 export class ServerAdmission {
   readonly #mesh: Mesh
@@ -173,6 +173,8 @@ export class ServerAdmission {
     }
     connection.clock.after(ms - goodbyeTakes, stop)
     connection.loseHolds()
+    // A grant may be on its way from the worker, which is about to release it.
+    connection.leaseClock.end()
     connection.call({ type: 'leave' }).then(stop, stop)
   }
 
