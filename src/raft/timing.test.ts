@@ -27,6 +27,17 @@ describe('changing times', () => {
     expect(raft.ticksUntilDue()).toBeLessThan(2 * T)
   })
 
+  it('[M5] a candidate that learns of slower links waits for the votes that are on their way', () => {
+    const raft = core('b')
+    raft.campaign()
+    raft.step({ type: 'preVoteReply', from: 'c', to: 'b', term: 2, granted: true })
+    drain(raft)
+    raft.retime(slow)
+    raft.tick(4 * T)
+    raft.step({ type: 'voteReply', from: 'c', to: 'b', term: 2, granted: true })
+    expect(raft.role).toBe('leader')
+  })
+
   it('[M5][M6] a candidate uses its own time-outs, not those of the leader that it gave up', () => {
     const raft = follower(20 * T)
     raft.tick(raft.ticksUntilDue())

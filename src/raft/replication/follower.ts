@@ -192,8 +192,8 @@ export function doubtLeader(state: RaftState): boolean {
 }
 
 /**
- * F5, M5: changes this peer's own times. A time-out that was already drawn is scaled. An election
- * that is due comes at the same time or earlier.
+ * F5, M5: changes this peer's own times. A time-out that was already drawn is scaled. For a follower
+ * without a leader, the next election comes at the same time or earlier.
  */
 export function retime(state: RaftState, timing: RaftTiming): void {
   const before = leaderTimeoutOf(state)
@@ -203,6 +203,8 @@ export function retime(state: RaftState, timing: RaftTiming): void {
   // Followers answered within the longer time-out, which may be longer ago than the shorter one. So
   // the quorum check starts anew.
   if (state.role === 'leader' && after < before) state.elapsed = 0
+  // A peer that has just started may measure its links only while its votes are on their way.
+  if (state.role === 'candidate' && after > before) state.timeout += after - before
   if (state.role !== 'follower' || after === before) return
   if (state.leader !== null) state.timeout = Math.floor((state.timeout / before) * after)
   else if (after < before) state.timeout = Math.min(state.timeout, state.elapsed + drawTimeout(state, after))
