@@ -178,6 +178,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a counter is read, and then set',
     rule: 'API',
     surgery: { port: writing('counter.add', readThenAdd) },
+    users: { usesSemaphore: true },
     within: 90,
     shows: ['linearizability'],
   },

@@ -82,9 +82,11 @@ it.each(['online', 'offline'])(
     await table.run(cy.room.setRole('learner'))
     await table.network.advance(3_000)
     cy.game.dispatch(null).catch(() => {})
-    await table.network.advance(40)
-    expect(cy.game.pending).toBe(1)
-    cy.page.crash()
+    const crashed = new Promise((resolve) => ada.game.onAction(resolve)).then(() => {
+      expect(cy.game.pending).toBe(1)
+      cy.page.crash()
+    })
+    await table.run(crashed)
     await table.network.advance(3_000)
     const [die] = ada.game.current
     expect(die).toBeDefined()

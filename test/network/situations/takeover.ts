@@ -20,8 +20,9 @@ await situation(
       const { ms } = await bob.enter(title)
       expect((await linkOf(bob)) === 'server-relay', `joined through the server in ${ms} ms`)
       await bob.evaluate(() => lab.hold('paragraph'))
-      homes[1].firewall({ udp: true })
       const at = await change()
+      // Only now, or the link could become direct in the old network and end with the move.
+      homes[1].firewall({ udp: true })
       const isDirect = await until(
         async () => (await Promise.all(pages.map(linkOf))).join() === 'webrtc,webrtc',
         60_000,
