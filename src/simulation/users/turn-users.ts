@@ -28,7 +28,7 @@ async function takeTurns(page: SimPage, prng: Prng, tools: UserTools): Promise<v
     if (first) check(page, first, first.phase)
     return
   }
-  const party = await table.join(move())
+  const party = await table.join({ signal: move().signal })
   try {
     for (let left = prng.integer(1, 6); left > 0 && !tools.isOver; left--) {
       await page.thread.sleep(prng.tail(200, 4_000))
