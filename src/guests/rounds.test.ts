@@ -135,6 +135,24 @@ describe('a round whose views take 20 ms each', () => {
     expect(numbers()).toEqual([8, 8, 8, 8])
   })
 
+  it('[U2] sends nothing to a guest whose ticket expires between two tasks', async () => {
+    const { ann, thread, source, numbers, players, player, soon, network } = await createSlowScene()
+    const expires = thread.now.wall + 3_600_000
+    players.push(await player(await soon(ann.guests.invite({ expires: new Date(expires) }))))
+    const number = players[4]?.table.observe<number>('number')
+    await network.advance(3_000)
+    const { now } = thread.clock
+
+    source.set(1)
+    queueMicrotask(() => {
+      thread.clock.now = () => ({ ...now(), wall: expires })
+    })
+    await network.advance(200)
+
+    expect(players.pop()?.table.error).toMatchObject({ reason: 'expired' })
+    expect([...numbers(), number?.current]).toEqual([1, 1, 1, 1, 0])
+  })
+
   it('[U7] sends nothing after the end of its share', async () => {
     const { source, share, numbers, network } = await createSlowScene()
 

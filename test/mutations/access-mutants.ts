@@ -20,6 +20,14 @@ const guests: readonly RoomMutant[] = [
     tests: { files: ['src/guests/ticket.test.ts'], title: '[U2]' },
   },
   {
+    name: 'a long round goes on for a guest whose ticket has expired',
+    file: 'guests/member/serve.ts',
+    find: ' || this.#access.hasNewExpiry',
+    replace: '',
+    cites: ['U2'],
+    tests: { files: ['src/guests/rounds.test.ts'], title: '[U2]' },
+  },
+  {
     name: 'an expired ticket still admits guests',
     file: 'guests/member/access.ts',
     find: "if (this.#hasExpired(ticket)) return 'expired'",

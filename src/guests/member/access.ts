@@ -50,6 +50,8 @@ export class Access {
   #mending: Timer | undefined
   #saving: Timer | undefined
   #expiry: Timer | undefined
+  /** When the next ticket expires, by the last review, ms of wall time. */
+  #expiresAt = Number.POSITIVE_INFINITY
   #listed = ''
 
   constructor(context: MemberContext, events: AccessEvents) {
@@ -86,6 +88,11 @@ export class Access {
   get isCurrent(): boolean {
     if (this.#context.keeping?.ends) return this.#hasStore && this.#saved.isLoaded
     return this.#hasRead && this.#saved.isLoaded
+  }
+
+  /** True if a ticket has expired, and its timer has not fired yet. */
+  get hasNewExpiry(): boolean {
+    return this.#context.clock.now().wall >= this.#expiresAt
   }
 
   /** Call this whenever the room has become ready. */
@@ -282,6 +289,7 @@ export class Access {
       this.tickets.set(tickets)
     }
     const next = Math.min(...tickets.map(({ expires }) => expires ?? Number.POSITIVE_INFINITY))
+    this.#expiresAt = next
     this.#expiry?.cancel()
     if (Number.isFinite(next) || ids.length - tickets.length > endedMax)
       this.#expiry = clock.after(Math.min(expiryLookMax, next - clock.now().wall + 1), () => this.#review())

@@ -144,7 +144,10 @@ class RoomGuests implements KeeperGuests {
       },
       ended: (key, end) => this.#roster.tellEnd(key, end),
     })
-    this.#shares = new Shares(context, () => this.#seats.review())
+    this.#shares = new Shares(context, (isContinued) => {
+      // A review judges all guests. Each end but an expiry brings its own review before the next task.
+      if (!isContinued || this.#access.hasNewExpiry) this.#seats.review()
+    })
     this.#seats = new Seats(context, this.#access, this.#shares, () => {
       this.#roster.changed()
       keeping?.onGuests(this.#seats.guests.length > 0)

@@ -15,8 +15,8 @@ export interface ScheduleSetup extends Pick<MemberContext, 'platform' | 'signal'
   readonly clock: Clock
   /** All shares, in the order in which the next round serves them. */
   shares(): Iterable<Share>
-  /** Runs in each task before it sends. May remove guests. */
-  beforeSending(): void
+  /** Runs in each task before it sends. May remove guests. `isContinued`: the task only goes on with the work of the last one. */
+  beforeSending(isContinued: boolean): void
 }
 
 export class Schedule {
@@ -82,9 +82,9 @@ export class Schedule {
     this.#queue(as)
   }
 
-  #queue(as: 'task' | 'microtask'): void {
+  #queue(as: 'task' | 'microtask', isContinued = false): void {
     const { platform, clock } = this.#setup
-    const run = (): void => this.#run()
+    const run = (): void => this.#run(isContinued && !this.#isRoundDue)
     if (this.#isQueued) return
     this.#isQueued = true
     if (as === 'microtask') queueMicrotask(run)
@@ -92,12 +92,12 @@ export class Schedule {
     else clock.after(0, run)
   }
 
-  #run(): void {
+  #run(isContinued: boolean): void {
     if (this.#setup.signal.aborted) return
     this.#taskAt = this.#now
     try {
       if (this.#isRoundDue) this.#beginRound()
-      this.#setup.beforeSending()
+      this.#setup.beforeSending(isContinued)
       for (const [share, turns] of [...this.#waiting]) {
         if (this.#waiting.has(share)) this.#flush(share, turns)
         if (!this.#hasTime()) break
@@ -105,7 +105,7 @@ export class Schedule {
     } finally {
       // The getter `current` of an app's source may throw. The other shares go on.
       this.#isQueued = false
-      if (this.#isRoundDue || this.#waiting.size > 0) this.#queue('task')
+      if (this.#isRoundDue || this.#waiting.size > 0) this.#queue('task', true)
     }
   }
 

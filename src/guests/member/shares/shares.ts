@@ -9,7 +9,7 @@ import { type GuestMessage, writeMessage } from '../../messages.js'
 import type { MemberContext } from '../context.js'
 import type { Guest } from '../types.js'
 import { NudgedClock } from './nudged-clock.js'
-import { Schedule } from './schedule.js'
+import { Schedule, type ScheduleSetup } from './schedule.js'
 import type { Turns } from './turns.js'
 
 /** A guest hears after this long that a name is not shared, ms. A member that has just loaded has shared it by then. */
@@ -73,7 +73,7 @@ export class Shares {
   #first = 0
 
   /** `beforeSending` may remove guests. */
-  constructor(context: MemberContext, beforeSending: () => void) {
+  constructor(context: MemberContext, beforeSending: ScheduleSetup['beforeSending']) {
     this.#context = context
     this.#clock = new NudgedClock(context.clock)
     const { platform, signal } = context
