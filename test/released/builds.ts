@@ -22,6 +22,7 @@ export const releases = {
   '0.4.0': { commit: '7acf4540aa0dfe083f697e5c2ce4183929bd8d32', machineVersion: 5, wire: 6 },
   '0.5.0': { commit: 'dba39a7fe6d48ceae9861fa80b432eda77d775c2', machineVersion: 6, wire: 7 },
   '0.6.0': { commit: 'f34aeffb65420ab824e6d1ab063b6b6abd697838', machineVersion: 6, wire: 7 },
+  '0.7.0': { commit: '17bdf35c9ba886502d20636721ce6c888b1f7eb0', machineVersion: 6, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
