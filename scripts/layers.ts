@@ -119,7 +119,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'signaling, server side',
     files: signalingServer,
-    may: ['signaling/**', 'node/keep-server.ts', 'shared/**'],
+    may: ['signaling/**', 'keeper/keep-server.ts', 'shared/**'],
     mayTypes: [],
     packages: ['ws', 'valibot', '@redis/client', 'node:'],
   },
@@ -230,7 +230,7 @@ export const layers: readonly Layer[] = [
       ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', entryPeer, 'shared/**'],
       ...['guests/errors.ts', 'guests/limits.ts', 'guests/guest/part.ts'],
     ],
-    mayTypes: [...clientForEntries, 'guests/**', 'storage/documents.ts'],
+    mayTypes: [...clientForEntries, 'guests/**'],
     packages: ['yjs', 'y-protocols', 'y-indexeddb', 'lib0'],
   },
   {
@@ -245,12 +245,23 @@ export const layers: readonly Layer[] = [
         'signaling/client/platform.ts',
         'signaling/client/socket-pool.ts',
         'signaling/transport/**',
-        'yjs/kept-*',
       ],
       ...['storage/lmdb/**', 'storage/memory*', 'storage/new-identity.ts', 'storage/shared-record.ts'],
     ],
     mayTypes: ['**'],
-    packages: ['node:', 'ws', 'node-datachannel', 'yjs', 'y-protocols'],
+    packages: ['node:', 'ws', 'node-datachannel'],
+  },
+  {
+    name: 'keeper',
+    files: ['keeper/**'],
+    may: [
+      ...['node/**', 'client/**', 'guests/**', 'host/history/restored.ts', 'shared/**'],
+      ...['storage/lmdb/**', 'storage/new-identity.ts'],
+      // These load no package of Yjs, which a keeper may lack.
+      ...['awareness-sync', 'content', 'document-sync', 'message', 'peer-channel'].map((name) => `yjs/${name}.ts`),
+    ],
+    mayTypes: ['**'],
+    packages: ['node:', 'yjs', 'y-protocols'],
   },
   {
     name: 'command',
@@ -258,6 +269,7 @@ export const layers: readonly Layer[] = [
     may: [
       entryPeer,
       'node/**',
+      'keeper/**',
       'simulation/**',
       'signaling/**',
       'host/wire/**',

@@ -1,8 +1,8 @@
 /** The command `comity keep`: a keeper of named rooms, on any machine. It prints one line to stdout when it runs. */
 import process from 'node:process'
-import { KeeperDirectory } from '../node/keep-directory.js'
-import { defaultDocumentLimits } from '../node/keep-documents.js'
-import { KeptRoom } from '../node/keep-room.js'
+import { KeeperDirectory } from '../keeper/keep-directory.js'
+import { defaultDocumentLimits } from '../keeper/keep-documents.js'
+import { KeptRoom } from '../keeper/keep-room.js'
 import { roomNameMax } from '../shared/secret.js'
 import { parseSignalingUrls } from '../signaling/client/urls.js'
 import { createToken } from '../signaling/server/token.js'

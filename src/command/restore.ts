@@ -1,6 +1,6 @@
 /** The command `comity restore`: prepares a backup of a keeper's directory for its first start. */
 import process from 'node:process'
-import { restoreDirectory } from '../node/restore-directory.js'
+import { restoreDirectory } from '../keeper/restore-directory.js'
 import { readArguments, UsageError } from './mistake.js'
 
 const help = `comity restore DIRECTORY

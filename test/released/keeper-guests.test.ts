@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { importRelease } from '../../bench/release.js'
+import { startOffice } from '../../src/keeper/test-serving.js'
 import { guestPlatformWith } from '../../src/node/platform.js'
-import { startOffice } from '../../src/node/test-serving.js'
 import { isInHistory } from './builds.js'
 import type { GuestsCode } from './guests-code.js'
 

@@ -2,11 +2,11 @@
 import { onTestFinished } from 'vitest'
 import * as Y from 'yjs'
 import type { ComityError } from '../../src/index.js'
+import { KeptDocuments } from '../../src/keeper/kept-documents.js'
 import { StorageFault } from '../../src/shared/storage-fault.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import type { DocumentGap } from '../../src/storage/documents.js'
 import { ComityProvider, type ProviderOptions } from '../../src/yjs/index.js'
-import { KeptDocuments } from '../../src/yjs/kept-documents.js'
 import { Story } from './story.js'
 
 interface EditorOptions extends ProviderOptions {

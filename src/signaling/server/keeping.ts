@@ -1,4 +1,4 @@
-/** The server's option `keep`, and what the service needs of a keeper. `src/node/keep-server.ts` has the keeper. */
+/** The server's option `keep`, and what the service needs of a keeper. `src/keeper/keep-server.ts` has the keeper. */
 import type { ServedRoom, WithRoomOptions } from './served-room.js'
 
 export interface KeepLimits {

@@ -301,7 +301,7 @@ class WebSocketSignalingServer implements SignalingServer {
   /** Only a server that keeps rooms loads the code of a peer. */
   async keep(options: KeepOptions): Promise<void> {
     try {
-      const { startKeeper } = await import('../../node/keep-server.js')
+      const { startKeeper } = await import('../../keeper/keep-server.js')
       this.#service.keeper = await startKeeper(
         options,
         (socket, room) => {

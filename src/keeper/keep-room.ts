@@ -5,10 +5,10 @@ import type { PagePeer } from '../client/page/peer.js'
 import { createRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
+import { NodePeer } from '../node/peer.js'
+import { NodePlatform, type NodeSettings } from '../node/platform.js'
 import type { KeeperDirectory } from './keep-directory.js'
 import type { PeerDocuments } from './keep-documents.js'
-import { NodePeer } from './peer.js'
-import { NodePlatform, type NodeSettings } from './platform.js'
 
 /** The pause before a room that has failed starts again, ms: a full disk then fills no log. */
 const restartAfter = 10_000

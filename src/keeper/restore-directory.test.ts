@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { join, type Room } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
-import { join, type Room } from './index.js'
 import { restoreDirectory } from './restore-directory.js'
 
 const patiently = { timeout: 60_000 }

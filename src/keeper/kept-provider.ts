@@ -6,10 +6,10 @@ import { ComityError, LimitExceededError, StorageError } from '../client/errors.
 import type { YjsForGuests } from '../guests/member/shares/document-share.js'
 import type { Fault } from '../shared/documents.js'
 import { yjsKey } from '../shared/guest-documents.js'
-import { AwarenessSync, awarenessPrefix } from './awareness-sync.js'
-import type { Context } from './context.js'
+import { AwarenessSync, awarenessPrefix } from '../yjs/awareness-sync.js'
+import type { Context } from '../yjs/context.js'
+import { PeerChannel } from '../yjs/peer-channel.js'
 import type { KeeperYjs } from './kept-document.js'
-import { PeerChannel } from './peer-channel.js'
 
 /** The open document, or the last stored state of a refused one. */
 export interface HeldDocument {

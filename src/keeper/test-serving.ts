@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { expect, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
+import { createSecret, type NodeJoinOptions, type NodeVisitOptions, roomAddress, visit } from '../node/index.js'
+import { createNodeRooms } from '../node/rooms.js'
 import { createSignalingServer, type KeepOptions, type ServedRoom } from '../signaling/index.js'
 import { ComityProvider, GuestProvider } from '../yjs/index.js'
-import { createSecret, type NodeJoinOptions, type NodeVisitOptions, roomAddress, visit } from './index.js'
-import { createNodeRooms } from './rooms.js'
 
 export const until = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 60_000, interval: 10 })
 

@@ -3,9 +3,9 @@ import { LimitExceededError } from '../client/errors.js'
 import type { KeeperAnswer, KeeperRequest, Refusal } from '../shared/documents.js'
 import type { Clock } from '../shared/instant.js'
 import type { DocumentStorage } from '../storage/documents.js'
+import { nameMax } from '../yjs/message.js'
 import { faultOf } from './kept-document.js'
 import { type KeptGaps, noticeOf } from './kept-gaps.js'
-import { nameMax } from './message.js'
 
 export interface BackupContext {
   readonly storage: DocumentStorage

@@ -7,8 +7,10 @@ import type { PageChannels } from '../client/channels/page-channels.js'
 import { channelsMax } from '../shared/channel.js'
 import { type Fault, keeperChannel, type OpenRequest, type Refusal } from '../shared/documents.js'
 import type { Clock } from '../shared/instant.js'
-import { noUpdate } from './content.js'
-import { DocumentSync } from './document-sync.js'
+import { noUpdate } from '../yjs/content.js'
+import { DocumentSync } from '../yjs/document-sync.js'
+import { documentPrefix, nameMax } from '../yjs/message.js'
+import { PeerChannel } from '../yjs/peer-channel.js'
 import { answerBackup, checkRequest } from './kept-backup.js'
 import {
   attempt,
@@ -23,8 +25,6 @@ import {
 import { KeptGaps } from './kept-gaps.js'
 import type { HeldDocument } from './kept-provider.js'
 import { KeptReaders, pagesAmong } from './kept-readers.js'
-import { documentPrefix, nameMax } from './message.js'
-import { PeerChannel } from './peer-channel.js'
 
 export interface KeptDocumentsOptions extends Omit<KeptDocumentOptions, 'yjs' | 'gaps'> {
   readonly channels: PageChannels

@@ -4,7 +4,7 @@ import { messageBytesMax } from '../shared/channel.js'
 import type { Fault } from '../shared/documents.js'
 import { StorageFault } from '../shared/storage-fault.js'
 import type { DocumentGap, DocumentStorage } from '../storage/documents.js'
-import { type Content, contentOf, emptyVector, noUpdate, type Yjs } from './content.js'
+import { type Content, contentOf, emptyVector, noUpdate, type Yjs } from '../yjs/content.js'
 import { type KeptGaps, noticeOf } from './kept-gaps.js'
 
 export type KeeperYjs = Yjs & Pick<typeof Y, 'Doc' | 'getState' | 'getItem'>

@@ -6,6 +6,8 @@ import type * as Y from 'yjs'
 import { isThorough } from '../../test/thorough.js'
 import { guestAddress } from '../guests/index.js'
 import { ServerPlace } from '../guests/places/server.js'
+import { forget } from '../node/index.js'
+import { useQuickTime } from '../node/test-time.js'
 import { replicate } from '../reducer/index.js'
 import { createPlatform } from '../signaling/client/platform.js'
 import { createSignalingServer, type ServedRoom } from '../signaling/index.js'
@@ -13,9 +15,7 @@ import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
 import { LmdbStorage } from '../storage/lmdb/log.js'
 import type { WriteBatch } from '../storage/storage.js'
-import { forget } from './index.js'
 import { shareBoard, startOffice, until } from './test-serving.js'
-import { useQuickTime } from './test-time.js'
 
 const slow = { timeout: 120_000 }
 const never = new Promise<never>(() => {})

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import * as Y from 'yjs'
+import { createSecret, forget, join, type NodeJoinOptions } from '../node/index.js'
 import { createSignalingServer, type KeepOptions } from '../signaling/index.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { LmdbDocuments } from '../storage/lmdb/documents.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
 import { ComityProvider } from '../yjs/index.js'
-import { createSecret, forget, join, type NodeJoinOptions } from './index.js'
 
 let directory: string
 let lines: string[]

@@ -7,10 +7,10 @@ import type { ChannelPeer } from '../client/channels/channel.js'
 import type { PageChannels } from '../client/channels/page-channels.js'
 import { keeperChannel, type OpenRequest, type Refusal } from '../shared/documents.js'
 import type { Clock } from '../shared/instant.js'
-import { emptyVector, noUpdate } from './content.js'
+import { emptyVector, noUpdate } from '../yjs/content.js'
+import { documentPrefix, type Message } from '../yjs/message.js'
+import { PeerChannel } from '../yjs/peer-channel.js'
 import { sendPatiently } from './kept-backup.js'
-import { documentPrefix, type Message } from './message.js'
-import { PeerChannel } from './peer-channel.js'
 
 export interface KeptReadersOptions {
   readonly channels: PageChannels

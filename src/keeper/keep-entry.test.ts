@@ -3,8 +3,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import WebSocket from 'ws'
 import { GuestView } from '../guests/guest/view.js'
 import { visitOn } from '../guests/guest/visit.js'
+import { guestPlatformWith } from '../node/platform.js'
 import { type Enter, signalingVersion } from '../signaling/protocol.js'
-import { guestPlatformWith } from './platform.js'
 import { startOffice, until } from './test-serving.js'
 
 const slow = { timeout: 120_000 }

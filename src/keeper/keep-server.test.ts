@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from '../node/index.js'
+import { type Hurry, useQuickTime } from '../node/test-time.js'
 import {
   createSignalingServer,
   createToken,
@@ -12,9 +14,7 @@ import {
 import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
-import { createSecret, forget, join, type NodeJoinOptions, type Room, roomAddress } from './index.js'
 import { KeptRoom } from './keep-room.js'
-import { type Hurry, useQuickTime } from './test-time.js'
 
 let directory: string
 let lines: string[]

@@ -6,9 +6,9 @@ import { nameMax } from '../guests/limits.js'
 import { loadFaultOf, requireFeatures } from '../shared/optional-package.js'
 import type { Directory } from '../storage/lmdb/directory.js'
 import { countDocuments, LmdbDocuments } from '../storage/lmdb/documents.js'
-import { type DocumentLimits, documentBytesMax, type KeeperYjs } from '../yjs/kept-document.js'
-import { KeptDocuments, type KeptDocumentsOptions } from '../yjs/kept-documents.js'
-import { type HeldDocument, KeptProvider, type KeptProviderOptions } from '../yjs/kept-provider.js'
+import { type DocumentLimits, documentBytesMax, type KeeperYjs } from './kept-document.js'
+import { KeptDocuments, type KeptDocumentsOptions } from './kept-documents.js'
+import { type HeldDocument, KeptProvider, type KeptProviderOptions } from './kept-provider.js'
 
 /** One export holds the documents of a room at these limits, beside a large store. */
 export const defaultDocumentLimits: DocumentLimits = { documents: 1_000, documentBytes: documentBytesMax }

@@ -5,13 +5,20 @@ import { isMainThread } from 'node:worker_threads'
 import { errorOf } from '../client/error-of.js'
 import { UnsupportedError } from '../client/errors.js'
 import type { Keeping } from '../guests/member/context.js'
+import {
+  type DeletedRoom,
+  deletedKeyOf,
+  deletedPrefix,
+  guestsKeyOf,
+  keptKeyOf,
+  placeInDirectory,
+} from '../node/place.js'
+import { loadWebRtc, webRtcFault } from '../node/webrtc.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
 import { KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
-import { type DeletedRoom, deletedKeyOf, deletedPrefix, guestsKeyOf, keptKeyOf, placeInDirectory } from './place.js'
-import { loadWebRtc, webRtcFault } from './webrtc.js'
 
 interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
   /** `bytes`: with so many in the directory, no new document is stored. */
