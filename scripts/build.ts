@@ -1,7 +1,7 @@
 /**
  * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
- * when the page's bundle holds what belongs to the worker, or when the bytes until the first lock outgrow their budget;
- * with `--unchecked`, for an installation from git, it looks at neither.
+ * when the page's bundle holds what belongs to the worker, and prints the size of each part. With `--unchecked`, for an
+ * installation from git, it does neither.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,6 @@ import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import { removeTree } from '../src/command/trees.js'
 import { writeCopies } from './copies.js'
-import { type FirstLockBytes, firstLockBytes } from './first-lock.js'
 import { writeInlined } from './inlined.js'
 import { mayLoadInPage } from './layers.js'
 import { licensesOf } from './licenses.js'
@@ -22,12 +21,6 @@ import { root } from './tree.js'
 import { bundleWorker } from './worker-bundle.js'
 
 const dist = join(root, 'dist')
-
-/**
- * The most that an app with one lock may download until it holds that lock, bytes after gzip. On a slow
- * phone line (1.6 Mbit/s), 200,000 bytes take one second.
- */
-const budgets: FirstLockBytes = { 'among tabs': 190_400, 'with signaling': 213_350 }
 
 interface Size {
   readonly name: string
@@ -45,17 +38,11 @@ const worker = await writeWorker()
 await writeSimplePeer(dist)
 await writeInlined(dist)
 await slim(dist)
-if (!process.argv.includes('--unchecked')) await checkSizes(worker)
+if (!process.argv.includes('--unchecked')) await checkParts(worker)
 
-async function checkSizes(worker: string): Promise<void> {
+async function checkParts(worker: string): Promise<void> {
   const sizes = [...(await pageSizes()), sizeOf('worker', worker)]
   for (const { name, raw, gzipped } of sizes) console.log(`${name.padEnd(14)} ${kb(raw)}  ${kb(gzipped)} gzipped`)
-  const bytes = await firstLockBytes()
-  for (const where of ['among tabs', 'with signaling'] as const) {
-    const [has, may] = [bytes[where], budgets[where]].map((count) => count.toLocaleString('en'))
-    console.log(`until the first lock ${where}: ${has} of ${may} bytes gzipped`)
-    if (bytes[where] > budgets[where]) fail(`the bytes until the first lock ${where} are over their budget`)
-  }
 }
 
 function compile(): void {

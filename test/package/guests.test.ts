@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
-import { gzipSync } from 'node:zlib'
 import { chromium, expect as eager, type Page } from '@playwright/test'
 import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
 import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
@@ -15,12 +14,11 @@ import { newSecret } from '../../src/shared/secret.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { compile, resolutions } from '../tools/types.js'
+import { budgets, gzippedBytes } from './budgets.js'
 
 /** Bound for what takes some ten seconds on a quiet machine, ms. */
 const busy = 300_000
 const expect = eager.configure({ timeout: 60_000 })
-/** The most that a guest with one observable may download, bytes after gzip: a fifth of a second at 1.6 Mbit/s. */
-const guestBytesMax = 40_000
 
 const folder = mkdtempSync(join(tmpdir(), 'comity-packed-'))
 let tarball: string
@@ -221,13 +219,13 @@ describe('without the packages of Yjs', () => {
     const dist = join(project.folder, name, 'dist')
     const files = readdirSync(dist).map((file) => readFileSync(join(dist, file)))
     expect(files.join()).not.toMatch(/y-protocols|y-indexeddb/)
-    return files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
+    return gzippedBytes(files)
   }
 
   it('the page of a guest compiles, and Vite builds it within its budget', async () => {
     const bytes = await checkAndBuild('guest', guest)
-    console.log(`a guest downloads ${bytes} of ${guestBytesMax} bytes gzipped`)
-    expect(bytes).toBeLessThanOrEqual(guestBytesMax)
+    console.log(`a guest downloads ${bytes} of ${budgets.guest} bytes gzipped`)
+    expect(bytes).toBeLessThanOrEqual(budgets.guest)
   })
 
   it('the page of a member compiles, and Vite builds it', async () => {

@@ -1,5 +1,5 @@
 /** The package as users get it: packed, installed, and bundled by tools that know nothing of it, in a real browser. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -116,7 +116,7 @@ describe('the tarball', () => {
       expect(existsSync(join(consumer.folder, 'node_modules', name)), name).toBe(false)
   })
 
-  it('has no file that no entry reaches, and is smaller than 1.7 MB', () => {
+  it('has no file that no entry reaches', () => {
     const unreached = [
       'simulation/linearizability/history.js',
       'network/simple-peer-stand-ins.js',
@@ -124,7 +124,6 @@ describe('the tarball', () => {
     ]
     expect(unreached.filter((file) => !existsSync(join(root, 'src', file.replace(/\.(d\.ts|js)$/, '.ts'))))).toEqual([])
     expect(files.filter((file) => unreached.includes(file.slice('dist/'.length)))).toEqual([])
-    expect(statSync(tarball).size).toBeLessThan(1_800_000)
   })
 
   it('has modules whose characters have the lines and columns of the sources', () => {

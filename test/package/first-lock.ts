@@ -1,8 +1,8 @@
 /** Weighs what an app with one lock downloads until it holds that lock, as Vite builds it from `dist/`. */
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { build, normalizePath, type Rolldown } from 'vite'
-import { root } from './tree.js'
+import { root } from '../../scripts/tree.js'
+import { gzippedBytes } from './budgets.js'
 
 /** The modules that an open room does not wait for. Any other `import()` counts, so that a new one is not missed. */
 const notAwaited = [
@@ -74,5 +74,5 @@ function loaded(chunks: readonly Rolldown.OutputChunk[], skipped: readonly strin
 }
 
 function weigh(chunks: readonly Rolldown.OutputChunk[]): number {
-  return chunks.reduce((sum, { code }) => sum + gzipSync(code, { level: 9 }).length, 0)
+  return gzippedBytes(chunks.map(({ code }) => code))
 }
