@@ -43,7 +43,7 @@ async function rollOnce({ game, errors }: Opened, user: string): Promise<void> {
   expect(errors).toEqual([])
 }
 
-describe.each(['0.4.0', '0.5.0', '0.6.0'])('a game that release %s has stored', (release) => {
+describe.each(['0.4.0', '0.5.0', '0.6.0', '0.7.0'])('a game that release %s has stored', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`reducer-${release}/${name}`, import.meta.url))
   const games = JSON.parse(read('facts.json').toString()) as readonly GameFacts[]
 

@@ -14,7 +14,7 @@ import { createSignalingServer } from '../../src/signaling/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { type GuestFacts, roomName, rules, type Stored, serve, visitWith } from './stored-guests.js'
 
-describe.each(['0.6.0'])('the guests of release %s', (release) => {
+describe.each(['0.6.0', '0.7.0'])('the guests of release %s', (release) => {
   const read = (name: string): Buffer => readFileSync(new URL(`guests-${release}/${name}`, import.meta.url))
   const facts = JSON.parse(read('facts.json').toString()) as GuestFacts
   const { secret, tickets, browsers } = facts

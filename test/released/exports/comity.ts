@@ -104,6 +104,7 @@ export {
   type ProposeOptions,
   type QueueView,
   type ReadOptions,
+  RemovedError,
   type ResourceFence,
   type Responder,
   type ResyncChange,

@@ -12,6 +12,7 @@ export {
   guestAddress,
   type InviteOptions,
   type OnlineGuest,
+  type RevokeOptions,
   type ServeOptions,
   ShareError,
   type ShareOptions,

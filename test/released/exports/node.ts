@@ -30,6 +30,7 @@ export {
   type PermitLossReason,
   PermitLostError,
   PermitTimeoutError,
+  RemovedError,
   type Room,
   RoomAuthError,
   RoomLeftError,
