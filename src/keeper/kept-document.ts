@@ -97,8 +97,9 @@ export class KeptDocument {
   lend(signal: AbortSignal): Y.Doc {
     this.#isLent = true
     this.#doc.on('destroy', () => signal.aborted || this.#break())
-    this.#doc.on('update', (update: Uint8Array, origin: unknown, _doc: Y.Doc, { deleteSet }: Y.Transaction) => {
-      if (origin === this || signal.aborted || this.#isRefused) return
+    this.#doc.on('update', (update: Uint8Array, origin: unknown, _doc: Y.Doc, { deleteSet, local }: Y.Transaction) => {
+      // An observer may give the origin of a page's update to an edit of its own.
+      if ((origin === this && !local) || signal.aborted || this.#isRefused) return
       this.#noteDeletion(deleteSet)
       this.#unwritten.push(update)
       this.#write()
@@ -123,7 +124,10 @@ export class KeptDocument {
   }
 
   /** Resolves when all that was applied is on the disk, with null. Else with the fault. */
-  stored(): Promise<Fault | null> {
+  async stored(): Promise<Fault | null> {
+    // The app may call this within a transaction, whose update is still to come.
+    await Promise.resolve()
+    this.#breakIfStuck()
     return this.#written
   }
 
@@ -151,7 +155,18 @@ export class KeptDocument {
     this.#listener.stopped(null)
   }
 
+  /** Call this outside of transactions. Yjs reports no further update after one that it could not end. */
+  #breakIfStuck(): void {
+    if (!this.#isSound || this.#doc._transactionCleanups.length === 0) return
+    const name = JSON.stringify(this.#name)
+    this.#options.log(
+      `reports: Yjs could not finish an edit of the document ${name}, so the keeper reads it from the disk again`,
+    )
+    this.#break()
+  }
+
   #apply(content: Content, update: Uint8Array, damaged: (cause: unknown) => void): void {
+    this.#breakIfStuck()
     if (!this.#isSound || this.#isRefused) return
     const doc = this.#doc
     let hasChanged = false

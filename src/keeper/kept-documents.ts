@@ -274,7 +274,7 @@ export class KeptDocuments {
       tooLarge: ({ flush }) => void flush.stateVector().then((theirs) => theirs && document.refuseTooLarge(theirs)),
       whenStored: (then) =>
         void document.stored().then((fault) => {
-          if (fault || signal.aborted) return
+          if (fault || signal.aborted || !document.isSound) return
           entry.refused = null
           entry.breaks = 0
           then()

@@ -10,6 +10,7 @@ import { AwarenessSync, awarenessPrefix } from '../yjs/awareness-sync.js'
 import type { Context } from '../yjs/context.js'
 import { PeerChannel } from '../yjs/peer-channel.js'
 import type { KeeperYjs } from './kept-document.js'
+import { guardListeners } from './kept-listeners.js'
 
 /** The open document, or the last stored state of a refused one. */
 export interface HeldDocument {
@@ -40,6 +41,7 @@ export class KeptProvider {
     this.signal = signal
     this.#held = held
     this.#options = options
+    this.#guard(doc, 'the Yjs document')
     const { applyAwarenessUpdate } = options.protocol
     const forGuests: YjsForGuests = { ...yjs, applyAwarenessUpdate, whenDestroyed: new Set() }
     Object.defineProperty(this, yjsKey, { get: () => (signal.aborted ? undefined : forGuests) })
@@ -55,6 +57,7 @@ export class KeptProvider {
     if (signal.aborted) throw this.#dropped()
     const { protocol, channels, name } = this.#options
     const awareness = new protocol.Awareness(this.doc)
+    this.#guard(awareness, 'the awareness of the Yjs document')
     // Editors would show the keeper as a person without a name.
     awareness.setLocalState(null)
     const channel = new PeerChannel<Uint8Array>(channels, awarenessPrefix + name, signal)
@@ -69,6 +72,11 @@ export class KeptProvider {
     if (fault === 'dropped') throw this.#dropped()
     if (fault?.code === 'storage') throw new StorageError(fault.message, fault.reason)
     if (fault) throw new LimitExceededError(fault.message, fault.limit, fault.value)
+  }
+
+  #guard(emitter: Y.Doc | protocol.Awareness, subject: string): void {
+    const { name, fail } = this.#options
+    guardListeners(emitter, `${subject} ${JSON.stringify(name)}`, (text) => fail(new ComityError('conflict', text)))
   }
 
   #dropped(): ComityError {
