@@ -4,9 +4,11 @@ import { basename, join, resolve } from 'node:path'
 import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
 import { copyTree } from '../trees.js'
-import { manifestOf, type Template } from './manifest.js'
+import { needsOldSqlite, settingsOf } from './install-scripts.js'
+import { manifestOf, packagesOf, type Template } from './manifest.js'
 import { runNpm } from './npm.js'
 import { packageRoot, packInto } from './own-package.js'
+import { tryPackages } from './trial.js'
 
 const flags = { react: { type: 'boolean' }, team: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
 
@@ -23,7 +25,7 @@ its packages with npm. The app gets this copy of Comity, as a tarball in its fol
   --help
 `
 
-/** Throws `UsageError` for wrong arguments, for a folder that is not empty, and if npm fails. */
+/** Throws `UsageError` for wrong arguments, for a folder that is not empty, if npm fails, and if a package does not load. */
 export async function create(args: readonly string[]): Promise<void> {
   const { values, positionals } = readArguments('create', args, flags, true)
   if (values.help) return void process.stdout.write(help)
@@ -35,9 +37,10 @@ export async function create(args: readonly string[]): Promise<void> {
   const template = (['team', 'react'] as const).find(isChosen) ?? 'plain'
   writeApp(folder, template)
   process.stdout.write('Installing its packages\n')
-  if (template === 'team')
+  if (template === 'team' && needsOldSqlite())
     process.stdout.write('If npm has to compile SQLite, that takes minutes, and needs Python and a C++ compiler\n')
   runNpm(['install', '--include=dev', '--no-audit', '--no-fund'], folder, 'The app is written: run npm install in it')
+  tryPackages(folder, packagesOf(template))
   process.stdout.write(`
 The app is ready. Start it:
 
@@ -70,6 +73,7 @@ function writeApp(folder: string, template: Template): void {
   for (const file of readdirSync(folder)) {
     if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
   }
+  for (const [file, text] of Object.entries(settingsOf(template))) writeFileSync(join(folder, file), text)
   const manifest = manifestOf(basename(folder), template, `vendor/${tarball}`)
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 }

@@ -7,6 +7,7 @@ import { temporaryPath } from '../../storage/lmdb/test-directories.js'
 import { create } from './create.js'
 
 vi.mock('./npm.js')
+vi.mock('./trial.js')
 vi.mock('./own-package.js', async (original) => ({ ...(await original()), packInto: () => 'comity.tgz' }))
 vi.spyOn(process.stdout, 'write').mockReturnValue(true)
 

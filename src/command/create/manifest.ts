@@ -1,15 +1,16 @@
 /** The `package.json` of a new app. */
+import { allowedScripts, needsOldSqlite } from './install-scripts.js'
 import { readOwnManifest } from './own-package.js'
 
 /** A folder of `starter`. */
 export type Template = 'plain' | 'react' | 'team'
 
-/** Packages that only a team's app has, at the versions that it is tested with. better-sqlite3 12 is the last for Node 20. */
+/** Packages that only a team's app has, at the versions that it is tested with. */
 const teamVersions: Readonly<Record<string, string>> = {
   '@types/better-sqlite3': '9.6.0',
   '@types/express': '5.0.6',
   'better-auth': '1.7.30',
-  'better-sqlite3': '12.11.1',
+  'better-sqlite3': needsOldSqlite() ? '12.11.1' : '13.2.0',
   express: '5.3.0',
   tsx: '4.23.16',
   'vite-plugin-pwa': '2.0.0',
@@ -64,6 +65,12 @@ const team = {
   ],
 }
 
+/** The names of an app's packages and tools, without Comity. */
+export function packagesOf(template: Template): string[] {
+  const { packages, tools } = { plain, react, team }[template]
+  return [...packages, ...tools]
+}
+
 /** `tarball` is Comity's, as a path in the app. Other packages begin at the versions that Comity is tested with. */
 export function manifestOf(folderName: string, template: Template, tarball: string): object {
   const tested = { ...teamVersions, ...readOwnManifest().devDependencies }
@@ -81,5 +88,6 @@ export function manifestOf(folderName: string, template: Template, tarball: stri
     scripts,
     dependencies: { comity: `file:${tarball}`, ...ranges(packages) },
     devDependencies: ranges(tools),
+    allowScripts: allowedScripts(template),
   }
 }
