@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { configDefaults, defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { simplePeerInVite } from './scripts/simple-peer-bundle.js'
 import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
@@ -39,10 +40,19 @@ const cores = availableParallelism()
  */
 const unitWorkers = part === 'main' ? cores : cores + 1
 
+/** Vitest starts the largest files first. The team's file is small and takes longest, so it would end up running alone. */
+class TeamFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (moduleId.endsWith('/package/team.test.ts') ? 0 : 1)
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+  }
+}
+
 export default defineConfig({
   plugins: [comityWorkerSource(), simplePeerInVite],
   test: {
     maxWorkers: unitWorkers,
+    sequence: { sequencer: TeamFirst },
     setupFiles: 'test/seed.ts',
     hookTimeout: testTimeout,
     // Each project adds its own to these.

@@ -7,7 +7,6 @@ import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
 import { site } from './site.js'
 import { reactStarter, starter } from './starter.js'
-import { teamStarter } from './team/starter.js'
 import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
@@ -137,7 +136,6 @@ export const tools = {
   site,
   starter,
   'starter-react': reactStarter,
-  'starter-team': teamStarter,
   'sveltekit-guide': svelteKitGuide,
   'next-guide': nextGuide,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),

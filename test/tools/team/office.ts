@@ -5,9 +5,10 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { type BrowserContext, chromium, type Page } from '@playwright/test'
-import { chromiumArgs, ensureChromium } from '../../../scripts/chromium.js'
+import { chromiumArgs } from '../../../scripts/chromium.js'
 import { freePort } from '../../../scripts/port.js'
 import { npmCommand } from '../../../scripts/processes.js'
+import { testChromium } from '../../chromium.js'
 import { expect } from '../desk.js'
 import { plainEnvironment } from '../project.js'
 
@@ -49,7 +50,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     await once(server, 'close')
   }
   const open: Office['open'] = async (person, address, options) => {
-    const launch = { executablePath: ensureChromium().path, args: [...chromiumArgs], baseURL: url, ...options }
+    const launch = { executablePath: testChromium(), args: [...chromiumArgs], baseURL: url, ...options }
     const browser = await chromium.launchPersistentContext(join(folder, person), launch)
     browsers.set(person, browser)
     browser.setDefaultTimeout(120_000)

@@ -1,26 +1,8 @@
-/** `comity create --team` from the installed package, with the app's packages from npm. */
-import { join, relative } from 'node:path'
-import process from 'node:process'
+/** The first steps in a new app of `comity create --team`. */
+import { relative } from 'node:path'
 import { expect } from '../desk.js'
-import type { Tool } from '../table.js'
-import { inOffice, type Office } from './office.js'
+import type { Office } from './office.js'
 import { createDocument, makeLink, shows, signUp, write } from './people.js'
-import { refuseBadInput } from './refusals.js'
-import { liveThroughAWeek, loseTheMajority } from './story.js'
-
-export const teamStarter: Tool = {
-  packages: [],
-  async check(project) {
-    const app = join(project.folder, 'team')
-    // If npm has to compile SQLite, optimizing it takes minutes.
-    process.env['CFLAGS'] ??= '-O0'
-    await project.run(project.own('comity'), 'create', 'team', '--team')
-    await inOffice(app, develop)
-    await project.run('npm', '--prefix', app, 'run', 'build')
-    await project.run('npm', '--prefix', app, 'prune', '--omit=dev', '--no-audit')
-    for (const story of [liveThroughAWeek, loseTheMajority, refuseBadInput]) await inOffice(app, story)
-  },
-}
 
 /** `npm run dev` runs the whole app, and does not serve its data folder. */
 export async function develop({ app, data, start, open }: Office): Promise<void> {
