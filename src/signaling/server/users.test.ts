@@ -98,6 +98,72 @@ describe.concurrent.for(['in a file', 'on Redis'])('removals %s', (where) => {
     team.push('bob')
     expect((await enter(server, 'bob')).answer).toMatchObject({ type: 'entered', removals: [] })
   })
+
+  test('[W6] several removals in several rooms each last, also when one of the users is let in again', async (context) => {
+    const { start, enter } = setUp(context, where)
+    const [rooms, users] = [
+      ['plans', 'wages'],
+      ['ann', 'bob', 'Bob', 'zoë'],
+    ]
+    const granted = new Set<string>()
+    const options: SignalingServerOptions = { authorize: ({ token }, room) => granted.has(`${token} in ${room}`) }
+    let server = await start(options)
+    async function expectRemoved(...wanted: string[]): Promise<void> {
+      for (const when of ['before a restart', 'after it']) {
+        const removed: string[] = []
+        for (const room of rooms)
+          for (const user of users)
+            if ((await enter(server, user, { room })).answer.type === 'removed') removed.push(`${user} in ${room}`)
+        context.expect(removed, when).toEqual(wanted)
+        await server.close()
+        server = await start(options)
+      }
+    }
+
+    await Promise.all([
+      server.removeUser('plans', 'bob'),
+      server.removeUser('plans', 'zoë'),
+      server.removeUser('wages', 'ann'),
+      server.removeUser('wages', 'bob'),
+    ])
+    await expectRemoved('bob in plans', 'zoë in plans', 'ann in wages', 'bob in wages')
+
+    granted.add('bob in plans')
+    context.expect((await enter(server, 'bob', { room: 'plans' })).answer['removals']).toHaveLength(1)
+    granted.clear()
+    await expectRemoved('zoë in plans', 'ann in wages', 'bob in wages')
+  })
+
+  test('[W6] two removals at once end each page of both users, and each other page hears of both', async (context) => {
+    const { expect } = context
+    const { startBoth, enter } = setUp(context, where)
+    const { here, there } = await startBoth()
+    const staying = [await enter(here, 'ann'), await enter(here, 'dee'), await enter(there, 'ann')]
+    const leaving = [await enter(here, 'bob'), await enter(here, 'bob'), await enter(there, 'cy')]
+
+    await Promise.all([there.removeUser('room', 'bob'), here.removeUser('room', 'cy')])
+
+    for (const { take } of leaving)
+      expect([await take('removed'), await take('removed')]).toMatchObject([{ ms: 4_000 }, { ms: 0 }])
+    for (const { closed } of leaving) expect((await closed).reason).toBe('unauthorized')
+    for (const { take } of staying) {
+      const notices = new Set<string>()
+      for (let count = 0; count < 4; count++) notices.add(JSON.stringify(await take('removal')))
+      expect(notices.size).toBe(4)
+    }
+  })
+
+  test('[W6] a check that began between two removals of a user does not lift the second', async (context) => {
+    const { startBoth, dial } = setUp(context, where)
+    const asked = new Inbox<(isGranted: boolean) => void>()
+    const { here, there } = await startBoth({ authorize: () => new Promise((resolve) => asked.push(resolve)) })
+    await there.removeUser('room', 'bob')
+    const bob = await dial(here, 'bob')
+    const answer = await asked.take((_answer): _answer is (isGranted: boolean) => void => true, 'authorize')
+    await there.removeUser('room', 'bob')
+    answer(true)
+    context.expect((await bob.take('entered', 'removed')).type).toBe('removed')
+  })
 })
 
 it.concurrent('[W6] the call resolves with the removal on the disk, and cuts although the disk fails', async (context) => {
@@ -136,6 +202,16 @@ it.for(['guest', 'member'])("[W5] authorize decides on a %s at the guests' addre
   context.expect((await enter(server, 'ann', { browserId })).answer.type).toBe('entered')
   context.expect((await enter(server, 'bob', { browserId })).answer['code']).toBe('unauthorized')
 })
+
+it.for([{ verdict: 'false' }, { verdict: 1 }, { verdict: { ok: false } }, { verdict: [] }])(
+  '[W5] only true from authorize admits a client, and not $verdict',
+  async ({ verdict }, context) => {
+    const { start, enter } = setUp(context)
+    const server = await start({ authorize: () => verdict as never })
+    for (const browserId of ['browser', 'guest', 'member'])
+      context.expect((await enter(server, 'ann', { browserId })).answer['code'], browserId).toBe('unauthorized')
+  },
+)
 
 it('names a wrong option or argument', async (context) => {
   const { expect } = context

@@ -78,6 +78,31 @@ it('[W6] cuts in time although the server has gone since its notice', () => {
   expect(cut).toEqual(['b'])
 })
 
+it('[W6] cuts each page of several removed users, each at its own time', () => {
+  const { platform, hear, cut, isHeard } = enter()
+  for (const one of [peer('c', 'cy'), peer('b2', 'bob'), peer('d', 'dee')]) hear({ type: 'peer-entered', ...one })
+  hear({ type: 'removal', user: 'bob', ms: 4_000 })
+  platform.advance(1_000)
+  hear({ type: 'removal', user: 'cy', ms: 4_000 })
+  platform.advance(3_000)
+  hear({ type: 'removal', user: 'bob', ms: 0 })
+  expect(cut).toEqual(['b', 'b2'])
+  platform.advance(1_000)
+  expect(['b', 'b2', 'c', 'd'].filter(isHeard)).toEqual(['d'])
+})
+
+it('[W6] cuts the pages of several users that were removed while it had no server', () => {
+  const { platform, hear, cut } = enter()
+  for (const one of [peer('c', 'cy'), peer('b2', 'bob'), peer('d', 'dee')]) hear({ type: 'peer-entered', ...one })
+  const lost = platform.last
+  lost.fail()
+  while (platform.last === lost) platform.advance(100)
+  platform.last.open()
+  const removals = ['bob', 'cy'].map((user) => ({ user, ms: 0 }))
+  hear({ type: 'entered', serverId: 's', roomId: null, peers: [], removals })
+  expect(cut).toEqual(['b', 'b2', 'c'])
+})
+
 it('[W6] hears nothing of a cut peer that the server still seats, until the server introduces it again', () => {
   const { platform, hear, isHeard } = enter()
   hear({ type: 'removal', user: 'bob', ms: 4_000 })
