@@ -5,6 +5,7 @@ import { followSecrets } from './secrets-file.js'
 
 export const keepFlags = {
   keep: { type: 'string' },
+  voters: { type: 'string' },
   secrets: { type: 'string' },
   public: { type: 'boolean' },
   'keep-limit': { type: 'string', multiple: true },
@@ -12,6 +13,8 @@ export const keepFlags = {
 
 export const keepHelp = `  --keep DIRECTORY     stays in every room as a member, and stores it there. Needs
                        lmdb, node-datachannel, and beyond loopback tokens or --public
+  --voters all|keepers which members vote. With keepers, locks work whichever
+                       browsers have gone, and wait while the server is down   default all
   --secrets FILE       has a line SECRET NAME for each private room to keep
   --public             keeps rooms for every client, without tokens
   --keep-limit NAME=NUMBER
@@ -26,7 +29,7 @@ export async function readKeep(
 ): Promise<Pick<SignalingServerOptions, 'keep'>> {
   const { keep: directory, secrets } = given
   if (directory === undefined) {
-    const stray = (['secrets', 'public', 'keep-limit'] as const).find((name) => given[name] !== undefined)
+    const stray = (['voters', 'secrets', 'public', 'keep-limit'] as const).find((name) => given[name] !== undefined)
     if (stray) throw new UsageError(`--${stray}: expected --keep DIRECTORY too`)
     return {}
   }
@@ -38,8 +41,20 @@ export async function readKeep(
     )
   const limits = Object.fromEntries((given['keep-limit'] ?? []).map(readLimit))
   return {
-    keep: { directory, limits, log, ...(secrets !== undefined && { secretOf: await followSecrets(secrets, log) }) },
+    keep: {
+      directory,
+      voters: readVoters(given.voters),
+      limits,
+      log,
+      ...(secrets !== undefined && { secretOf: await followSecrets(secrets, log) }),
+    },
   }
+}
+
+/** The value of `--voters`. Throws `UsageError`. */
+export function readVoters(text = 'all'): 'all' | 'keepers' {
+  if (text === 'all' || text === 'keepers') return text
+  throw new UsageError(`--voters: expected all or keepers, got ${JSON.stringify(text)}`)
 }
 
 /** The keeper checks the name. */

@@ -7,6 +7,7 @@ import { roomNameMax } from '../shared/secret.js'
 import { parseSignalingUrls } from '../signaling/client/urls.js'
 import { createToken } from '../signaling/server/token.js'
 import { freeDeletedNames } from './free-name.js'
+import { readVoters } from './keep-flags.js'
 import { readTokenKey } from './key-file.js'
 import { readArguments, UsageError } from './mistake.js'
 import { readSecrets } from './secrets-file.js'
@@ -17,6 +18,7 @@ const tokenTtl = 3_600_000
 const flags = {
   signaling: { type: 'string', multiple: true },
   room: { type: 'string', multiple: true },
+  voters: { type: 'string' },
   secrets: { type: 'string' },
   limit: { type: 'string', multiple: true },
   'token-key-file': { type: 'string' },
@@ -34,6 +36,9 @@ and yjs for Yjs documents.
   --room NAME...       the rooms to keep; repeatable              default all of --secrets
   --secrets FILE       has a line SECRET NAME for each private room.
                        A name that it lacks is an open room
+  --voters all|keepers which members vote                         default all
+                       With keepers, locks work whichever browsers have gone, and need
+                       most keepers. Run one keeper or three, all with this flag
   --limit NAME=NUMBER  repeatable, for the Yjs documents of each room: documents=1000, documentBytes=31457280
   --token-key-file FILE
                        the key of a server that requires tokens   COMITY_TOKEN_KEY (the key itself)
@@ -58,6 +63,7 @@ export async function keep(args: readonly string[]): Promise<void> {
   const isFirst = moreRooms.length === 0 || (given.room !== undefined && args[0] === path)
   if (!path || !isFirst) throw new UsageError('expected one directory, before the options. See comity keep --help')
   const signaling = readUrls(given.signaling)
+  const voters = readVoters(given.voters)
   const wanted = await readRooms([...(given.room ?? []), ...moreRooms], given.secrets)
   const key = readTokenKey(given['token-key-file'], process.env)
   const limits = { ...readLimits(given.limit), bytes: Number.POSITIVE_INFINITY }
@@ -72,6 +78,7 @@ export async function keep(args: readonly string[]): Promise<void> {
     const token = key === undefined ? {} : { token: () => createToken({ key, room: address, ttl: tokenTtl }) }
     return new KeptRoom({
       directory,
+      voters,
       name,
       join: { signaling, ...token, ...(secret !== undefined && { secret }) },
       log: (text) => process.stderr.write(`comity keep: the room ${JSON.stringify(name)} ${text}\n`),

@@ -2,7 +2,7 @@
 
 import type { MergeRecords } from '../contract/merges.js'
 import type { HostEvent, Shared } from '../contract/messages.js'
-import type { RoomSettings } from '../machine/command.js'
+import type { Command, RoomSettings } from '../machine/command.js'
 import type { MachineState } from '../machine/machine.js'
 import type { CarriedNetwork, FallbackNetwork } from '../network/carried.js'
 import type { Network } from '../network/link.js'
@@ -11,8 +11,10 @@ import type { Failure } from '../shared/failure.js'
 import type { Clock } from '../shared/instant.js'
 import type { Late } from '../shared/late.js'
 import type { Lineage, Storage, StoredState, Tombstone } from '../storage/storage.js'
+import type { HostContext } from './context.js'
 import type { LateCode } from './late-code.js'
 import type { VariablesPart } from './late-parts.js'
+import type { OnlyKeepers } from './leader/only-keepers.js'
 import type { SnapshotSizes } from './log/state-machine.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Peer, Self } from './wire/peers.js'
@@ -71,6 +73,8 @@ export interface HostOptions {
   readonly continues?: boolean
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
+  /** Set in a keeper with `voters: 'keepers'` (M9). `submit` sends a command in this peer's session. */
+  readonly onlyKeepers?: ((context: HostContext, submit: (command: Command) => void) => OnlyKeepers) | undefined
   /** The lives whose pages have left a note of their orderly end in this browser (S11). */
   readonly noted?: () => readonly Pick<Peer, 'peerId' | 'incarnation'>[]
   /** The page's variables. They use the links of this host. */

@@ -93,6 +93,7 @@ export class HostParts {
   readonly loading: Loading
   readonly timing: HostTiming
   #lookout: Lookout | undefined
+  readonly #onlyKeepers: HostContext['onlyKeepers']
 
   constructor(options: HostOptions) {
     this.options = options
@@ -128,6 +129,7 @@ export class HostParts {
     })
 
     this.context = this.#createContext(abilities)
+    this.#onlyKeepers = options.onlyKeepers?.(this.context, (command) => this.page.submit(command))
     this.departures = new Departures(this.context, options.noted)
     this.inherited = new InheritedLosses(options.shared ?? null)
     this.conditions = new PageConditions(this.context, () => this.admission.isLearnerOnly)
@@ -436,6 +438,9 @@ export class HostParts {
       continueAfter: this.options.continueAfter,
       get lookout() {
         return parts.#lookout
+      },
+      get onlyKeepers() {
+        return parts.#onlyKeepers
       },
       emit: (event) => {
         this.log.emitted(event)

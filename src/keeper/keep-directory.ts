@@ -14,7 +14,9 @@ import {
   placeInDirectory,
 } from '../node/place.js'
 import { loadWebRtc, webRtcFault } from '../node/webrtc.js'
+import type { Instant } from '../shared/instant.js'
 import { storageFailure } from '../shared/storage-fault.js'
+import { systemClock } from '../shared/system-clock.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { keyPartOf } from '../storage/lmdb/records.js'
@@ -27,6 +29,8 @@ interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
 
 export class KeeperDirectory {
   readonly documents: KeeperDocuments
+  /** When the keeper started. */
+  readonly openedAt: Instant = systemClock.now()
   readonly #directory: Directory
   /** The hashes of the names by which the server knows the rooms. */
   readonly #stored: Set<string>

@@ -1,12 +1,14 @@
-/** A keeper's peer in one room (M7). It founds nothing, and starts again after a failure. */
+/** A keeper's peer in one room (M7). It founds the room only if the app asks for that (W7), and starts again after a failure. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { JoinOptions } from '../client/options.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { createRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
+import { OnlyKeepers } from '../host/leader/only-keepers.js'
 import { NodePeer } from '../node/peer.js'
 import { NodePlatform, type NodeSettings } from '../node/platform.js'
+import type { KeepOptions } from '../signaling/server/keeping.js'
 import type { KeeperDirectory } from './keep-directory.js'
 import type { PeerDocuments } from './keep-documents.js'
 
@@ -17,6 +19,12 @@ const partWithin = 250
 /** A silent voter is removed at most this long after its lease, ms: two reviews of an idle room, and a write. */
 const removedWithin = 3_000
 
+/** What the log adds for a room that waits for voters, by the option `voters`. */
+const adviceWithoutQuorum = {
+  all: "With voters: 'keepers' (--voters keepers), a room does not wait for browsers that have gone",
+  keepers: "voters: 'keepers' takes effect when a keeper leads, so the room needs its earlier voters, or recover()",
+} as const
+
 /** What the app's code gets of a peer that has its room. */
 export interface RunningPeer {
   /** A further handle of the peer. It has to be left before the room closes or starts again. */
@@ -24,8 +32,12 @@ export interface RunningPeer {
   readonly document: PeerDocuments['open']
 }
 
-export interface KeptRoomOptions extends NonNullable<NodeSettings['keeper']> {
-  readonly directory: Pick<KeeperDirectory, 'path' | 'documents'>
+/** The settings of a room that the keeper founds. */
+export type Founding = Pick<JoinOptions, 'timing' | 'limits'>
+
+export interface KeptRoomOptions extends Pick<NonNullable<NodeSettings['keeper']>, 'createSocket'> {
+  readonly directory: Pick<KeeperDirectory, 'path' | 'documents' | 'openedAt'>
+  readonly voters?: KeepOptions['voters']
   readonly name: string
   readonly join: Pick<JoinOptions, 'signaling' | 'secret' | 'token'>
   /** Gets a sentence about this room, without its name. */
@@ -47,10 +59,13 @@ export class KeptRoom {
   /** The present peer, until `onRunning` has had it. */
   #unannounced: RunningPeer | null = null
   #restart: NodeJS.Timeout | undefined
+  #founding: Founding | undefined
   #isStored = false
   #isClosed = false
   #hasRead = false
   #failure: Error | null = null
+  /** Ends the wait of `#follow`. A founder tells nothing for as long as the server objects to it. */
+  #stopReading: () => void = () => {}
 
   constructor(options: KeptRoomOptions) {
     this.#options = options
@@ -85,18 +100,30 @@ export class KeptRoom {
 
   /**
    * Resolves when the peer has read its disk. Rejects as `join` does, and then tries again until `close`.
-   * `earlier` resolves when the last peer of this room has closed.
+   * `earlier` resolves when the last peer of this room has closed. With `founding` the peer founds the
+   * room, unless its disk or the server knows one.
    */
-  start(earlier?: Promise<void>): Promise<void> {
+  start(earlier?: Promise<void>, founding: Founding | undefined = this.#founding): Promise<void> {
+    this.#founding = founding
     const started = earlier ? earlier.then(() => this.#join()) : this.#join()
     this.#starting = started.catch((error: Error) => this.#failed(error))
     return started
+  }
+
+  /** Starts a peer that waits for its room again, now as a founder. */
+  found(founding: Founding): void {
+    if (this.#founding) return
+    this.#founding = founding
+    this.#starting = this.#starting
+      .then(() => (this.#isStored || this.#isClosed || this.#failure ? undefined : this.#join()))
+      .catch((error: Error) => this.#failed(error))
   }
 
   /** Says goodbye, after a lease if a voter is silent. Resolves when the last writes have ended. */
   async close(): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#restart)
+    if (this.#founding) this.#stopReading()
     await this.#starting
     if (this.#room && this.hasCompany) await this.#outwait(this.#room)
     await this.#room?.leave()
@@ -117,11 +144,16 @@ export class KeptRoom {
   }
 
   async #join(): Promise<void> {
-    const { directory, createSocket, name, join, log } = this.#options
+    const { directory, createSocket, name, join, log, voters } = this.#options
+    this.#unannounced = null
     const settings: NodeSettings = {
       directory: directory.path,
       webrtc: undefined,
-      keeper: createSocket ? { createSocket } : {},
+      keeper: {
+        ...(createSocket && { createSocket }),
+        onlyKeepers:
+          voters === 'keepers' ? (context, submit) => new OnlyKeepers(context, submit, directory.openedAt) : undefined,
+      },
     }
     let keys: ReturnType<typeof keysOf> | undefined
     let read: Promise<void> | undefined
@@ -142,6 +174,7 @@ export class KeptRoom {
     const options: JoinOptions = {
       ...join,
       create: false,
+      ...(this.#founding && !this.#isStored && { ...this.#founding, create: true }),
       until: 'local',
       linger: 0,
       onWaiting: ({ reason, missing, message }) => {
@@ -149,7 +182,8 @@ export class KeptRoom {
         const waits = this.#isStored
           ? 'has no quorum, and waits for'
           : 'is not stored yet, and waits for an answer from'
-        if (reason === 'no-quorum' && missing.length > 0) log(`${waits} ${missing.join(', ')}`)
+        const advice = this.#isStored ? `. ${adviceWithoutQuorum[voters ?? 'all']}` : ''
+        if (reason === 'no-quorum' && missing.length > 0) log(`${waits} ${missing.join(', ')}${advice}`)
         else if (message) log(`cannot reach a member: ${message}`)
       },
     }
@@ -159,6 +193,7 @@ export class KeptRoom {
     await read
     if (room.error) throw room.error
     this.#reportUnmerged(room)
+    if (voters === 'keepers') this.#reportSingleSeat(room)
     this.#hasRead = true
     this.#failure = null
     room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
@@ -171,6 +206,19 @@ export class KeptRoom {
     if (!peer || !this.#isStored || this.#isClosed || this.#failure) return
     this.#unannounced = null
     this.#options.onRunning?.(peer)
+  }
+
+  /** Logs once if a browser has the room's only vote. */
+  #reportSingleSeat(room: Room): void {
+    let isReported = false
+    room.members.subscribe((members) => {
+      if (isReported || room.settings.limits.voters > 1) return
+      isReported = members.some(({ role, keeper, connected }) => role === 'voter' && connected && !keeper)
+      if (isReported)
+        this.#options.log(
+          "was founded with limits.voters: 1, so a browser keeps the only vote despite voters: 'keepers'",
+        )
+    })
   }
 
   /** Logs when the list stops being empty. The subscription also spares the console the warning for pages. */
@@ -186,6 +234,8 @@ export class KeptRoom {
   /** Resolves when the peer has told what its disk has, or has ended. */
   #follow({ connection }: PagePeer): Promise<void> {
     return new Promise((resolve) => {
+      this.#stopReading = resolve
+      if (this.#isClosed && this.#founding) resolve()
       connection.listen({
         members: (members) => {
           if (members.length > 0 && !this.#isStored) {

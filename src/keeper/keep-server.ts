@@ -2,6 +2,7 @@
 import { whenAborted } from '../client/aborted.js'
 import { checkMembers, checkSignal } from '../client/arguments.js'
 import { IncompatiblePeerError, LimitExceededError, RoomLeftError, StorageError } from '../client/errors.js'
+import { checkJoin } from '../client/options.js'
 import { keysOf } from '../client/secret.js'
 import { addressOf, membersKeyOf } from '../guests/ticket.js'
 import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
@@ -9,7 +10,7 @@ import type { ServedRoom, WithRoomOptions } from '../signaling/server/served-roo
 import { KeptApp, serveWithin } from './keep-app.js'
 import { KeeperDirectory } from './keep-directory.js'
 import { defaultDocumentLimits } from './keep-documents.js'
-import { KeptRoom } from './keep-room.js'
+import { type Founding, KeptRoom } from './keep-room.js'
 import { LocalSocket, type ServerEnd } from './keep-socket.js'
 
 const defaultLimits: KeepLimits = {
@@ -78,6 +79,8 @@ export async function startKeeper(
       throw new TypeError(`keep.${name}: expected a function`)
   if (typeof (options.trustStoredTickets ?? false) !== 'boolean')
     throw new TypeError('keep.trustStoredTickets: expected a boolean')
+  if (!['all', 'keepers'].includes(options.voters ?? 'all'))
+    throw new TypeError(`keep.voters: expected 'all' or 'keepers', got ${String(options.voters)}`)
   const limits = limitsOf(options.limits)
   const { log = (line) => console.warn(`comity keeper: ${line}`) } = options
   const directory = await KeeperDirectory.open(options.directory, { limits, log })
@@ -105,6 +108,14 @@ function limitsOf(given: Partial<KeepLimits> = {}): KeepLimits {
     limits[name as keyof KeepLimits] = value
   }
   return limits
+}
+
+/** Undefined without `create: true`. Throws as `join` does for a wrong name or setting. */
+function foundingOf(address: string, options: WithRoomOptions | undefined): Founding | undefined {
+  const { create, timing, limits } = options ?? {}
+  if (create === undefined || create === false) return undefined
+  const { settings } = checkJoin(address, { create, timing, limits })
+  return create ? { timing: settings.timing, limits: settings.limits } : undefined
 }
 
 /** For pages, which must not learn the paths of the server. */
@@ -188,13 +199,14 @@ class ServerKeeper implements RoomKeeper {
       throw new TypeError('address: expected the roomAddress of a private room, or the name of an open one')
     if (typeof use !== 'function') throw new TypeError('use: expected a function')
     const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
+    const founding = foundingOf(address, options)
     signal?.throwIfAborted()
     const call = {}
     let unlisten: (() => void) | undefined
     try {
       return await new Promise<T>((resolve, reject) => {
         if (signal) unlisten = whenAborted(signal, () => reject(signal.reason))
-        this.#servedFor(call, address)
+        this.#servedFor(call, address, founding)
           .then((served) => (signal?.aborted ? Promise.reject(signal.reason) : use(served)))
           .then(resolve, reject)
       })
@@ -204,15 +216,15 @@ class ServerKeeper implements RoomKeeper {
     }
   }
 
-  async #servedFor(call: object, address: string): Promise<ServedRoom> {
+  async #servedFor(call: object, address: string, founding?: Founding): Promise<ServedRoom> {
     const unkept = (why: string) =>
       new StorageError(`a keeper does not keep the room ${JSON.stringify(address)}: ${why}`, 'unavailable')
     const isKnown = this.#directory.has(address) || this.#open.has(address)
-    const obstacle = isKnown ? await this.#take(call, address) : null
+    const obstacle = isKnown || founding ? await this.#take(call, address, founding) : null
     if (this.#isClosed) throw new RoomLeftError('the server is closed')
     if (obstacle !== null) throw new LimitExceededError(obstacle, 'openRooms', this.#limits.openRooms)
     const open = this.#roomOf.get(call)
-    if (!open) throw unkept(this.#declinedFor.get(call) ?? 'a page has to join it first')
+    if (!open) throw unkept(this.#declinedFor.get(call) ?? 'a page has to join it first, or pass create: true')
     return new Promise((resolve, reject) => {
       const timer = setTimeout(
         () => open.room.isStored || reject(unkept('no member has given it to the keeper yet')),
@@ -226,17 +238,20 @@ class ServerKeeper implements RoomKeeper {
   }
 
   /** Opens the room if it can be kept, and keeps it open for `page`. Resolves as `enter` does, but does not wait for the peer. */
-  async #take(page: object, address: string): Promise<string | null> {
+  async #take(page: object, address: string, wanted?: Founding): Promise<string | null> {
     this.#roomOf.set(page, null)
     const identified = this.#open.has(address) ? null : await this.#identify(address)
     if (this.#isClosed) return 'the server is closing'
     if (!this.#roomOf.has(page)) return null
+    // W7: a listed room is never founded again, also if its log is unreadable or gone.
+    const founding = this.#directory.has(address) ? undefined : wanted
     let open = this.#open.get(address)
+    if (founding) open?.room.found(founding)
     if (!open) {
       if (!identified) return this.#decline(page, address, noSecret, false)
       const limit = this.#limitFor(address)
       if (limit !== null) return this.#decline(page, address, limit, true)
-      open = this.#openRoom(address, identified)
+      open = this.#openRoom(address, identified, founding)
     }
     this.#hold(open, page)
     this.#roomOf.set(page, open)
@@ -339,7 +354,7 @@ class ServerKeeper implements RoomKeeper {
     return refuses ? obstacle : null
   }
 
-  #openRoom(address: string, identified: Identified): OpenRoom {
+  #openRoom(address: string, identified: Identified, founding?: Founding): OpenRoom {
     const { name, secret, localName, guestAddress } = identified
     const app: KeptApp = this.#createApp(address, identified, (hasGuests) =>
       hasGuests ? this.#hold(open, app) : this.#release(open, app),
@@ -349,6 +364,7 @@ class ServerKeeper implements RoomKeeper {
     let look = (): void => {}
     const room = new KeptRoom({
       directory: this.#directory,
+      voters: this.#options.voters,
       name,
       join: { ...this.#join, signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
       createSocket: () => {
@@ -382,7 +398,7 @@ class ServerKeeper implements RoomKeeper {
         clearTimeout(timer)
         resolve()
       }
-      room.start(this.#closing.get(address)).then(() => {
+      room.start(this.#closing.get(address), founding).then(() => {
         look = () => (room.isStored ? server.hasId : server.hasPeer) && end()
         look()
       }, end)

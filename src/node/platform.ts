@@ -15,6 +15,7 @@ import { randomAuthor } from '../client/variables/author.js'
 import type { VariablesPort } from '../client/variables/page-variables.js'
 import { RtcDirect } from '../guests/direct.js'
 import type { GuestPlatform, ServingPlatform } from '../guests/platform.js'
+import type { HostOptions } from '../host/options.js'
 import { SignalSeal } from '../network/signal-seal.js'
 import type { RtcClasses } from '../network/webrtc.js'
 import type { Clock } from '../shared/instant.js'
@@ -56,7 +57,7 @@ export interface NodeSettings {
   /** Undefined: if `node-datachannel` is installed, and this is the main thread. */
   readonly webrtc: boolean | undefined
   /** Set for a keeper (M7). `createSocket` reaches a server in its own process. */
-  readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>>
+  readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>> & Pick<HostOptions, 'onlyKeepers'>
 }
 
 export class NodePlatform implements PagePlatform, ServingPlatform {
@@ -92,7 +93,7 @@ export class NodePlatform implements PagePlatform, ServingPlatform {
     this.#rtc = rtc
     this.#place = await this.#openPlace(localNameOf(joining))
     const { keeper } = this.#settings
-    const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`), Boolean(keeper))
+    const port = new NodeWorker(this.#place, rtc !== null, (error) => this.warn(`comity: ${error}`), keeper)
     this.#worker = port
     if (!hasSignaling) return { port, links: null }
     const seal = joining.keys && new SignalSeal(joining.keys.signalKey)

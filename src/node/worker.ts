@@ -18,6 +18,7 @@ import type {
 import type { VariablesNotice } from '../contract/variables.js'
 import { Host } from '../host/host.js'
 import { lateCode } from '../host/late-code.js'
+import type { HostOptions } from '../host/options.js'
 import { Variables } from '../host/variables/variables.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
@@ -42,7 +43,7 @@ export class NodeWorker implements PeerPort, LinksPort {
   /** After `close`: resolves when the last writes have ended. */
   closed: Promise<void> = Promise.resolve()
   readonly #place: Place
-  readonly #isKeeper: boolean
+  readonly #keeper: Pick<HostOptions, 'onlyKeepers'> | undefined
   readonly #report: (error: unknown) => void
   readonly #tasks = new Tasks()
   readonly #locks = new LocalLocks()
@@ -58,13 +59,18 @@ export class NodeWorker implements PeerPort, LinksPort {
   #onlost: (failure: Failure | null) => void = () => {}
 
   /** Closes `place` when it ends. `report` gets the errors of background work. */
-  constructor(place: Place, hasWebRtc: boolean, report: (error: unknown) => void, isKeeper = false) {
+  constructor(
+    place: Place,
+    hasWebRtc: boolean,
+    report: (error: unknown) => void,
+    keeper?: Pick<HostOptions, 'onlyKeepers'>,
+  ) {
     const post = (message: WorkerMessage): void => this.#tasks.soon(() => this.#receive(message))
     this.#place = place
     this.#report = (error) => this.#tasks.isOver || report(error)
-    this.#isKeeper = isKeeper
+    this.#keeper = keeper
     // A visitor waits for its keeper, so that link begins at the server and becomes direct later.
-    this.#serverRelay = new WorkerServerRelay(post, !hasWebRtc || isKeeper)
+    this.#serverRelay = new WorkerServerRelay(post, !hasWebRtc || keeper !== undefined)
     this.#channels = new DataChannelNetwork({
       timers: this.#tasks,
       onEnded: (connectionId) => post({ comity: 'ended', connectionId }),
@@ -168,7 +174,7 @@ export class NodeWorker implements PeerPort, LinksPort {
   async #claim({ room }: ClaimRequest): Promise<TabStorage> {
     const { identities, storage, cleanupStore, merges } = this.#place
     const ofDisk = await identities.browserId()
-    const browserId = this.#isKeeper ? keeperIdOf(ofDisk) : ofDisk
+    const browserId = this.#keeper ? keeperIdOf(ofDisk) : ofDisk
     const claim = await claimIdentity({ room, locks: this.#locks, identities, clock: this.#tasks }, null)
     return { claim, identities, browserId, storage, cleanupStore, merges }
   }
@@ -179,6 +185,7 @@ export class NodeWorker implements PeerPort, LinksPort {
     const code = Late.of(relayCode)
     const host = new Host({
       ...wiring,
+      onlyKeepers: this.#keeper?.onlyKeepers,
       late: Late.of(lateCode),
       clock: this.#tasks,
       soon: (run) => this.#tasks.soon(run),

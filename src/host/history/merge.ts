@@ -133,6 +133,7 @@ export class HistoryMerge {
   }
 
   get #isAlone(): boolean {
+    if (this.#context.onlyKeepers?.isOnlyVoter) return false
     return this.#isLooking || this.#isLeftBehind || elapsedAtMost(this.#quorumSeenAt, this.#context.now) >= aloneAfter
   }
 

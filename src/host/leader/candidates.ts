@@ -144,13 +144,14 @@ export class Candidates {
   }
 
   #candidate(peerId: PeerId, progress: ProgressStatus | undefined): Candidate {
-    const { peers, now, raft, machine, self } = this.#context
+    const { peers, now, raft, machine, self, onlyKeepers } = this.#context
     const condition = this.#conditions.of(peerId)
     const peer = peers.peer(peerId)
     const isReachable = peers.isReachable(peerId)
     const isHeard = isKeeperId(self.browserId) ? peers.isReachable(peerId, keeperHearsWithin) : isReachable
     if (isHeard || !this.#seenAt.has(peerId)) this.#seenAt.set(peerId, now)
-    const silence = elapsedAtLeast(this.#seenAt.get(peerId) ?? now, now)
+    const unseen = elapsedAtLeast(this.#seenAt.get(peerId) ?? now, now)
+    const silence = onlyKeepers?.countedSilence(peerId, unseen) ?? unseen
     const resident = peer?.resident === true
     const unanswered = raft.currentRound - (progress?.round ?? 0)
     return {
@@ -167,6 +168,7 @@ export class Candidates {
       caughtUp: this.#catchUp.keepsUp(peerId, progress, raft.commitIndex, this.#haste),
       keeper: isKeeperId(peer?.browserId),
       ...fitnessOf(condition),
+      ...(onlyKeepers?.deniesVote(peerId) && { learnerOnly: true, unfit: true }),
     }
   }
 }

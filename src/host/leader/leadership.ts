@@ -180,6 +180,7 @@ export class Leadership {
   #append(read: readonly Read[], proposer: PeerId): boolean {
     const { raft, clusterTime, machine } = this.#context
     for (const { instruction } of read) {
+      if (this.#context.onlyKeepers?.refusesEnd(instruction)) return false
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
       for (const version of [versionWanted(instruction), versionAsked(instruction)])

@@ -138,13 +138,14 @@ export class SessionLeases {
    * smaller elapsed time counts (C2).
    */
   tick(): void {
-    const { raft, machine, now } = this.#context
+    const { raft, machine, now, onlyKeepers } = this.#context
     if (!raft.committedInTerm) return
     const expiries: { session: SessionId; instruction: Uint8Array }[] = []
     this.#isAnyEnding = false
-    for (const session of machine.sessions.keys()) {
+    for (const [session, { peerId }] of machine.sessions) {
       if (this.#isEnding(session)) continue
-      const silence = Math.floor(elapsedAtLeast(this.#since(session), now))
+      const unheard = elapsedAtLeast(this.#since(session), now)
+      const silence = Math.floor(onlyKeepers?.countedSilence(peerId, unheard) ?? unheard)
       if (silence >= endingWithin && pendingExpiry(machine, session, silence + endingWithin)) this.#isAnyEnding = true
       if (!pendingExpiry(machine, session, silence)) continue
       const instruction = encodeInstruction({ type: 'expire', session, silence, term: raft.term })

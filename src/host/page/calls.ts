@@ -15,7 +15,7 @@ import type {
   Reply,
   WatchId,
 } from '../../contract/messages.js'
-import type { SessionId } from '../../machine/command.js'
+import type { Command, SessionId } from '../../machine/command.js'
 import { observeLock, queryLocks } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView } from '../../machine/outcome.js'
@@ -382,6 +382,11 @@ export class PageSide {
   /** Ends the session once its commands are answered (M8). */
   closeSession(): void {
     this.#session.close()
+  }
+
+  /** Sends a command of the host itself, whose answer no call waits for. */
+  submit(command: Command): void {
+    this.#session.submit(command, { settle: () => {} })
   }
 
   get isSessionClosed(): boolean {

@@ -20,6 +20,14 @@ export interface KeepOptions {
   /** A path on a local disk, created if it is missing. Needs the packages `lmdb` and `node-datachannel`, and `yjs` for documents. */
   directory: string
   /**
+   * Which members vote in a room that the keeper leads.
+   *
+   * - `all` (the default): browsers too. They go on without the server, but locks wait if most of them vanish at once.
+   * - `keepers`: only keepers. Locks and writes work while the server runs, whichever browsers have gone. While it is
+   *   down they wait, unless a page calls `recover()`.
+   */
+  voters?: 'all' | 'keepers' | undefined
+  /**
    * The name and the secret of the private room with this address, or null if it is not to be kept.
    * The keeper reads all of such a room. If the hook throws, the page tries again later.
    */

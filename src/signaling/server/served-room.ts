@@ -46,4 +46,13 @@ export interface ServedRoom {
 export interface WithRoomOptions {
   /** Ends the wait, as for a majority. A write that has begun may still take effect. */
   readonly signal?: AbortSignal | undefined
+  /**
+   * True: the keeper founds the room if the server knows none at this address. A stored room is opened as it is.
+   * `secretOf` has to know a private room already. Default: false.
+   */
+  readonly create?: boolean | undefined
+  /** The times of a room that this call founds, ms, as in `join`. */
+  readonly timing?: Partial<MemberType<'room'>['settings']['timing']> | undefined
+  /** The limits of a room that this call founds, as in `join`. */
+  readonly limits?: Partial<MemberType<'room'>['settings']['limits']> | undefined
 }

@@ -119,9 +119,9 @@ export interface SignalingServer {
   metrics(): SignalingMetrics
   /**
    * Opens a kept room, waits for its `keep.serve`, and keeps it open while `use` runs. Settles as `use` does. `address` is
-   * the `roomAddress` of a private room, or the name of an open one.
+   * the `roomAddress` of a private room, or the name of an open one. With `create: true` it founds a room that is new.
    *
-   * Rejects with `TypeError` for a bad argument or a server without `keep`, with `StorageError` if the keeper does not
+   * Rejects with `TypeError` or `RangeError` for a bad argument or a server without `keep`, with `StorageError` if the keeper does not
    * have the room or its secret or cannot open it, with `LimitExceededError` at the limit `openRooms`, with
    * `RoomLeftError` on a closed server, with the error of `secretOf`, and with the reason of `signal`.
    */

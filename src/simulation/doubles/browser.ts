@@ -1,6 +1,7 @@
 import type { JoinOptions } from '../../client/options.js'
 import type { Merges } from '../../contract/merges.js'
 import type { Incarnation, PeerId } from '../../raft/entry.js'
+import type { Instant } from '../../shared/instant.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
 import type { SharedRecord, Storage, Tombstone } from '../../storage/storage.js'
@@ -37,6 +38,10 @@ export class SimBrowser {
   isPhone = false
   /** Its tabs join as `role: 'learner'`. */
   isLearnerOnly = false
+  /** A keeper's option `voters` (M9). */
+  voters: 'all' | 'keepers' = 'all'
+  /** When a keeper's process started. Default: with each of its workers. */
+  startedAt: Instant | undefined
   /** Further options with which its pages join. */
   joinOptions: Pick<
     JoinOptions,

@@ -1,6 +1,7 @@
 import type { ClaimRequest, WorkerMessage } from '../../contract/protocol.js'
 import { Host } from '../../host/host.js'
 import { lateCode } from '../../host/late-code.js'
+import { OnlyKeepers } from '../../host/leader/only-keepers.js'
 import { Variables } from '../../host/variables/variables.js'
 import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
@@ -119,8 +120,13 @@ export class SimWorker {
     }
     const network = this.#stage.ether.join(station)
     const histories = this.#stage.world.prng.fork(`histories of ${peerId} ${lifeOf(incarnation)}`)
+    const { voters, startedAt } = this.#browser
     const host = new Host({
       ...wiring,
+      onlyKeepers:
+        voters === 'keepers'
+          ? (context, submit) => new OnlyKeepers(context, submit, startedAt ?? context.now)
+          : undefined,
       clock: surgery.hostClock?.(this.thread.clock) ?? this.thread.clock,
       late: surgery.late?.(self, this.thread) ?? Late.of(lateCode),
       soon: (run) => this.thread.post(0, 'settles', run),

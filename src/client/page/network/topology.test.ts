@@ -4,6 +4,7 @@ import { askedMs, keepMs, type Surroundings, Topology } from './topology.js'
 type Member = Surroundings['members'][number]
 const voter = (peerId: string, link: Member['link'] = 'webrtc'): Member => ({
   peerId,
+  browserId: peerId,
   role: 'voter',
   connected: link !== null,
   link,

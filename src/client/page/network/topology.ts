@@ -1,10 +1,11 @@
 /**
  * Chooses the peers of other browsers that this peer connects to. Voters connect to all peers, and
- * learners to voters; no other connection would carry anything. In a small room a peer that is not a
+ * learners to voters, and to each other only where they need that. In a small room a peer that is not a
  * member yet connects to all, and all connect to it. In a crowd it connects to a few contacts, and
  * the voters connect to it. So the connections of a room grow with its peers, not with their pairs.
  */
 import type { MemberRecord } from '../../../contract/messages.js'
+import { isKeeperId } from '../../../shared/keeper.js'
 import { crowdAbove } from '../../../shared/room-size.js'
 
 /**
@@ -30,7 +31,7 @@ export interface Want {
 export interface Surroundings {
   readonly self: string
   /** This peer, and the members in other browsers. */
-  readonly members: readonly Pick<MemberRecord, 'peerId' | 'role' | 'connected' | 'link'>[]
+  readonly members: readonly Pick<MemberRecord, 'peerId' | 'browserId' | 'role' | 'connected' | 'link'>[]
   /** The peers that signaling shows, in the order of their arrival. */
   readonly visible: ReadonlySet<string>
   /** True if signaling shows all peers that are there. False without a server. */
@@ -97,7 +98,9 @@ function neededOf({ self, members, visible }: Surroundings): Set<string> {
   const reached = voters.filter(({ connected, link }) => connected && link !== 'peer-relay').length
   if (memberIds.size + strangers.length <= crowdAbove) {
     // A learner that cannot reach a voter connects to all members, so that they can relay (F4).
-    const needsAll = role !== 'learner' || reached < voters.length
+    // M10: so does a learner whose voters are all keepers, since it could dial no page once their server is down.
+    const isKept = voters.length > 0 && voters.every(({ browserId }) => isKeeperId(browserId))
+    const needsAll = role !== 'learner' || reached < voters.length || isKept
     return new Set([...needed, ...strangers, ...(needsAll ? memberIds : [])])
   }
   // Each voter is linked with all members, so one is enough to relay to the others.

@@ -1,0 +1,123 @@
+import { describe, expect, it } from 'vitest'
+import { keepMs } from '../../src/client/page/network/topology.js'
+import { lease, night, Office } from './office.js'
+
+describe("[M9] with voters: 'keepers'", () => {
+  it('a stored room changes over when its keeper next leads, and a page cannot ask for a vote', async () => {
+    const office = new Office('changes over', { voters: 'all' })
+    const [ann] = await office.gather(4)
+    await office.until(() => office.voters.length === 5)
+    await office.stopServer('deploy')
+    office.keeper.browser.voters = 'keepers'
+    office.startServer()
+    await office.pass(5_000)
+    expect(await office.settle(ann.page.room.setRole('voter'), 2 * lease)).toBe('learner')
+    expect(office.voters).toEqual([office.peerOf(office.keeper)])
+  })
+
+  it.each(['deploy', 'crash'] as const)('a holder that dials late has its lock again after a %s', async (how) => {
+    const office = new Office(`holder ${how}`)
+    const [ann, bob] = await office.gather(2)
+    const lock = await office.acquire(ann, 'summary')
+    const waiter = office.ask(bob, 'summary')
+    await office.stopServer(how)
+    const saved = office.watch(ann.page.room.store.set('summary', 'text', { fence: lock }))
+    await office.pass(2 * lease)
+    expect([lock.state, saved.at, office.sim.leader]).toEqual(['unsure', null, null])
+    office.cutOff(ann, [office.keeper, bob])
+    office.startServer()
+    await office.pass(lease + 5_000)
+    expect(bob.page.room.members.current).toHaveLength(3)
+    office.heal()
+    await office.until(() => saved.at !== null && lock.state !== 'unsure')
+    expect([lock.state, saved.error, waiter.at]).toEqual(['held', undefined, null])
+  })
+
+  it("a room that a running keeper opens again frees a sleeper's lock after one lease", async () => {
+    const office = new Office('opens again')
+    office.keeper.browser.startedAt = office.keeper.page.thread.clock.now()
+    const [ann] = await office.gather(1)
+    await office.acquire(ann, 'summary')
+    await office.pass(2 * lease)
+    ann.freeze(night)
+    await office.stopServer('deploy')
+    office.startServer()
+    const lock = office.ask(office.visit(), 'summary')
+    await office.pass(lease + 2_000)
+    expect(lock.value?.state).toBe('held')
+  })
+
+  it.each(['crashes', 'leaves'])('three keepers go on when their leader %s, and no page gets its seat', async (how) => {
+    const office = new Office(`three ${how}`)
+    const [ann] = await office.gather(2)
+    const others = [office.addKeeper(), office.addKeeper()]
+    await office.until(() => office.voters.length === 3)
+    await office.write(ann, 'before')
+    if (how === 'leaves') await office.settle(office.keeper.page.room.leave())
+    office.keeper.crash()
+    await office.acquire(ann, 'summary')
+    await office.pass(3 * lease)
+    expect(office.sim.leader?.host.status.configuration.voters).toEqual(others.map(({ page }) => page.peerId).sort())
+  })
+})
+
+describe('[M10] pages whose only voter is a keeper', () => {
+  it.each(['deploy', 'crash'] as const)(
+    'share variables after a %s, and all go on after one recover()',
+    async (how) => {
+      const office = new Office(`linked ${how}`)
+      const [ann, bob] = await office.gather(3)
+      await office.pass(60_000 + 2 * keepMs)
+      await office.stopServer(how)
+      await office.pass(lease)
+      const title = bob.page.room.variable('title')
+      await office.settle(ann.page.room.variable('title').set('Monday'))
+      await office.until(() => title.current === 'Monday', 1_000)
+      await office.recover(ann)
+      await office.acquire(bob, 'summary')
+      expect(
+        await office.settle(ann.page.room.locks.request('summary', { ifAvailable: true }, (lock) => lock)),
+      ).toBeNull()
+    },
+  )
+})
+
+describe("[N9] the keeper's history continues, and gets the writes of a fork", () => {
+  it.each(['deploy', 'crash', 'cut', 'crash with a slow disk'] as const)('after a %s', async (how) => {
+    const office = new Office(`fork ${how}`)
+    const { keeper } = office
+    const [ann] = await office.gather(1)
+    await office.write(ann, 'before')
+    const peerId = office.peerOf(keeper)
+    if (how === 'cut') office.cutOff(keeper, [ann])
+    else await office.stopServer(how === 'deploy' ? how : 'crash')
+    await office.recover(ann)
+    const lock = await office.acquire(ann, 'summary')
+    await office.settle(ann.page.room.store.set('summary', 'text', { fence: lock }))
+    if (how === 'cut') office.heal()
+    else office.startServer()
+    if (how === 'crash with a slow disk') {
+      const { condition } = keeper.browser.disks.get(peerId) ?? expect.fail()
+      condition.stallMs = 2_500
+      await office.pass(2 * lease)
+      condition.stallMs = 0
+    }
+    await office.untilKept('summary')
+    expect([office.voters, lock.state]).toEqual([[peerId], 'lost'])
+    expect((await office.settle(ann.page.room.store.entries(''))).map(({ key }) => key)).toEqual(['before', 'summary'])
+  })
+
+  it('if only a page of its history meets the fork', async () => {
+    const office = new Office('met by a page')
+    const { keeper } = office
+    const [ann, bob] = await office.gather(2)
+    const peerId = office.peerOf(keeper)
+    office.sim.ether.estrange(ann.browser.id, keeper.browser.id)
+    office.cutOff(ann, [bob])
+    await office.recover(ann)
+    await office.write(ann, 'apart')
+    office.heal()
+    await office.untilKept('apart')
+    expect(office.voters).toEqual([peerId])
+  })
+})
