@@ -1,9 +1,10 @@
-import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createSignalingServer } from '../server/server.js'
 import { Bench } from '../test-kit.js'
+import { readStateFile, StateFile } from './state-file.js'
 
 const bench = new Bench()
 let folder: string
@@ -72,5 +73,37 @@ describe('a server with a state file', () => {
     await expect(createSignalingServer({ port: 0, stateFile: join(folder, 'file', 'rooms.json') })).rejects.toThrow(
       /ENOTDIR|EEXIST/,
     )
+  })
+})
+
+describe('flushes of a state file', () => {
+  it('share their writes, and each resolves with its own change on the disk', async () => {
+    const users: string[] = []
+    const read = vi.fn(() => ({ ids: [], kept: [], removed: [['room', users] as const] }))
+    const file = new StateFile(stateFile, read)
+    await file.create()
+    const remove = (): Promise<void> => {
+      users.push(`user ${users.length}`)
+      return file.flush()
+    }
+    read.mockClear()
+
+    const many = Array.from({ length: 3_000 }, remove)
+    await new Promise(setImmediate)
+    // The first write is under way, and lacks this user.
+    await remove()
+
+    expect((await readStateFile(stateFile))?.removed).toEqual([['room', users]])
+    await Promise.all(many)
+    expect(read).toHaveBeenCalledTimes(2)
+  })
+
+  it('all reject if their write fails, and the next one writes again', async () => {
+    const file = new StateFile(stateFile, () => ({ ids: [['room', 'id']], kept: [] }))
+    const failure = { reason: { code: 'ENOENT' } }
+    expect(await Promise.allSettled([file.flush(), file.flush()])).toMatchObject([failure, failure])
+    await mkdir(join(folder, 'below'))
+    await file.flush()
+    expect((await readStateFile(stateFile))?.ids).toEqual([['room', 'id']])
   })
 })

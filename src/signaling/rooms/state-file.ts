@@ -35,6 +35,8 @@ export class StateFile {
   #written: string | null = null
   /** The latest write. Writes follow each other. */
   #last: Promise<void> = Promise.resolve()
+  /** The write that has not begun. It takes all changes until then, so their callers share it. */
+  #next: Promise<void> | null = null
   #timer: NodeJS.Timeout | null = null
   /**
    * Whether the next failure prints a warning: one warning for each series of failures. False until
@@ -62,37 +64,39 @@ export class StateFile {
   changed(): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = null
-      void this.#save()
+      void this.flush()
     }, writeEveryMs).unref()
   }
 
   /** Writes now. Rejects with Node's own error if that fails. */
   flush(): Promise<void> {
-    return new Promise((resolve, reject) => this.#save(reject).then(resolve))
+    if (!this.#next) {
+      this.#next = this.#last.then(() => this.#write())
+      this.#last = this.#next.catch(() => {})
+    }
+    return this.#next
   }
 
   /** Writes for the last time. Never rejects. */
   close(): Promise<void> {
     if (this.#timer) clearTimeout(this.#timer)
-    return this.#save()
+    return this.flush().catch(() => {})
   }
 
-  #save(onError?: (error: unknown) => void): Promise<void> {
-    this.#last = this.#last.then(async () => {
-      const text = format(this.#read())
-      if (text === this.#written) return
-      try {
-        await replaceFile(this.#path, text)
-        this.#written = text
-        this.#mayWarn = true
-      } catch (error) {
-        // The server continues without the file. The next change tries again.
-        if (this.#mayWarn) process.emitWarning(`comity signaling: the state file could not be written: ${error}`)
-        this.#mayWarn = false
-        onError?.(error)
-      }
-    })
-    return this.#last
+  async #write(): Promise<void> {
+    this.#next = null
+    const text = format(this.#read())
+    if (text === this.#written) return
+    try {
+      await replaceFile(this.#path, text)
+      this.#written = text
+      this.#mayWarn = true
+    } catch (error) {
+      // The server continues without the file. The next change tries again.
+      if (this.#mayWarn) process.emitWarning(`comity signaling: the state file could not be written: ${error}`)
+      this.#mayWarn = false
+      throw error
+    }
   }
 }
 
