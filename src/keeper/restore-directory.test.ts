@@ -53,8 +53,9 @@ async function createSite() {
       await room.leave()
     },
     backUp: () => whileStopped(() => cpSync(directory, copy, { recursive: true })),
-    restore: (times = 1) =>
+    restore: (times = 1, first?: () => unknown) =>
       whileStopped(async () => {
+        await first?.()
         rmSync(directory, { recursive: true })
         cpSync(copy, directory, { recursive: true })
         for (let i = 0; i < times; i++) await restoreDirectory(directory)
@@ -97,6 +98,56 @@ it('each room works without the members that voted at the backup, and tokens ris
   expect(await bob.locks.request('pen', (lock) => lock.token)).toBeGreaterThan(token)
 })
 
+it('[N3, T1] the only voter of the time before a restore does not roll back the work since, also after a second restore', async () => {
+  const site = await createSite()
+  await site.write('ann', 'summary')
+  await site.backUp()
+  let lastToken = 0
+  for (const name of ['bob', 'cy']) {
+    const away = await site.open(name)
+    await away.store.set('summary', name)
+    await away.store.set(name, 'carried')
+    // The stopping keeper leaves the room to this page.
+    await site.restore(1, () => away.leave())
+    const ann = await site.open(`ann beside ${name}`)
+    await ann.store.set('summary', 'restored')
+    await ann.counter('invoices').add(20)
+    const lock = await ann.locks.acquire('pen')
+    expect.soft(lock.token).toBeGreaterThan(lastToken)
+
+    const back = await site.open(name)
+
+    await expectKeys([ann, back], { [name]: 'carried' })
+    expect(await back.counter('invoices').add(1)).toBe(21)
+    expect((await back.store.get('summary'))?.value).toBe('restored')
+    expect(back.unmerged.current).toContainEqual(expect.objectContaining({ key: 'summary', value: name }))
+    expect(await back.locks.request('pen', { ifAvailable: true }, (held) => held)).toBeNull()
+    expect(lock.signal.aborted).toBe(false)
+    await lock.release()
+    lastToken = await back.locks.request('pen', ({ token }) => token)
+    await back.leave()
+    await ann.leave()
+  }
+})
+
+it('[T1] tokens rise with each restore of one fresh backup', async () => {
+  const site = await createSite()
+  await site.write('ann', 'before')
+  await site.backUp()
+  const tokens: number[] = []
+  for (const [name, runs] of [
+    ['bob', 2],
+    ['cy', 1],
+    ['dee', 1],
+  ] as const) {
+    await site.restore(runs)
+    const room = await site.open(name)
+    for (let i = 0; i < 3; i++) tokens.push(await room.locks.request('pen', ({ token }) => token))
+    await room.leave()
+  }
+  expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
+})
+
 it.each(isThorough ? [1, 2, 3] : [2])('%i members that stay open lose nothing, and are kept again', async (count) => {
   const site = await createSite()
   await site.write('ann', 'before')
@@ -105,6 +156,7 @@ it.each(isThorough ? [1, 2, 3] : [2])('%i members that stay open lose nothing, a
   for (const name of ['ann', 'bob', 'cy'].slice(0, count)) members.push(await site.open(name, 'minutes', true))
   const [ann] = members as [Room]
   await ann.store.set('between', 'ann')
+  await ann.counter('invoices').add(20)
   const lost = ann.members.current.find(({ keeper }) => keeper)?.peerId
   await site.restore()
   await vi.waitFor(() => {
@@ -112,6 +164,7 @@ it.each(isThorough ? [1, 2, 3] : [2])('%i members that stay open lose nothing, a
     expect(ann.members.current.find(({ peerId }) => peerId === ann.leader)?.keeper).toBe(true)
   }, patiently)
   await ann.store.set('after', 'ann')
+  expect(await ann.counter('invoices').add(1)).toBe(21)
   for (const member of members) await member.leave()
 
   await expectKeys([await site.open('dee')], { before: 'ann', between: 'ann', after: 'ann' })

@@ -32,14 +32,15 @@ export async function restoreDirectory(path: string): Promise<number> {
 
 async function restoreRoom(directory: Directory, room: Key): Promise<void> {
   const identities = directory.read((records) =>
-    records.list<{ peerId: string; archivedWith?: number }>([...room, 'identity']),
+    records.list<{ peerId: string; lastUsed: number; archivedWith?: number }>([...room, 'identity']),
   )
   for (const { key, value: identity } of identities) {
     if (identity.archivedWith !== undefined) continue
     const peerId = randomText()
     const log = [...room, 'log', identity.peerId]
     const storage = await LmdbStorage.open(directory, log, randomText())
-    const fork = forkOf(storage.stored, { peerId, incarnation: storage.incarnation }, randomText(), Date.now())
+    const heir = { peerId, incarnation: storage.incarnation, lastUsed: identity.lastUsed }
+    const fork = forkOf(storage.stored, heir, randomText(), Date.now())
     if (fork) await storage.write(fork)
     await directory.transact(room, (records) => {
       for (const part of records.list(log))
