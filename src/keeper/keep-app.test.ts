@@ -10,7 +10,7 @@ import { forget } from '../node/index.js'
 import { useQuickTime } from '../node/test-time.js'
 import { replicate } from '../reducer/index.js'
 import { createPlatform } from '../signaling/client/platform.js'
-import { createSignalingServer, type ServedRoom } from '../signaling/index.js'
+import { createSignalingServer, type KeepOptions, type ServedRoom } from '../signaling/index.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { full } from '../storage/lmdb/faults.js'
 import { LmdbStorage } from '../storage/lmdb/log.js'
@@ -55,7 +55,7 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
     expect(office.lines).toEqual([])
   })
 
-  it.runIf(isThorough)('deals a game to a guest while no page is there', async () => {
+  it('deals a game to a guest while no page is there', async () => {
     const office = await startOffice({
       serve(served) {
         const game = replicate(served.room, 'count', { initial: 0, reduce: (sum: number, step: number) => sum + step })
@@ -74,29 +74,26 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
     }
   })
 
-  it.runIf(isThorough)(
-    'runs serve again, with its locks free, if the app leaves the room or destroys a document',
-    async () => {
-      const hurry = useQuickTime()
-      let holders = 0
-      const office = await startOffice({
-        serve(served) {
-          served.room.locks.request('job', () => ++holders && never).catch(() => {})
-          return shareBoard(served)
-        },
-      })
-      const { address, ticket } = await office.found()
-      const client = await office.look(ticket)
-      await office.edit(address)
-      const before = holders
-      await office.server.withRoom(address, ({ room }) => room.leave())
-      await hurry(until(() => expect(holders).toBe(before + 1)))
-      await office.server.withRoom(address, async ({ document }) => (await document<Y.Doc>('text')).doc.destroy())
-      await hurry(until(() => expect(holders).toBe(before + 2)))
-      await office.server.withRoom(address, (served) => append(served, '!'))
-      await hurry(client.shows('board!'))
-    },
-  )
+  it('runs serve again, with its locks free, if the app leaves the room or destroys a document', async () => {
+    const hurry = useQuickTime()
+    let holders = 0
+    const office = await startOffice({
+      serve(served) {
+        served.room.locks.request('job', () => ++holders && never).catch(() => {})
+        return shareBoard(served)
+      },
+    })
+    const { address, ticket } = await office.found()
+    const client = await office.look(ticket)
+    await office.edit(address)
+    const before = holders
+    await office.server.withRoom(address, ({ room }) => room.leave())
+    await hurry(until(() => expect(holders).toBe(before + 1)))
+    await office.server.withRoom(address, async ({ document }) => (await document<Y.Doc>('text')).doc.destroy())
+    await hurry(until(() => expect(holders).toBe(before + 2)))
+    await office.server.withRoom(address, (served) => append(served, '!'))
+    await hurry(client.shows('board!'))
+  })
 
   it('[U9] admits no guest without serve, also while withRoom has the room open', async () => {
     const office = await startOffice({ serve: undefined as never })
@@ -134,6 +131,16 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
     expect(use).not.toHaveBeenCalled()
   })
 
+  it('opens no room with the secret of another one', async () => {
+    const office = await startOffice()
+    const [plans, wages] = [await office.found('plans'), await office.found('wages')]
+    await office.allClosed()
+    office.secrets.set(plans.address, { name: 'wages', secret: wages.secret })
+    await expect(office.server.withRoom(plans.address, ({ name }) => name)).rejects.toThrow(
+      'the secret of another room',
+    )
+  })
+
   it('refuses wrong options, and withRoom without a keeper or after close', async () => {
     await expect(createSignalingServer({ keep: { directory: 'unused', serve: 1 as never } })).rejects.toThrow(
       'keep.serve',
@@ -150,27 +157,24 @@ describe('[W1] a keeper runs the code of the app', slow, () => {
 })
 
 describe('[W2] a guest opens its room', slow, () => {
-  it.each(isThorough ? [false, true] : [true])(
-    'at night after a restart, and keeps it open until it leaves (WebRTC: %s)',
-    async (webrtc) => {
-      const serve = vi.fn(shareBoard)
-      const office = await startOffice({ serve })
-      const { ticket } = await office.found()
-      await office.restart()
-      serve.mockClear()
-      const { guest, shows } = await office.look(ticket, { webrtc })
-      await shows('board')
-      // A guest with a direct link leaves the server.
-      if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
-      await pass(100)
-      await until(() => expect(guest.observe('title').current).toBe('board'))
-      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
-      guest.leave()
-      await office.allClosed()
-      expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
-      expect(office.lines).toEqual([])
-    },
-  )
+  it.each([false, true])('at night after a restart, and keeps it open until it leaves (WebRTC: %s)', async (webrtc) => {
+    const serve = vi.fn(shareBoard)
+    const office = await startOffice({ serve })
+    const { ticket } = await office.found()
+    await office.restart()
+    serve.mockClear()
+    const { guest, shows } = await office.look(ticket, { webrtc })
+    await shows('board')
+    // A guest with a direct link leaves the server.
+    if (webrtc) await until(() => expect(office.server.metrics().peers).toBe(2))
+    await pass(100)
+    await until(() => expect(guest.observe('title').current).toBe('board'))
+    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([false])
+    guest.leave()
+    await office.allClosed()
+    expect(serve.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true])
+    expect(office.lines).toEqual([])
+  })
 
   it('leaves no timer and no socket when the room has closed', async () => {
     const hurry = useQuickTime()
@@ -184,7 +188,7 @@ describe('[W2] a guest opens its room', slow, () => {
     await hurry(until(() => expect([vi.getTimerCount(), office.server.metrics().connections]).toEqual([1, 0])))
   })
 
-  it.runIf(isThorough)('serves a guest and withRoom at each instant of the closing', async () => {
+  it('serves a guest and withRoom at each instant of the closing', async () => {
     const office = await startOffice()
     const { address, ticket } = await office.found()
     let text = 'board'
@@ -223,25 +227,22 @@ describe('[W2] a guest opens its room', slow, () => {
     await office.allClosed()
   })
 
-  it.runIf(isThorough)(
-    'closes the room on a guest that shows no ticket, and opens it when that guest dials again',
-    async () => {
-      const hurry = useQuickTime()
-      const serve = vi.fn(shareBoard)
-      const office = await startOffice({ serve })
-      const address = await guestAddress((await office.found()).ticket)
-      await office.allClosed()
-      serve.mockClear()
-      const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
-      const events = { changed: () => {}, signal: () => {}, frame: () => {} }
-      const place = new ServerPlace(
-        office.server.url,
-        { platform, address, id: 'silent', side: 'guest', events },
-        { token: undefined, serverRelay: true },
-      )
-      await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
-    },
-  )
+  it('closes the room on a guest that shows no ticket, and opens it when that guest dials again', async () => {
+    const hurry = useQuickTime()
+    const serve = vi.fn(shareBoard)
+    const office = await startOffice({ serve })
+    const address = await guestAddress((await office.found()).ticket)
+    await office.allClosed()
+    serve.mockClear()
+    const platform = createPlatform({ createSocket: (url) => new WebSocket(url) }) as never
+    const events = { changed: () => {}, signal: () => {}, frame: () => {} }
+    const place = new ServerPlace(
+      office.server.url,
+      { platform, address, id: 'silent', side: 'guest', events },
+      { token: undefined, serverRelay: true },
+    )
+    await hurry(until(() => expect(serve).toHaveBeenCalledTimes(2))).finally(() => place.close())
+  })
 
   it("learns the guests' address of a room from an earlier release, and deletes it with the room", async () => {
     const office = await startOffice()
@@ -284,7 +285,7 @@ describe("[W3] one room's trouble stays in that room", slow, () => {
     expect(office.lines).toEqual([expect.stringContaining(line)])
   })
 
-  it.runIf(isThorough)('lets a guest wait for a slow serve without an error', async () => {
+  it('lets a guest wait for a slow serve without an error', async () => {
     const hurry = useQuickTime()
     const office = await startOffice()
     const { ticket } = await office.found()
@@ -366,9 +367,13 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
     })
   }
 
+  function copyDisk(from: string, to: string): void {
+    cpSync(from, to, { recursive: true, filter: (path) => !/lock|sock/.test(path.slice(from.length)) })
+  }
+
   /** Restarts from the disk as it is right after the last call, on a port that the editors do not know. */
-  async function crash(trustStoredTickets: boolean, last: 'invite' | 'revoke') {
-    const office = await startOffice({ trustStoredTickets })
+  async function crash(keep: Pick<KeepOptions, 'trustStoredTickets'>, last: 'invite' | 'revoke') {
+    const office = await startOffice(keep)
     const { address, ticket: ended } = await office.found()
     const editors = []
     for (const name of ['ann', 'bob'])
@@ -380,29 +385,30 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
       if (last === 'invite') await guests.revoke(ended)
       const made = await guests.invite()
       if (last === 'revoke') await guests.revoke(ended)
-      cpSync(office.directory, directory, {
-        recursive: true,
-        filter: (path) => !/lock|sock/.test(path.slice(office.directory.length)),
-      })
+      copyDisk(office.directory, directory)
       return made
     })
     for (const { room } of editors) await room.leave()
     vi.restoreAllMocks()
-    await office.restart({ directory, trustStoredTickets })
+    await office.restart({ directory, ...keep })
     return { office, address, ticket, ended }
   }
 
-  it.runIf(isThorough)('a guest waits by default, and hears why', async () => {
-    const { office, ticket } = await crash(false, 'revoke')
+  it.each([{}, { trustStoredTickets: false }])('a guest waits, and hears why, with the options %j', async (keep) => {
+    const { office, ticket } = await crash(keep, 'revoke')
     const reasons: unknown[] = []
-    office.look(ticket, { onWaiting: (why) => reasons.push(why?.reason) }).catch(() => {})
-    await until(() => expect(reasons).toContain('no-quorum'))
+    office.look(ticket, { onWaiting: (why) => reasons.push(why?.reason) }).then(
+      () => reasons.push('admitted'),
+      () => {},
+    )
+    await until(() => expect(['no-quorum', 'admitted']).toContain(reasons.at(-1)))
+    expect(reasons).not.toContain('admitted')
   })
 
   it.each(['invite', 'revoke'] as const)(
     'trustStoredTickets admits only valid tickets, and gives no lock (last call: %s)',
     async (last) => {
-      const { office, address, ticket, ended } = await crash(true, last)
+      const { office, address, ticket, ended } = await crash({ trustStoredTickets: true }, last)
       await expect(office.look(ended)).rejects.toMatchObject({ reason: 'revoked' })
       const { guest, shows } = await office.look(ticket)
       await shows('board')
@@ -418,4 +424,39 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
       })
     },
   )
+
+  it('trustStoredTickets knows the last end in each of several rooms, of whatever kind', async () => {
+    const keep = { trustStoredTickets: true }
+    const office = await startOffice(keep)
+    const rooms = []
+    const editors = []
+    for (const reason of ['revoked', 'removed']) {
+      const { address, ticket: valid } = await office.found(reason)
+      for (const name of ['ann', 'bob'])
+        editors.push(await office.edit(address, { directory: joinPath(office.folder, `${name} ${reason}`) }))
+      const ended = await office.server.withRoom(address, async ({ room, guests }) => {
+        await until(() => expect(room.members.current.filter(({ role }) => role === 'voter')).toHaveLength(3))
+        return { eve: await guests.invite({ user: 'eve' }), joe: await guests.invite({ user: 'joe' }) }
+      })
+      rooms.push({ address, reason, valid, ended })
+    }
+    holdCommitsUntilNextEntry()
+    for (const { address, reason, ended } of rooms)
+      for (const [user, ticket] of Object.entries(ended))
+        await office.server.withRoom(address, ({ guests }) =>
+          reason === 'removed' ? guests.remove(user) : guests.revoke(ticket),
+        )
+    const directory = joinPath(office.folder, 'crashed')
+    copyDisk(office.directory, directory)
+    for (const { room } of editors) await room.leave()
+    vi.restoreAllMocks()
+
+    await office.restart({ directory, ...keep })
+
+    for (const { reason, valid, ended } of rooms) {
+      for (const ticket of Object.values(ended))
+        await expect(office.look(ticket).then(() => 'admitted')).rejects.toMatchObject({ reason })
+      await (await office.look(valid)).shows(reason)
+    }
+  })
 })

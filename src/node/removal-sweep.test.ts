@@ -44,7 +44,7 @@ class Turns {
   }
 }
 
-it.for(isThorough ? all : all.filter(({ isFirst, ms }) => isFirst && ms === 400))(
+it.for(isThorough ? all : all.filter(({ ms }) => ms === 400))(
   '[W6] $leaver is removed after $ms ms: no write is lost, no lock has two holders, and the room goes on',
   async ({ isDeaf, isKept, isFirst, ms }) => {
     const office = await Office.open({ isKept })

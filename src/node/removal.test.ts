@@ -1,6 +1,5 @@
 /** Removing a person in place, with real sockets and WebRTC. `Office` calls `useQuickTime()`. */
 import { expect, it, onTestFinished } from 'vitest'
-import { isThorough } from '../../test/thorough.js'
 import { guestAddress, serveGuests } from '../guests/index.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { enterMessage, RawClient } from '../signaling/test-kit.js'
@@ -120,7 +119,7 @@ it("[W6] a keeper's server takes no removed user as a member at the guests' addr
   await cy.settle()
 })
 
-it.runIf(isThorough).for([
+it.for([
   { leader: 'the keeper', isKept: true },
   { leader: 'the other page', isKept: false },
 ])('[W6] the room goes on without a deaf leaver that was one of two voters, beside $leader', async ({ isKept }) => {
@@ -135,21 +134,18 @@ it.runIf(isThorough).for([
   await office.hurry(ann.locks.request('title', ignore))
 })
 
-it.runIf(isThorough)(
-  '[W6] a deaf leaver that leads two voters keeps its majority, so the other page recovers',
-  async () => {
-    const office = await Office.open()
-    const [bob, ann] = [await office.joinDeaf('bob'), await office.join('ann')]
-    await until(() => votersOf(ann) === 2)
-    await ann.store.set('before', 1)
-    await office.remove('bob')
-    await office.hurry(pass(30_000))
-    expect(ann.status).toBe('no-quorum')
-    await office.hurry(ann.recover({ acceptDataLoss: true }))
-    await office.expectApart([ann], [bob])
-    expect((await ann.store.get('before'))?.value).toBe(1)
-  },
-)
+it('[W6] a deaf leaver that leads two voters keeps its majority, so the other page recovers', async () => {
+  const office = await Office.open()
+  const [bob, ann] = [await office.joinDeaf('bob'), await office.join('ann')]
+  await until(() => votersOf(ann) === 2)
+  await ann.store.set('before', 1)
+  await office.remove('bob')
+  await office.hurry(pass(30_000))
+  expect(ann.status).toBe('no-quorum')
+  await office.hurry(ann.recover({ acceptDataLoss: true }))
+  await office.expectApart([ann], [bob])
+  expect((await ann.store.get('before'))?.value).toBe(1)
+})
 
 it('[W5] a page and a server that disagree on the option say so', async () => {
   const office = await Office.open()
@@ -163,7 +159,7 @@ it('[W5] a page and a server that disagree on the option say so', async () => {
   )
 })
 
-it.runIf(isThorough)('the check of these tests hears a page that was not removed, by each means', async () => {
+it('the check of these tests hears a page that was not removed, by each means', async () => {
   const office = await Office.open()
   const [ann, bob] = [await office.join('ann'), await office.join('bob')]
   await expect(office.expectApart([ann], [bob])).rejects.toMatchObject({
