@@ -1,6 +1,7 @@
 /** All lists of planted bugs, in one form. */
 import { accessMutants } from './access-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
+import { lastingMutants } from './lasting-mutants.js'
 import { mutants } from './mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
 import { type RoomMutant, roomMutants } from './room-mutants.js'
@@ -15,5 +16,6 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   'guest-game': guestGameMutants,
   view: viewMutants,
   access: accessMutants,
+  lasting: lastingMutants,
   rule: ruleMutants,
 }

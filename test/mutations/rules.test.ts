@@ -6,7 +6,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
+import { onlyInAllFiles } from '../parts.js'
 import { plantedBugs } from '../simulation/planted.js'
+import { isHarmful } from './harm.js'
 import { lists } from './lists.js'
 import { titledFiles } from './titles.js'
 
@@ -38,4 +40,9 @@ describe('every rule of the protocol that has code', () => {
 
 it('each rule that is listed as without code is in the protocol, and has no planted bug', () => {
   expect(rules.filter((rule) => rule in withoutCode && !planted.has(rule))).toEqual(Object.keys(withoutCode))
+})
+
+it('CI runs each file that has to catch a bug of access or lost data', () => {
+  const files = Object.values(lists).flatMap((list) => list.filter(isHarmful).flatMap(({ tests }) => tests.files))
+  expect(onlyInAllFiles.filter((file) => files.includes(file))).toEqual([])
 })

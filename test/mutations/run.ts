@@ -10,11 +10,11 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { readOptions } from '../../scripts/command-line.js'
 import { copyTree } from '../../src/command/trees.js'
+import { onlyInAllFiles } from '../parts.js'
+import { isHarmful } from './harm.js'
 import { lists } from './lists.js'
 import type { RoomMutant } from './room-mutants.js'
 import { findStale } from './stale.js'
-
-type Tests = RoomMutant['tests']
 
 type Verdict =
   | { readonly kind: 'caught'; readonly by: string }
@@ -85,7 +85,8 @@ export default {
   test: {
     include: ['{src,demo}/**/*.test.ts', 'test/{node,recipes,scenario,simulation,variables}/*.test.ts'],
     // Other runs each time: what they find today may survive tomorrow.
-    exclude: ['src/raft/**/fuzz*.test.ts'],
+    exclude: ['src/raft/**/fuzz*.test.ts', ...(process.env.COMITY_TEST ? [] : ${JSON.stringify(onlyInAllFiles)})],
+    setupFiles: 'test/seed.ts',
     testTimeout: 60_000,
     maxWorkers: 1,
     // Nothing in them outlives a test.
@@ -142,8 +143,8 @@ async function judgeAll(chosen: readonly RoomMutant[]): Promise<boolean> {
   const sound = new Map<string, Verdict>()
   let caught = 0
   for (const mutant of chosen) {
-    const tests = JSON.stringify(mutant.tests)
-    const before = sound.get(tests) ?? (await judge(mutant.tests))
+    const tests = JSON.stringify([mutant.tests, isHarmful(mutant)])
+    const before = sound.get(tests) ?? (await judge(mutant))
     sound.set(tests, before)
     if (before.kind !== 'survived') {
       console.error(
@@ -162,7 +163,8 @@ async function judgeAll(chosen: readonly RoomMutant[]): Promise<boolean> {
   return caught === chosen.length
 }
 
-async function plant({ file, find, replace, tests }: RoomMutant): Promise<Verdict> {
+async function plant(mutant: RoomMutant): Promise<Verdict> {
+  const { file, find, replace } = mutant
   const path = join(copy, 'src', file)
   const source = readFileSync(path, 'utf8')
   const [before, after, ...more] = source.split(find)
@@ -178,7 +180,7 @@ async function plant({ file, find, replace, tests }: RoomMutant): Promise<Verdic
     writeFileSync(tsconfig, JSON.stringify(tsconfigOf(file)))
     const compiled = await run('node_modules/typescript/bin/tsc', ['-p', tsconfig])
     if (compiled.code !== 0) return { kind: 'error', why: `it does not compile: ${firstLineOf(compiled.output)}` }
-    return await judge(tests)
+    return await judge(mutant)
   } finally {
     write(source)
   }
@@ -195,28 +197,33 @@ function layOutSite(): void {
   for (const name of ['src', 'test', 'scripts', ...configs]) copyTree(join(root, name), join(site, name))
 }
 
-/** What the tests say of the copy as it stands. */
-async function judge({ files, title }: Tests): Promise<Verdict> {
+/** A bug of access or lost data meets only the tests of CI. Any other meets all their settings and random runs. */
+function depthOf(mutant: RoomMutant): Record<string, string> {
+  return { COMITY_TEST: isHarmful(mutant) ? '' : 'all', COMITY_PART: '', COMITY_SEED: '1' }
+}
+
+/** What the mutant's tests say of the copy as it stands. */
+async function judge(mutant: RoomMutant): Promise<Verdict> {
+  const { files, title } = mutant.tests
   rmSync(report, { force: true })
   const [file = ''] = files
-  if (file.endsWith('.spec.ts')) return judgeInBrowser(file, title)
+  if (file.endsWith('.spec.ts')) return judgeInBrowser(file, depthOf(mutant), title)
   const config = ['--root', copy, '--config', join(copy, 'vitest.config.mjs')]
   const args = [
     ...['run', ...config, '--bail', '1', '--reporter', 'json', '--outputFile', report],
     ...(title === undefined ? [] : ['--testNamePattern', patternOf(title)]),
     ...files,
   ]
-  const env = { COMITY_CATCHERS: JSON.stringify(catchers) }
+  const env = { ...depthOf(mutant), COMITY_CATCHERS: JSON.stringify(catchers) }
   const tested = await run('node_modules/vitest/vitest.mjs', args, { env })
   if (tested.code === null) return { kind: 'error', why: `no end within ${patienceMs / 1000} s` }
   return verdictOf(tested)
 }
 
-async function judgeInBrowser(file: string, title = ''): Promise<Verdict> {
+async function judgeInBrowser(file: string, depth: Record<string, string>, title = ''): Promise<Verdict> {
   layOutSite()
   const args = ['test', file, '--grep', patternOf(title), '--max-failures', '1']
-  // Each setting of a test may be the one that sees the bug.
-  const env = { PLAYWRIGHT_JSON_OUTPUT_FILE: report, COMITY_TEST: 'all' }
+  const env = { ...depth, PLAYWRIGHT_JSON_OUTPUT_FILE: report }
   const tested = await run('node_modules/@playwright/test/cli.js', args, { cwd: site, env })
   if (tested.code === null) return { kind: 'error', why: `no end within ${patienceMs / 1000} s` }
   let suite: Suite
@@ -259,7 +266,7 @@ function verdictOf(tested: { readonly code: number | null; readonly output: stri
     }
   }
   const ran = results.some(({ assertionResults }) => assertionResults.some(({ status }) => status === 'passed'))
-  if (tested.code === 0 && ran) return { kind: 'survived' }
+  if (tested.code === 0) return ran ? { kind: 'survived' } : { kind: 'error', why: 'each of its tests was skipped' }
   return { kind: 'error', why: `no test failed, yet: ${firstLineOf(tested.output)}` }
 }
 
@@ -272,10 +279,8 @@ function run(program: string, args: readonly string[], { cwd = root, env: more =
   return new Promise((resolve, reject) => {
     // Its own environment: a run inside of Vitest must not take this one for its worker.
     const { VITEST: _, ...rest } = process.env
-    // A sample of the random tests would miss bugs that all of them catch.
-    const own = { ...rest, COMITY_TEST: 'all' }
     // Its own process group, so that its workers die with it.
-    const env = { ...own, ...more }
+    const env = { ...rest, ...more }
     const started = spawn(process.execPath, [join(cwd, program), ...args], { cwd, env, detached: true })
     const timer = setTimeout(() => kill(started), patienceMs)
     let output = ''
