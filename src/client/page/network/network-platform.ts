@@ -6,7 +6,7 @@ import type { Failure } from '../../../shared/failure.js'
 import type { WebSocketLike } from '../../../signaling/client/platform.js'
 import { SocketPool } from '../../../signaling/client/socket-pool.js'
 import { dialEarly, takeSocket } from './early-sockets.js'
-import { withLocalNetworkHint } from './local-network.js'
+import { watchLocalNetwork, withLocalNetworkHint } from './local-network.js'
 import type { Obstacle } from './unreached.js'
 
 /** The part of the port to a worker that passes channels and packets. */
@@ -38,6 +38,7 @@ const sockets = new SocketPool(takeSocket)
 
 /** Dials a signaling server ahead of a room, unless the page has a socket with a place for it. */
 export function prepareSocket(url: string, dialed?: WebSocket): void {
+  watchLocalNetwork()
   if (!sockets.hasPlace(url)) dialEarly(url, dialed)
 }
 

@@ -117,6 +117,16 @@ describe('a connection that does not come up', () => {
     const { message } = withLocalNetworkHint({ code: 'signaling', message: '' }, host, [url])
     expect(message.includes('Local Network Access')).toBe(isNamed)
   })
+
+  it.each([
+    [['denied', 'prompt'], null, /Local Network Access.*denies it now$/],
+    [['prompt', 'prompt'], null, /Local Network Access for this site$/],
+    [['granted', 'granted'], null, /^$/],
+    [['denied', 'denied'], 'room-full', /^$/],
+  ] as const)("follows the permissions %j for the app's own server, whose refusal is %s", (states, refusal, text) => {
+    const failure = { code: 'signaling', message: '', details: { servers: [{ refusal }] } } as const
+    expect(withLocalNetworkHint(failure, 'app.example', ['wss://app.example'], states).message).toMatch(text)
+  })
 })
 
 describe('[N3] a new history', () => {
