@@ -21,6 +21,8 @@ export class ComityError extends Error {
    * and for any error that ends a write under way, such as a `RoomLeftError` or a `StorageError`.
    */
   readonly outcomeUnknown?: boolean
+  /** Set on an `error` event that is about another peer, such as one that was refused. This page stays in the room. */
+  declare readonly peerId?: string
 
   constructor(code: ErrorCode, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : undefined)

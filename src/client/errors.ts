@@ -37,7 +37,7 @@ export class RoomAuthError extends ComityError {
   /**
    * - `secret`: the secret is cut, mistyped, or that of another name.
    * - `token`: the signaling server refused this page.
-   * - `identity`: a peer's identity is outdated or exists twice, as with a copied browser profile.
+   * - `identity`: another peer, `peerId`, runs on a copied or restored disk. This page stays in the room.
    */
   readonly reason: 'secret' | 'token' | 'identity'
 
@@ -103,7 +103,7 @@ export class SignalingError extends ComityError {
 export class ConnectionError extends ComityError {
   override readonly name = 'ConnectionError'
   readonly reason: ConnectionReason
-  readonly peerId: string
+  override readonly peerId: string
 
   constructor(message: string, reason: ConnectionReason, peerId: string) {
     super('connection', message, { retryable: true })

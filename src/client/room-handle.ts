@@ -111,7 +111,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
         members: (members) => this.#showMembers(members),
         reset: (reset) => this.#tellReset(reset),
         progress: (detail) => this.dispatchEvent(new CustomEvent('progress', { detail })),
-        refused: (_peerId, failure) => this.dispatchEvent(new CustomEvent('error', { detail: errorOf(failure) })),
+        refused: (peerId, failure) =>
+          this.dispatchEvent(new CustomEvent('error', { detail: Object.assign(errorOf(failure), { peerId }) })),
         failed: (failure) => {
           const error = errorOf(failure)
           queueMicrotask(() => {

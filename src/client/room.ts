@@ -126,7 +126,7 @@ export interface RoomEventMap<P = Value> {
   /**
    * A failure that belongs to no call. The room continues unless `status` is `failed`. Examples: a
    * peer was refused (`RoomAuthError`, `IncompatiblePeerError`), or no signaling server answers
-   * (`SignalingError`).
+   * (`SignalingError`). An error about another peer has that peer's `peerId`.
    */
   error: CustomEvent<ComityError>
 }
