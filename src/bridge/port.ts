@@ -112,7 +112,7 @@ export class WorkerPort implements HostPort {
     if (this.#loss) tell(this.#loss.failure)
   }
 
-  forget(room: string): Promise<Reply<null>> {
+  forget(room: string): Promise<Reply<boolean>> {
     return this.#askUnlessFailed(() => this.#calls.forget(room))
   }
 

@@ -11,8 +11,8 @@ import type { LifeScope } from './worker-scope.js'
 /** Longest wait for the locks of a tab that has just been closed, ms. The same as for a reload. */
 const freeWithin = 1_000
 
-/** Fails with `conflict` while a tab has the room open. */
-export async function forget(room: string, { locks, clock, signal }: LifeScope): Promise<Reply<null>> {
+/** Answers whether the browser had the room. Fails with `conflict` while a tab has the room open. */
+export async function forget(room: string, { locks, clock, signal }: LifeScope): Promise<Reply<boolean>> {
   const held = new LockSet(locks)
   const take = async (name: string): Promise<void> => {
     if (await held.take(name, { clock, ms: freeWithin })) return
@@ -27,8 +27,7 @@ export async function forget(room: string, { locks, clock, signal }: LifeScope):
     for (const name of await locks.heldNames())
       if (name.startsWith(prefix) && !name.includes(':', prefix.length)) await take(name)
     const identities = await Identities.openRegistry(room, signal)
-    await identities.forgetRoom().finally(() => identities.close())
-    return { ok: true, value: null }
+    return { ok: true, value: await identities.forgetRoom().finally(() => identities.close()) }
   } catch (error) {
     return { ok: false, failure: failureIn(error) ?? storageFailure(error, 'the room could not be deleted') }
   } finally {

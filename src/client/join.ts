@@ -49,7 +49,8 @@ export function join<P = Value, S = Value>(
 /**
  * Deletes all that this browser has of the room: logs, identities, variables, Yjs documents and unmerged writes.
  * Other browsers keep their copies, and writes that only this one had are lost. The random ids of the identities stay,
- * so that a later `join` can tell the others that those votes are gone. Does nothing for a room that this browser never joined.
+ * so that a later `join` can tell the others that those votes are gone. A private room needs its `secret`: a call without
+ * one that finds nothing warns in the console.
  *
  * Rejects with the code `conflict`, and deletes nothing, while this page or another tab has the
  * room open: call `leave()` first. Also rejects with `TypeError` or `RangeError` for wrong

@@ -3,7 +3,7 @@ import type { RoomKeys } from '../shared/secret.js'
 import type { Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
 import { ComityError, OptionsMismatchError } from './errors.js'
-import { checkJoin, type Joining, type JoinOptions, localNameOf } from './options.js'
+import { checkJoin, type Joining, type JoinOptions, localNameOf, warnOnce } from './options.js'
 import type { PagePeer } from './page/peer.js'
 import { untilReady } from './page/waiting/until-ready.js'
 import type { Room } from './room.js'
@@ -18,8 +18,8 @@ export interface RoomsPlatform {
   keysOf(name: string, secret: string): Promise<RoomKeys>
   /** Returns a peer that is not opened yet. */
   createPeer(joining: Joining, onClosed: () => void): PagePeer
-  /** Deletes what the browser has stored of a room that this page does not have open. */
-  forgetRoom(joining: Joining): Promise<void>
+  /** Deletes what the browser has stored of a room that this page does not have open. Resolves with false if there was nothing. */
+  forgetRoom(joining: Joining): Promise<unknown>
 }
 
 /** The functions of `join.ts`, for one page. */
@@ -52,7 +52,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
    */
   const shared = new Map<string, Shared>()
   /** The last `forget` of each room. A later `join` starts after it. */
-  const forgetting = new Map<string, Promise<void>>()
+  const forgetting = new Map<string, Promise<unknown>>()
   /** The calls of `join` with a secret that have no peer yet. */
   const unlocking = new Set<Joining>()
 
@@ -141,7 +141,8 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
       name,
       done.catch(() => {}),
     )
-    await done
+    if ((await done) === false && secret === null)
+      warnOnce(`forget() has found nothing of the room ${JSON.stringify(room)}. If it is private, pass its secret.`)
   }
 
   return { join, forget }
@@ -171,6 +172,9 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       more.admission,
     ])
   }
+  // The server has authorized the earlier login, and the same token function or cookie may stand for another one now.
+  const hasLogin = joining.admission === 'server' || (joining.token && joining.urls[0] && peer.storage !== 'memory')
+  if (hasLogin && !joining.user) return false
   // After `setRole` both the role of the first `join` and the present one fit.
   if (joining.learnerOnly !== first.learnerOnly && joining.learnerOnly !== peer.learnerOnly) return false
   if (first.transports.some((transport, i) => transport !== joining.transports[i]) && peer.storage !== 'memory')

@@ -121,7 +121,7 @@ export interface Handover {
 /** The functions that the worker offers to each life. */
 export interface WorkerApi {
   /** Deletes what the browser has of the room. The only call of its life. */
-  forget(room: string): Promise<Reply<null>>
+  forget(room: string): Promise<Reply<boolean>>
   claim(request: ClaimRequest): Promise<Reply<Claimed>>
   /** Founds or joins the room. Events come from now on. `registrar` is null without signaling. */
   begin(request: BeginRequest, registrar: RegistrarApi | null): Promise<Reply<null>>

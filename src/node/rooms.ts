@@ -96,11 +96,14 @@ function pathOf(directory: unknown): string {
   )
 }
 
-async function forgetIn({ directory }: NodeSettings, joining: Joining): Promise<void> {
-  if (directory === null) return
+async function forgetIn({ directory }: NodeSettings, joining: Joining): Promise<boolean | undefined> {
+  if (directory === null) return undefined
   try {
     const place = await placeInDirectory(directory, localNameOf(joining))
+    // A damaged list must not keep the room from being deleted.
+    const known = await place.identities.list().catch(() => null)
     await place.forget(joining.keys?.address ?? joining.room).finally(place.close)
+    return known?.length !== 0
   } catch (error) {
     throw errorOf(storageFailure(error, 'the room could not be deleted'))
   }

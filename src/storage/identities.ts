@@ -141,8 +141,8 @@ export class Identities {
     return [this.#room, 'merges']
   }
 
-  /** Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. */
-  async forgetRoom(): Promise<void> {
+  /** Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. False if the room had no identity. */
+  async forgetRoom(): Promise<boolean> {
     const ends = new Map<string, LogEnd | null>()
     const merges = (await this.#database.get('rooms', this.#mergesKey)) as { archived?: string[] } | undefined
     for (const peerId of merges?.archived ?? []) ends.set(peerId, null)
@@ -167,6 +167,7 @@ export class Identities {
       if (name?.startsWith(yjsPrefix(this.#room))) await deleteDatabase(name)
     await this.#database.delete('rooms', this.#mergesKey)
     await this.#database.delete('rooms', this.#room)
+    return ends.size > 0
   }
 
   /** The identities of the room that `forgetRoom` has deleted, the latest last. */

@@ -130,16 +130,18 @@ export class TestRoom implements Stage {
     return peer
   }
 
-  /** Deletes what the page's browser has of the room. Throws `conflict` while one of its tabs has it open. */
-  forget({ browserId, thread }: Visitor): void {
+  /** Deletes what the page's browser has of the room, and returns whether it had any. Throws `conflict` while one of its tabs has it open. */
+  forget({ browserId, thread }: Visitor): boolean {
     const { browser, leftovers } = this.#siteOf(browserId)
     if (this.seats.some((seat) => seat.browser === browser && seat.thread !== thread)) {
       const message = 'another tab of this browser has the room open: leave or close it first. Nothing was deleted'
       throw new ComityError('conflict', message)
     }
+    const hadRoom = browser.disks.size > 0
     browser.forgetRoom()
     leftovers.clear()
     this.#sessions.delete(thread)
+    return hadRoom
   }
 
   /** Cuts and mends links, so that they follow the present partition. */

@@ -137,8 +137,8 @@ export const browserPlatform: PagePlatform = {
   },
 }
 
-/** Deletes a room: its databases in the worker, and what pages have stored themselves. */
-export async function forgetRoom(joining: Joining): Promise<void> {
+/** Deletes a room: its databases in the worker, and what pages have stored themselves. False if the browser never had it. */
+export async function forgetRoom(joining: Joining): Promise<boolean> {
   const room = localNameOf(joining)
   const started = await startWorker(browserLocks, joining.worker ?? undefined)
   if (!started.ok) throw errorOf(started.failure)
@@ -150,4 +150,5 @@ export async function forgetRoom(joining: Joining): Promise<void> {
   const leftovers = new Leftovers(room)
   await leftovers.opened
   leftovers.watch(({ key }) => leftovers.forget([key]))()
+  return forgotten.value
 }
