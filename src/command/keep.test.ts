@@ -89,6 +89,15 @@ it.runIf(isThorough)(
   },
 )
 
+it.each(['keep', 'signal'])('[M9] comity %s --voters keepers takes the vote of a page', async (command) => {
+  const flag = ['--voters', 'keepers']
+  const signaling = command === 'keep' ? await serve() : (await keepers.signal(null, ...flag)).line
+  if (command === 'keep')
+    await keepers.run('keep', keepers.directory, '--signaling', signaling, ...flag, '--room', 'minutes')
+  const room = await visit('minutes', { signaling })
+  await vi.waitFor(() => expect(room.members.current.find(({ self }) => self)?.role).toBe('learner'), 60_000)
+})
+
 const kills = isThorough ? 100 : 3
 
 it(`[M7] loses no acknowledged write in ${kills} kills`, { timeout: kills * 60_000 }, async () => {
@@ -134,6 +143,7 @@ it('names each mistake in one line', async () => {
       ['keep', keepers.directory, ...rooms, '--secrets', file('secrets', '\nhunter2 minutes')],
       '--secrets: line 2: expected',
     ],
+    [['keep', keepers.directory, ...rooms, '--voters', '3'], '--voters: expected all or keepers'],
     [[...local, '--trust-proxy', '1', '--keep', keepers.directory], '--public'],
     [[...local, '--keep', file('plain', '')], 'is a file'],
   ]

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
 import { createSecret, roomAddress } from '../node/index.js'
-import type { ServedRoom } from '../signaling/index.js'
+import { createSignalingServer, type ServedRoom } from '../signaling/index.js'
+import { waitMsMax } from '../signaling/protocol.js'
+import { temporaryPath } from '../storage/lmdb/test-directories.js'
+import { KeeperDirectory } from './keep-directory.js'
+import { defaultDocumentLimits } from './keep-documents.js'
 import { startOffice, until } from './test-serving.js'
 
 const create = true
@@ -39,6 +44,26 @@ describe('[W7] withRoom with create: true', { timeout: 60_000 }, () => {
     expect([await office.server.withRoom('board', count, { create }), await ofPage].sort()).toEqual([1, 2])
   })
 
+  it.runIf(isThorough)('founds no room that the directory lists, although its log is gone', async () => {
+    const office = await startOffice({ serve })
+    await office.server.close()
+    const limits = { ...defaultDocumentLimits, bytes: 2 ** 30 }
+    const directory = await KeeperDirectory.open(office.directory, { limits, log: () => {} })
+    await directory.add('board')
+    await directory.close()
+    await office.restart()
+    await expect(office.server.withRoom('board', count, { create })).rejects.toMatchObject({ name: 'StorageError' })
+  })
+
+  it('ends with a server that closes before it accepts new rooms', async () => {
+    const keep = { directory: temporaryPath(), log: () => {} }
+    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: waitMsMax, keep })
+    const failure = server.withRoom('board', count, { create }).catch((error: Error) => error.name)
+    await until(() => expect(server.metrics().peers).toBe(1))
+    await server.close()
+    expect([await failure, server.metrics().keptRooms]).toEqual(['RoomLeftError', 0])
+  })
+
   it('names a wrong option or a limit, and founds nothing', async () => {
     const { server } = await startOffice({ serve, limits: { rooms: 1 } })
     await expect(server.withRoom('a', count)).rejects.toThrow('create: true')
@@ -58,6 +83,20 @@ describe("[M9] a server with voters: 'keepers'", { timeout: 60_000 }, () => {
     await until(() => expect(room.members.current.find(({ self }) => self)?.role).toBe('learner'))
     // The next server has another port, so the page does not find it.
     await office.restart()
+    expect(await office.server.withRoom('board', count)).toBe(1)
+  })
+
+  it.runIf(isThorough)('is named in the log of a room that waits, and gets that room by recover()', async () => {
+    const office = await startOffice({ serve })
+    await office.edit('board', { onWaiting: () => {} })
+    const logs = (text: string) => until(() => expect(office.lines.join()).toContain(text))
+    await office.restart()
+    await office.server.withRoom('board', () => logs('--voters keepers'))
+    await office.restart({ serve, voters: 'keepers' })
+    await office.server.withRoom('board', async ({ room }) => {
+      await logs('or recover()')
+      await room.recover({ acceptDataLoss: true })
+    })
     expect(await office.server.withRoom('board', count)).toBe(1)
   })
 

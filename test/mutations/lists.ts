@@ -3,6 +3,7 @@ import { accessMutants } from './access-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
 import { lastingMutants } from './lasting-mutants.js'
 import { mutants } from './mutants.js'
+import { officeMutants } from './office-mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
 import { type RoomMutant, roomMutants } from './room-mutants.js'
 import { ruleMutants } from './rule-mutants.js'
@@ -17,5 +18,6 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   view: viewMutants,
   access: accessMutants,
   lasting: lastingMutants,
+  office: officeMutants,
   rule: ruleMutants,
 }

@@ -54,6 +54,14 @@ export const officeMutants: readonly RoomMutant[] = [
     tests: office('slow disk'),
   },
   {
+    name: 'a keeper never ends a history that keeps losing',
+    file,
+    find: 'this.#challengedAt.set(other, challengedAt)',
+    replace: '',
+    cites: ['N9'],
+    tests: { files: ['src/host/leader/only-keepers.test.ts'] },
+  },
+  {
     name: 'a keeper does not found a room that a page has opened',
     file: 'keeper/keep-server.ts',
     find: 'if (founding) open?.room.found(founding)',

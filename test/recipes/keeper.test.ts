@@ -61,13 +61,20 @@ it('[W1] the backend makes a link that shows the room after its page has left', 
   await room.variable('title').set('Minutes', { acks: 1 })
   await room.leave()
   const address = await roomAddress('minutes', secret)
-  const ticket = await evaluate<string>(block('withRoom'), { server, address }, 'ticket')
+  const ticket = await evaluate<string>(block('isShared'), { server, address }, 'ticket')
   const guest = await visitAsGuest(ticket, { signaling: server.url, webrtc: false })
   onTestFinished(() => guest.leave())
   const { doc } = new GuestProvider(guest, 'text', new Doc())
   await expect.poll(() => doc.getMap('status').get('isShared'), patiently).toBe(true)
   await expect.poll(() => guest.observe('title').current, patiently).toBe('Minutes')
   doc.destroy()
+})
+
+it('[W7] the backend creates a room, and a page finds it', async () => {
+  const server = await serve({ keep: { directory: makeFolder(), voters: 'keepers' } })
+  await evaluate(block('create: true'), { server, address: 'minutes' })
+  const room = await visit({ signaling: server.url, create: false })
+  expect([(await room.store.get('title'))?.value, room.settings.timing.lease]).toEqual(['Minutes', 20_000])
 })
 
 itRunsEveryBlock('docs/servers/keeper.md')

@@ -57,6 +57,24 @@ describe.runIf(keeping.every(isInHistory))('[M7] beside a released build', { tim
     expect(await booked).toBe(false)
   })
 
+  it.each(keeping)(
+    "[M9, W7] a peer of %s has no vote with voters: 'keepers', whichever side founds",
+    async (release) => {
+      const entry = pathToFileURL(join(await buildRelease(release), 'node/index.js')).href
+      const old: typeof today = await import(/* @vite-ignore */ entry)
+      const keep = { directory: temporaryPath(), voters: 'keepers' } as const
+      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', keep })
+      onTestFinished(() => server.close())
+      await server.withRoom('of the server', () => {}, { create: true })
+      for (const name of ['of the server', 'of the peer']) {
+        const ann = await old.join(name, { signaling: server.url, webrtc: false })
+        onTestFinished(() => ann.leave())
+        expect(await book(ann)).toBe(true)
+        await vi.waitFor(() => expect(ann.members.current.find(({ self }) => self)?.role).toBe('learner'), patiently)
+      }
+    },
+  )
+
   it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
     const where = ['--host', '127.0.0.1', '--port', '0']
     const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
