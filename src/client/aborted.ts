@@ -4,9 +4,17 @@
  * and `run` may be called twice.
  */
 export function whenAborted(signal: AbortSignal, run: () => void): () => void {
-  const sources = typeof AbortSignal.any === 'function' ? [signal, AbortSignal.any([signal])] : [signal]
-  for (const source of sources) source.addEventListener('abort', run)
+  const dependent = AbortSignal.any?.([signal])
+  const runWeakly = callWeakly(new WeakRef(run))
+  signal.addEventListener('abort', run)
+  dependent?.addEventListener('abort', runWeakly)
   return () => {
-    for (const source of sources) source.removeEventListener('abort', run)
+    signal.removeEventListener('abort', run)
+    dependent?.removeEventListener('abort', runWeakly)
   }
+}
+
+/** Node never collects a dependent signal that has a listener, so that listener must not keep a room. */
+function callWeakly(run: WeakRef<() => void>): () => void {
+  return () => run.deref()?.()
 }

@@ -4,8 +4,17 @@ import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { checkStrategy } from './conflict.js'
 
-/** Runs a function when an object has been garbage-collected. */
-export const whenCollected = new FinalizationRegistry<() => void>((run) => run())
+const registries = new WeakMap<object, FinalizationRegistry<() => void>>()
+
+/**
+ * Runs a function when `target` has been garbage-collected, unless `owner` has been too. Each owner has a
+ * registry of its own: the function may reach the target through the owner, and a global one would keep both.
+ */
+export function whenCollected(owner: object, target: object, run: () => void): void {
+  const registry = registries.get(owner) ?? new FinalizationRegistry<() => void>((held) => held())
+  registries.set(owner, registry)
+  registry.register(target, run)
+}
 
 const ids = new WeakMap<object, number>()
 let lastId = 0
@@ -29,6 +38,6 @@ export function handleOf<H extends object>(scope: Scope, name: string, options: 
   if (known) return known
   const handle = make()
   handles.set(key, new WeakRef(handle))
-  whenCollected.register(handle, () => handles.get(key)?.deref() ?? handles.delete(key))
+  whenCollected(handles, handle, () => handles.get(key)?.deref() ?? handles.delete(key))
   return handle
 }

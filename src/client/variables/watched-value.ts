@@ -33,7 +33,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     this.#target = target
     this.#read = read
     this.#kept = scope.once('kept variables', () => new Map())
-    whenCollected.register(this, page.hold(target))
+    whenCollected(page, this, page.hold(target))
   }
 
   override get current(): T {
@@ -79,7 +79,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     queueMicrotask(() => this.refresh())
     return super.subscribe((value) => {
       try {
-        listener(value)
+        return listener(value)
       } finally {
         this.refresh()
       }
