@@ -231,6 +231,8 @@ export class Page {
   /** Updates of this page that nothing has replaced. */
   own: Dot[] = []
   counted = 0
+  /** The prefix by which it knows its own versions. With the empty one, all versions count as its own. */
+  mark = ''
 
   /** `ahead`: by how much its clock is wrong, ms; none: drawn. */
   constructor(room: Room, ahead?: number) {
@@ -275,7 +277,7 @@ export class Tab {
     this.variables = new code.Variables({
       replica: this.replica,
       storage: browser.storageFor(this),
-      clock: this.#clock(),
+      clock: this.clock(),
       tell: (event) =>
         this.#later('hears', () => {
           page.variables.hear(event)
@@ -285,7 +287,7 @@ export class Tab {
     })
     this.variables.attach(this.#neighbours())
     void page.variables.begin({
-      mark: '',
+      mark: page.mark,
       batons: { put: (baton) => void browser.batons.push(baton), take: () => browser.takeBaton() },
       post: (notice) => {
         if (this.forgetsAuthors && (notice.type === 'claim' || notice.type === 'flush')) return
@@ -335,7 +337,7 @@ export class Tab {
     return true
   }
 
-  #clock(): Clock {
+  clock(): Clock {
     const { world } = this.room
     return {
       now: () => ({ monotonic: world.now, wall: this.room.wall }),

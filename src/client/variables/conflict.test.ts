@@ -140,6 +140,16 @@ describe('resolve', () => {
     expect(asked).toEqual([])
   })
 
+  it('keeps the older versions at a `set` of a page that was not asked, and asks it then', async () => {
+    const x = open<string>({ resolve })
+    stand({ ann: 'b', bob: 'a' })
+    void x.set(`${x.current}c`)
+    await quiet()
+    expect(asked.map(({ conflict }) => conflict.versions.map(({ value }) => value))).toEqual([['bc', 'a']])
+    void x.set('abc')
+    expect(x.versions.map(({ value }) => value)).toEqual(['abc'])
+  })
+
   it('ignores an answer if the versions have changed or the page has left the room', async () => {
     open<string>({ resolve })
     stand({ ann: 'b', me: 'a' })
@@ -168,7 +178,8 @@ describe('resolve', () => {
       ...theirs,
       value: Uint8Array.of(...(answer?.value?.subarray(0, 3) ?? []), ...encodeValue('theirs')),
     }
-    page.hear({ versions: [['x', [mine, other] as never]], prefixes: [], clock: [['me', 1]], saved: 1, size })
+    const clock = Object.entries({ me: 1, ann: 1 })
+    page.hear({ versions: [['x', [mine, other] as never]], prefixes: [], clock, saved: 1, size })
     await quiet()
     expect([x.current, x.versions.length, asked.length]).toEqual(['mine', 2, 1])
   })

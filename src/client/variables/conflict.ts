@@ -27,7 +27,8 @@ export interface VariableConflict<T> {
  *   replaces all versions.
  * - `resolve`: the newest version until the function has answered. Pages of browsers that set one
  *   of the versions are asked, once for each conflict, and the first answer is set for all peers.
- *   If two answers are given at the same moment, the newer one counts, and no page is asked again.
+ *   Different answers are a new conflict. But a page that has received nothing except the other
+ *   answers to its own conflict is not asked again, and the newest answer counts.
  *
  * If a function throws, rejects or returns undefined, this is reported as an uncaught error of the
  * page, and the newest version counts.
@@ -91,47 +92,4 @@ function merged<T>(versions: Versions<T>, merge: (a: T, b: T) => T): T {
   }
 }
 
-type Resolve<T> = (conflict: VariableConflict<T>) => T | Promise<T>
-
-/**
- * Asks a `resolve` function about one variable: one conflict at a time, even if the page has
- * several objects for the variable.
- */
-export class Question<T> {
-  /** The function that was passed last. */
-  resolve: Resolve<T>
-  readonly #answer: (value: T) => void
-  #asked = ''
-  #abort = new AbortController()
-
-  constructor(resolve: Resolve<T>, answer: (value: T) => void) {
-    this.resolve = resolve
-    this.#answer = answer
-  }
-
-  /**
-   * Asks about these versions, unless they were asked about already. With null, there is no
-   * conflict or another page has to answer. Any earlier question is aborted.
-   */
-  put(versions: readonly VariableVersion<T>[] | null): void {
-    const asked = versions?.map(({ version }) => version).join() ?? ''
-    if (asked === this.#asked) return
-    this.#asked = asked
-    this.#abort.abort()
-    if (!versions) return
-    this.#abort = new AbortController()
-    void this.#ask(versions, this.#abort.signal)
-  }
-
-  async #ask(versions: readonly VariableVersion<T>[], signal: AbortSignal): Promise<void> {
-    try {
-      const value = await this.resolve({ versions, signal })
-      if (signal.aborted) return
-      if (value === undefined) throw new TypeError('options.conflict.resolve: expected a value, got undefined')
-      this.#answer(value)
-    } catch (error) {
-      // A function that observes the signal rejects when it aborts.
-      if (!signal.aborted) report(error)
-    }
-  }
-}
+export type Resolve<T> = (conflict: VariableConflict<T>) => T | Promise<T>

@@ -6,20 +6,12 @@ import type { Loadable, Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { type Acks, checkAcks, whenAcknowledged } from './acknowledgements.js'
-import { type ConflictStrategy, checkStrategy, Question, type Strategy } from './conflict.js'
+import { type ConflictStrategy, checkStrategy, type Strategy } from './conflict.js'
 import { ConflictEvents } from './conflict-events.js'
 import { handleOf } from './handles.js'
 import type { PageVariables } from './page-variables.js'
-import {
-  asAnswer,
-  bytesOf,
-  isAnswer,
-  isEqual,
-  payloadsOf,
-  shownOf,
-  type VariableVersion,
-  versionsOf,
-} from './versions.js'
+import { Question } from './question.js'
+import { asAnswer, bytesOf, isEqual, payloadsOf, shownOf, type VariableVersion, versionsOf } from './versions.js'
 import { WatchedValue } from './watched-value.js'
 
 /** How this page sees a variable. Other peers are not told. */
@@ -52,6 +44,8 @@ export interface VariableSetOptions<T> {
    * The versions that the new value replaces. Default: all `versions`. For a text that a person
    * edits, pass the versions from when the person began. Versions that arrived since then stay as a
    * conflict, instead of being lost unread. What this page has set in their place is replaced too.
+   *
+   * With `resolve`, a page that was not asked about a conflict replaces only the newest version by default.
    */
   replaces?: readonly VariableVersion<T>[]
   /**
@@ -175,6 +169,7 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
   readonly #initial: Uint8Array
   readonly #strategy: Strategy<T>
   readonly #value: WatchedValue<T | undefined>
+  readonly #question: Question<T> | undefined
   #reading: Reading<T> = { value: undefined, bytes: undefined, payloads: [] }
   #readingOf: readonly ShownVersion[] | null = null
   #versions: readonly VariableVersion<T>[] = []
@@ -196,7 +191,9 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     if (!isKnown) this.#value.keep()
     this.subscribe = this.subscribe.bind(this)
     const { resolve } = this.#strategy
-    if (resolve) scope.once(`question ${this.name}`, () => this.#beginToAsk(resolve)).resolve = resolve
+    if (!resolve) return
+    this.#question = scope.once(`question ${this.name}`, () => this.#beginToAsk(resolve))
+    this.#question.resolve = resolve
   }
 
   get [Symbol.toStringTag](): string {
@@ -236,8 +233,7 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     const { replaces, acks, timeout, ...others } = checkMembers(options, 'options')
     const wanted = checkAcks(acks, timeout)
     refuseOptions(others)
-    // With `merge` a value builds on the earlier ones, so it must not replace any that it lacks.
-    const usual = this.#strategy.isMerging ? this.#page.versions(this.name) : undefined
+    const usual = this.#usuallyReplaced()
     const replaced = replaces === undefined ? usual : shownOf(replaces, this.name, 'options.replaces')
     const { dot, saved } = this.#set(checkValue(value, 'value'), replaced)
     await saved
@@ -299,23 +295,26 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
   }
 
   #beginToAsk(resolve: NonNullable<Strategy<T>['resolve']>): Question<T> {
-    const question = new Question(resolve, (value) => {
+    const question = new Question(this.#page, this.name, this.#scope.connection.clock, resolve, (value) => {
       this.#set(asAnswer(checkValue(value, 'options.conflict.resolve')))
     })
-    const look = () => question.put(this.#isAsked() ? this.#decode() : null)
+    const look = () => question.look()
     const unwatch = this.#page.watch(`=${this.name}`, look)
     this.#scope.whenLeft(() => {
       unwatch()
-      question.put(null)
+      question.abort()
     })
     // In a later microtask, since the caller does not have the variable yet.
     queueMicrotask(look)
     return question
   }
 
-  #isAsked(): boolean {
-    const shown = this.#page.versions(this.name)
-    return payloadsOf(shown).length > 1 && shown.some((one) => this.#page.isMine(one)) && !shown.every(isAnswer)
+  /** The versions that a `set` replaces by default. Undefined for all, also those that have not loaded yet. */
+  #usuallyReplaced(): readonly ShownVersion[] | undefined {
+    // With `merge` a value builds on the earlier ones, so it must not replace any that it lacks.
+    if (this.#strategy.isMerging) return this.#page.versions(this.name)
+    // The value builds on `current`. The other versions stay, so that `resolve` gets them.
+    return this.#question?.isUnasked ? shownOf(this.versions.slice(0, 1), this.name, 'versions') : undefined
   }
 
   #set(bytes: Uint8Array | null, replaced?: readonly ShownVersion[]) {

@@ -36,10 +36,7 @@ const grouped = Symbol()
 
 type Grouped = { readonly [grouped]?: () => readonly ShownVersion[] }
 
-/**
- * Marks a value as the answer to a conflict. Pages are not asked about a conflict between answers,
- * since two functions that disagree would ask each other forever.
- */
+/** Marks a value as the answer to a conflict. `Question` has rules of its own for a conflict between answers. */
 export function asAnswer(value: Uint8Array): Uint8Array {
   const marked = new Uint8Array(answerMark.length + value.length)
   marked.set(answerMark)
