@@ -1,6 +1,7 @@
 import { whenAborted } from './aborted.js'
 import { endWithBlock } from './disposal.js'
 import { RoomLeftError } from './errors.js'
+import { guard } from './guard.js'
 
 /**
  * A subscription. It ends with `dispose()`, or at the end of the block that declared it with
@@ -115,7 +116,7 @@ export class ObservableValue<T> implements Observable<T> {
     // A new function for each subscription, so that one listener can subscribe twice.
     const own = (value: T) => {
       isTold = true
-      listener(value)
+      return listener(value)
     }
     let stop = () => {}
     const dispose = () => {
@@ -241,15 +242,17 @@ export function asStore<T>(source: Observable<T>): { subscribe(run: (value: T) =
 /** An error in a listener is reported as an uncaught one, and the other listeners are called. */
 export function tell<T>(listener: (value: T) => void, value: T): void {
   try {
-    listener(value)
+    const returned = listener(value)
+    guard?.result(returned)
   } catch (error) {
     report(error)
   }
 }
 
-/** Reports an uncaught error of the page, by `reportError` if the browser has it. */
+/** Reports an uncaught error of the page, by `reportError` if the browser has it. A keeper logs it. */
 export function report(error: unknown): void {
-  if (typeof reportError === 'function') reportError(error)
+  if (guard) guard.report(error)
+  else if (typeof reportError === 'function') reportError(error)
   else
     queueMicrotask(() => {
       throw error

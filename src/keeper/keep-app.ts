@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { inspect } from 'node:util'
 import { RoomLeftError } from '../client/errors.js'
+import { guard } from '../client/guard.js'
 import type { Room } from '../client/room.js'
 import type { Keeping } from '../guests/member/context.js'
 import { type KeeperGuests, serveGuestsAs } from '../guests/member/serve.js'
@@ -78,6 +79,7 @@ export class KeptApp {
     const run = new AbortController()
     // The app may give the signal to any number of subscriptions.
     setMaxListeners(Number.POSITIVE_INFINITY, run.signal)
+    guard?.listeners(run.signal)
     this.#run = run
     this.#pause = setTimeout(() => {
       this.#pause = undefined
@@ -103,6 +105,7 @@ export class KeptApp {
     // Each run has a handle of its own, so that its locks, games and subscriptions end with it.
     const room = await peer.join()
     if (signal.aborted) return room.leave()
+    guard?.listeners(room)
     let guests: KeeperGuests | undefined
     signal.addEventListener('abort', () => {
       guests?.close()

@@ -2,6 +2,7 @@
 import { checkObject, checkText, typeOf } from '../client/arguments.js'
 import { peerOf } from '../client/entry-peer.js'
 import type { ComityError } from '../client/errors.js'
+import { tell } from '../client/observable.js'
 import type { Clock } from '../shared/instant.js'
 import { GameError } from './game/errors.js'
 import { copyInitial } from './game/initial.js'
@@ -119,7 +120,7 @@ export function replicate<S, A>(
     if (isByCall) merging.set(name, mergeWhileClosed(room, peer, game))
     for (const [oldest, end] of merging) if (merging.size > closedMax && merging.delete(oldest)) end()
   }
-  const report: OnError = (error) => queueMicrotask(() => onError(error))
+  const report: OnError = (error) => queueMicrotask(() => tell(onError, error))
   const replica = new Replica(contextOf({ room, peer, engine, report }), onClosed)
   const opened: Opened = { name, version, reduce, replica }
   all.add(opened)
@@ -155,5 +156,5 @@ function tellInline(twins: readonly Opened[], onError: OnError): void {
   if (!first || first.hasWarned) return
   first.hasWarned = true
   const message = `replicate() is called for ${JSON.stringify(first.name)} again and again with a new reduce, as in a component, which may then never show the loaded state. Define reduce outside the component, or use useReplicated of comity/react`
-  queueMicrotask(() => onError(new GameError('inline', message)))
+  queueMicrotask(() => tell(onError, new GameError('inline', message)))
 }

@@ -3,7 +3,8 @@ import type { ChannelNews, ChannelNotice, Sought } from '../../contract/channels
 import { channelsMax, messageBytesMax, type StreamEnd, unsettledBytesMax, unsettledMax } from '../../shared/channel.js'
 import { decodeValue } from '../../shared/value.js'
 import { ChannelError, LimitExceededError } from '../errors.js'
-import { report } from '../observable.js'
+import { guard } from '../guard.js'
+import { report, tell } from '../observable.js'
 import type { ChannelListener, ChannelPeer } from './channel.js'
 
 interface Stream {
@@ -144,6 +145,7 @@ export class PageChannels {
     } else if (news.type === 'stream') {
       const { name, peerId } = news
       const controller = new AbortController()
+      guard?.listeners(controller.signal)
       this.#streams.set(news.stream, { name, controller, peer: { peerId, signal: controller.signal } })
       for (const changed of this.watchers) changed(name)
     } else {
@@ -163,16 +165,13 @@ function deliver(listeners: ReadonlySet<ChannelListener<unknown>>, body: Uint8Ar
   try {
     value = decodeValue(body)
   } catch (cause) {
-    report(new ChannelError(`${from} sent a message that is no value`, 'damaged', from, { cause }))
+    const error = new ChannelError(`${from} sent a message that is no value`, 'damaged', from, { cause })
+    // In Node an uncaught error would let any member end the process.
+    if (guard || typeof reportError === 'function') report(error)
+    else console.warn(error)
     return
   }
-  for (const listener of [...listeners]) {
-    try {
-      if (listeners.has(listener)) listener(value, from)
-    } catch (error) {
-      report(error)
-    }
-  }
+  for (const listener of [...listeners]) if (listeners.has(listener)) tell(() => listener(value, from), null)
 }
 
 function checkLimit(what: string, count: number, limit: string, max: number): void {

@@ -1,11 +1,13 @@
 /**
  * What a page holds (a lock, a permit, a place at a barrier): its state, its events and its end.
  */
+
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Command } from '../../machine/command.js'
 import type { Timer } from '../../shared/instant.js'
 import { endWithBlock } from '../disposal.js'
 import { RoomLeftError } from '../errors.js'
+import { guard } from '../guard.js'
 import type { RoomConnection } from '../page/connection/connection.js'
 import type { Scope } from '../scope.js'
 import type { LockCount } from './metrics.js'
@@ -106,6 +108,7 @@ export abstract class StateTarget extends EventTarget implements HoldEvents {
 
   constructor(connection: RoomConnection) {
     super()
+    guard?.listeners(this)
     this.#connection = connection
   }
 
@@ -168,6 +171,7 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
     this.#source = source
     this.#terms = terms
     this.#token = terms.token
+    guard?.listeners(this.signal)
     endWithBlock(this, 'asyncDispose', () => this.release())
   }
 

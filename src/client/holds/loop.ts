@@ -2,7 +2,7 @@
 import { whenAborted } from '../aborted.js'
 import { typeOf } from '../arguments.js'
 import { RoomLeftError } from '../errors.js'
-import { report } from '../observable.js'
+import { report, tell } from '../observable.js'
 import type { Scope } from '../scope.js'
 
 /**
@@ -69,11 +69,5 @@ export function checkOnError<H>(
   onError: (error: unknown, hold: H) => void = report,
 ): (error: unknown, hold: H) => void {
   checkFunction(onError, 'options.onError')
-  return (error, hold) => {
-    try {
-      onError(error, hold)
-    } catch (own) {
-      report(own)
-    }
-  }
+  return (error, hold) => tell(() => onError(error, hold), null)
 }

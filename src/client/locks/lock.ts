@@ -1,6 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import type { Recall } from '../../machine/outcome.js'
 import { ComityError, type LockLossReason, LockLostError, LockRevokedError, LockTimeoutError } from '../errors.js'
+import { guard } from '../guard.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, type HoldTerms } from '../holds/hold.js'
 import type { LockCount } from '../holds/metrics.js'
 import type { Loss, Request } from '../holds/request.js'
@@ -122,6 +124,7 @@ export class HeldLock extends Hold<LockLostError> implements Lock {
     this.#since = this.#meter.now()
     this.#mode = terms.mode
     this.endsAt = terms.endsAt
+    guard?.listeners(this.revoking)
   }
 
   get #meter() {

@@ -1,3 +1,5 @@
+import { guard } from '../guard.js'
+
 type Listener = EventListenerOrEventListenerObject | null | ((event: never) => void)
 
 /**
@@ -8,6 +10,11 @@ export abstract class ConflictEvents extends EventTarget {
   #filters: Map<string, WeakMap<object, EventListener>> | undefined
   /** Listeners with `once` count as one, or a loop that awaits the next event would never wait. */
   readonly #heardOnce = new WeakSet<object>()
+
+  constructor() {
+    super()
+    guard?.listeners(this)
+  }
 
   protected abstract listenerAdded(): void
 

@@ -103,7 +103,7 @@ export class Schedule {
         if (!this.#hasTime()) break
       }
     } finally {
-      // The getter `current` of an app's source may throw. The other shares go on.
+      // If one share throws, the others go on.
       this.#isQueued = false
       if (this.#isRoundDue || this.#waiting.size > 0) this.#queue('task', true)
     }

@@ -1,5 +1,5 @@
 /** One shared observable: each guest gets its own view of it, as a difference from the last one (U7). */
-import type { Loadable } from '../../../client/observable.js'
+import { type Loadable, tell } from '../../../client/observable.js'
 import type { ShareOptions, Source } from '../types.js'
 import { Round, type Viewer } from './round.js'
 import type { Seat, Share, ShareContext } from './shares.js'
@@ -20,7 +20,8 @@ export class ViewShare<T> implements Share {
     this.#context = context
     this.#source = source
     this.#view = view
-    this.close = source.subscribe(() => this.refresh())
+    const unsubscribe = source.subscribe(() => this.refresh())
+    this.close = () => tell(() => unsubscribe(), null)
   }
 
   refresh(): void {
@@ -40,9 +41,8 @@ export class ViewShare<T> implements Share {
   }
 
   flush(turns: Turns): void {
-    if (this.#due.size === 0 || (this.#source as Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>>).isLoaded === false)
-      return
-    const round = new Round(this.#context.name, withoutHiddenKeys(this.#source.current), this.#view, turns.recent)
+    const round = this.#due.size > 0 && this.#roundOf(turns)
+    if (!round) return
     for (const seat of turns.of(this.#due)) {
       const viewer = this.#viewers.get(seat)
       if (!viewer || !seat.link.isIdle) continue
@@ -51,5 +51,18 @@ export class ViewShare<T> implements Share {
       if (message) seat.link.send(message)
     }
     if (round.fault) this.#context.fail(round.fault)
+  }
+
+  /** Null until the source has loaded. A getter of the source that throws counts as a view that throws. */
+  #roundOf({ recent }: Turns): Round<T> | Round<null> | null {
+    const { name } = this.#context
+    const source: Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>> = this.#source
+    try {
+      return source.isLoaded === false ? null : new Round(name, withoutHiddenKeys(source.current), this.#view, recent)
+    } catch (error) {
+      return new Round(name, null, () => {
+        throw error
+      })
+    }
   }
 }
