@@ -48,14 +48,17 @@ export class RoomAuthError extends ComityError {
 }
 
 /**
- * The signaling server has removed this page's user from the room, and the room has ended here. `forget` deletes this
- * browser's copy.
+ * The signaling server has removed this page's user or has deleted the room, and the room has ended here. `forget`
+ * deletes this browser's copy.
  */
 export class RemovedError extends ComityError {
   override readonly name = 'RemovedError'
+  /** `user` after the server's `removeUser`, and `deleted` after its `deleteRoom`. */
+  readonly reason: 'user' | 'deleted'
 
-  constructor(message: string) {
+  constructor(message: string, reason: RemovedError['reason'] = 'user') {
     super('room-auth', message)
+    this.reason = reason
   }
 }
 
@@ -183,7 +186,7 @@ export class ChannelError extends ComityError {
    */
   readonly reason: 'stopped' | 'unresponsive' | 'lost' | 'damaged'
   /** The other page. */
-  readonly peerId: string
+  override readonly peerId: string
 
   constructor(message: string, reason: ChannelError['reason'], peerId: string, options?: { cause: unknown }) {
     super('channel', message, options)

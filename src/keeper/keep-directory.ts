@@ -15,12 +15,15 @@ import {
 } from '../node/place.js'
 import { loadWebRtc, webRtcFault } from '../node/webrtc.js'
 import type { Instant } from '../shared/instant.js'
-import { storageFailure } from '../shared/storage-fault.js'
+import { StorageFault, storageFailure } from '../shared/storage-fault.js'
 import { systemClock } from '../shared/system-clock.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
-import { keyPartOf } from '../storage/lmdb/records.js'
-import { KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
+import { logEndIn } from '../storage/lmdb/log.js'
+import { type Key, keyPartOf } from '../storage/lmdb/records.js'
+import { Deletions, finishDeletions, type RoomPlace } from './keep-deletions.js'
+import { type DocumentMetrics, KeeperDocuments, type KeeperDocumentsOptions } from './keep-documents.js'
+import { guardCallbacks } from './keep-guard.js'
 
 interface DirectoryOptions extends Pick<KeeperDocumentsOptions, 'log'> {
   /** `bytes`: with so many in the directory, no new document is stored. */
@@ -32,8 +35,12 @@ export class KeeperDirectory {
   /** When the keeper started. */
   readonly openedAt: Instant = systemClock.now()
   readonly #directory: Directory
+  readonly #deletions: Deletions
+  readonly #unguard: () => void
   /** The hashes of the names by which the server knows the rooms. */
   readonly #stored: Set<string>
+  /** The Yjs documents that have gone with their rooms since the start. */
+  #erasedDocuments = 0
 
   private constructor(directory: Directory, options: DirectoryOptions) {
     this.#directory = directory
@@ -41,6 +48,8 @@ export class KeeperDirectory {
     const reachedLimit = () => (this.bytes >= limits.bytes ? { limit: 'bytes', value: limits.bytes } : null)
     this.documents = new KeeperDocuments(directory, { limits, log, reachedLimit })
     this.#stored = new Set(directory.read((records) => records.list(['kept'])).map(({ key }) => String(key[1])))
+    this.#deletions = new Deletions(directory)
+    this.#unguard = guardCallbacks(log)
   }
 
   /**
@@ -57,6 +66,9 @@ export class KeeperDirectory {
     let directory: Directory | undefined
     try {
       directory = await Directory.open(resolve(path))
+      await finishDeletions(directory).catch(({ message }: Error) =>
+        options.log(`deleted rooms are not erased yet: ${message}`),
+      )
       return new KeeperDirectory(directory, options)
     } catch (error) {
       await directory?.close()
@@ -70,6 +82,11 @@ export class KeeperDirectory {
 
   get rooms(): number {
     return this.#stored.size
+  }
+
+  get documentMetrics(): DocumentMetrics {
+    const metrics = this.documents.metrics()
+    return { ...metrics, keptDocuments: metrics.keptDocuments - this.#erasedDocuments }
   }
 
   /** The size of its files. 0 if they were moved away. */
@@ -86,16 +103,66 @@ export class KeeperDirectory {
   }
 
   /** Never rejects: a disk that fails this write fails the room too, and the next run writes it again. */
-  async add(address: string, guestAddress?: string): Promise<void> {
-    if (this.has(address) && (!guestAddress || this.roomOfGuests(guestAddress))) return
+  async add(address: string, guestAddress?: string, localName?: string): Promise<void> {
+    const isListed = this.has(address) && (!guestAddress || this.roomOfGuests(guestAddress))
+    if (this.isDeleted(address) || (isListed && (!localName || this.placeOf(address).key))) return
     const key = keptKeyOf(address)
     this.#stored.add(keyPartOf(address))
     await this.#directory
       .transact(key, (records) => {
         records.put(key, guestAddress ?? true)
+        if (localName) records.put([...key, 'room'], roomKeyOf(localName))
         if (guestAddress) records.put(guestsKeyOf(guestAddress), address)
       })
       .catch(() => {})
+  }
+
+  /** What `add` has noted, so that no secret is needed. Release 0.7.0 noted no key. */
+  placeOf(address: string): RoomPlace {
+    const kept = keptKeyOf(address)
+    try {
+      return this.#directory.read((records) => {
+        const guests = records.get(kept)
+        return {
+          key: records.get<Key>([...kept, 'room']),
+          guestAddress: typeof guests === 'string' ? guests : undefined,
+        }
+      })
+    } catch {
+      // A damaged record is written again when its room next opens.
+      return { key: undefined, guestAddress: undefined }
+    }
+  }
+
+  /** True if the keeper's stored log of this room names no other voter. Throws a `StorageFault`. */
+  votesAlone(room: Key): boolean {
+    return this.#directory.read((records) =>
+      records.list<{ peerId: string; archivedWith?: number }>([...room, 'identity']).every(({ value }) => {
+        const end = value.archivedWith === undefined && logEndIn(records, [...room, 'log', value.peerId])
+        return !end || [...end.voters, ...end.outgoing].every((voter) => voter === value.peerId)
+      }),
+    )
+  }
+
+  /** True for the address of a room that `delete` has ended, and for that of its guests. */
+  isDeleted(address: string): boolean {
+    return this.#deletions.has(address)
+  }
+
+  /** Stores the room's tombstone, has `close` end its use, and erases it (W8). Rejects with a `StorageError`. */
+  async delete(address: string, place: RoomPlace, close: () => Promise<void>): Promise<void> {
+    try {
+      await this.#deletions.mark(address, place)
+      await close()
+      if (!place.key && this.has(address))
+        throw new StorageFault('unavailable', 'an earlier release has stored it, so secretOf has to give its secret')
+      const documents = await this.#deletions.erase(address)
+      this.#erasedDocuments += documents
+      this.#stored.delete(keyPartOf(address))
+    } catch (error) {
+      const result = this.isDeleted(address) ? 'lets no page in, but is not erased' : 'is not deleted'
+      throw errorOf(storageFailure(error, `the room ${JSON.stringify(address)} ${result}`))
+    }
   }
 
   /** The address of the stored room whose guests meet at this address (W2). It is read from the disk, and takes no memory. */
@@ -146,6 +213,6 @@ export class KeeperDirectory {
   }
 
   close(): Promise<void> {
-    return this.#directory.close()
+    return this.#directory.close().finally(this.#unguard)
   }
 }

@@ -1,5 +1,6 @@
 /** A keeper's peer in one room (M7). It founds the room only if the app asks for that (W7), and starts again after a failure. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RoomAuthError } from '../client/errors.js'
 import type { JoinOptions } from '../client/options.js'
 import type { PagePeer } from '../client/page/peer.js'
 import { createRooms } from '../client/page-rooms.js'
@@ -39,7 +40,7 @@ export interface KeptRoomOptions extends Pick<NonNullable<NodeSettings['keeper']
   readonly directory: Pick<KeeperDirectory, 'path' | 'documents' | 'openedAt'>
   readonly voters?: KeepOptions['voters']
   readonly name: string
-  readonly join: Pick<JoinOptions, 'signaling' | 'secret' | 'token'>
+  readonly join: Pick<JoinOptions, 'signaling' | 'secret' | 'token' | 'admission'>
   /** Gets a sentence about this room, without its name. */
   readonly log: (text: string) => void
   /** Called when the peer first has the room, from its disk or from a member. */
@@ -53,6 +54,7 @@ export interface KeptRoomOptions extends Pick<NonNullable<NodeSettings['keeper']
 export class KeptRoom {
   readonly #options: KeptRoomOptions
   #room: Room | null = null
+  #peer: PagePeer | undefined
   #starting: Promise<void> = Promise.resolve()
   /** Those of the present peer. */
   #documents: PeerDocuments | undefined
@@ -60,6 +62,8 @@ export class KeptRoom {
   #unannounced: RunningPeer | null = null
   #restart: NodeJS.Timeout | undefined
   #founding: Founding | undefined
+  /** The check of `lacksMajority` that is under way. */
+  #checking: Promise<boolean> | undefined
   #isStored = false
   #isClosed = false
   #hasRead = false
@@ -119,13 +123,31 @@ export class KeptRoom {
       .catch((error: Error) => this.#failed(error))
   }
 
-  /** Says goodbye, after a lease if a voter is silent. Resolves when the last writes have ended. */
-  async close(): Promise<void> {
+  /** True if a read finds no majority, and the keeper cannot remove the silent voters by itself. */
+  async lacksMajority(): Promise<boolean> {
+    const room = this.#room
+    if (!room || !this.#isStored) return false
+    const voters = room.members.current.filter(({ role }) => role === 'voter')
+    // One of two voters may go on after the other's lease (M2).
+    const mayGoOn = voters.filter(({ connected }) => connected).length * 2 >= voters.length
+    this.#checking ??= isReadLate(room, (mayGoOn ? room.settings.timing.lease : 0) + removedWithin).finally(() => {
+      this.#checking = undefined
+    })
+    return this.#checking
+  }
+
+  /**
+   * Says goodbye, after a lease if a voter is silent. A deleted room ends at once, and is handed to no page.
+   * Resolves when the last writes have ended.
+   */
+  async close({ isDeleted = false } = {}): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#restart)
     if (this.#founding) this.#stopReading()
     await this.#starting
-    if (this.#room && this.hasCompany) await this.#outwait(this.#room)
+    if (isDeleted && this.#room && !this.#room.error)
+      this.#peer?.connection.fail({ code: 'room-left', message: 'the room is deleted' })
+    else if (this.#room && this.hasCompany) await this.#outwait(this.#room)
     await this.#room?.leave()
     await this.#documents?.close()
   }
@@ -136,11 +158,7 @@ export class KeptRoom {
    */
   async #outwait(room: Room): Promise<void> {
     await sleep(partWithin)
-    const waited = new AbortController()
-    const late = sleep(room.settings.timing.lease + removedWithin, null, { signal: waited.signal })
-    // A linearizable read needs the quorum.
-    await Promise.race([room.store.get('keeper'), late]).catch(() => {})
-    waited.abort()
+    await isReadLate(room, room.settings.timing.lease + removedWithin)
   }
 
   async #join(): Promise<void> {
@@ -163,6 +181,7 @@ export class KeptRoom {
       keysOf: (name, secret) => (keys ??= keysOf(name, secret)),
       createPeer: (joining, onClosed) => {
         const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
+        this.#peer = peer
         read = this.#follow(peer)
         this.#documents = directory.documents.serve(peer, log)
         return peer
@@ -189,7 +208,13 @@ export class KeptRoom {
     }
     const room: Room = await rooms.join(name, options)
     this.#room = room
-    room.addEventListener('error', ({ detail }) => detail === room.error || log(`reports: ${detail.message}`))
+    room.addEventListener('error', ({ detail }) => {
+      if (detail === room.error || (this.#isClosed && detail.code === 'room-left')) return
+      // A refused peer dials no more, and would hear of no removal. Its next start takes a renewed token.
+      const isRefused = join.admission === 'server' && detail instanceof RoomAuthError && detail.reason === 'token'
+      if (isRefused) this.#failed(detail)
+      else log(`reports: ${detail.message}`)
+    })
     await read
     if (room.error) throw room.error
     this.#reportUnmerged(room)
@@ -258,4 +283,13 @@ export class KeptRoom {
     clearTimeout(this.#restart)
     this.#restart = setTimeout(() => void this.start().catch(() => {}), restartAfter)
   }
+}
+
+/** True if a linearizable read, which needs the majority, still waits after `ms`. */
+async function isReadLate(room: Room, ms: number): Promise<boolean> {
+  const waited = new AbortController()
+  const read = room.store.get('keeper').then(() => false)
+  const isLate = await Promise.race([read, sleep(ms, true, { signal: waited.signal })]).catch(() => false)
+  waited.abort()
+  return isLate
 }

@@ -1,15 +1,30 @@
 /** The keeper of a signaling server: it opens a room for its first page, guest or call of `withRoom`, and closes it after the last. */
 import { whenAborted } from '../client/aborted.js'
 import { checkMembers, checkSignal } from '../client/arguments.js'
-import { IncompatiblePeerError, LimitExceededError, RoomLeftError, StorageError } from '../client/errors.js'
+import {
+  IncompatiblePeerError,
+  LimitExceededError,
+  RemovedError,
+  RoomLeftError,
+  StorageError,
+} from '../client/errors.js'
 import { checkJoin } from '../client/options.js'
 import { keysOf } from '../client/secret.js'
 import { addressOf, membersKeyOf } from '../guests/ticket.js'
-import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
+import {
+  deletedMessage,
+  type KeepLimits,
+  type KeepMetrics,
+  type KeepOptions,
+  type RoomKeeper,
+} from '../signaling/server/keeping.js'
 import type { ServedRoom, WithRoomOptions } from '../signaling/server/served-room.js'
+import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { KeptApp, serveWithin } from './keep-app.js'
+import type { RoomPlace } from './keep-deletions.js'
 import { KeeperDirectory } from './keep-directory.js'
 import { defaultDocumentLimits } from './keep-documents.js'
+import { guardLog, withoutRepeats } from './keep-guard.js'
 import { type Founding, KeptRoom } from './keep-room.js'
 import { LocalSocket, type ServerEnd } from './keep-socket.js'
 
@@ -29,12 +44,11 @@ const timerMax = 2 ** 31 - 1
 const openWithin = { stored: 2_500, new: 5_000 } as const
 /** A guest that is not admitted keeps its room open for this long, ms: the wait for `serve`, and a slow handshake. */
 const admittedWithin = serveWithin + 5_000
-/** A line is logged again after this long, ms, and at most so many lines within that time. Pages choose the names. */
-const repeatAfter = 60_000
-const linesMax = 100
 /** What the address of a private room looks like (K5). */
 const addressPattern = /^[0-9a-f]{32}$/
 const noSecret = 'it looks like a private room, and the keeper has no secret for it'
+const withoutMajority =
+  'has no majority after a removal. Unless its voters are other users who return, it needs room.recover({ acceptDataLoss: true }) in withRoom'
 
 interface Identified {
   readonly name: string
@@ -82,7 +96,7 @@ export async function startKeeper(
   if (!['all', 'keepers'].includes(options.voters ?? 'all'))
     throw new TypeError(`keep.voters: expected 'all' or 'keepers', got ${String(options.voters)}`)
   const limits = limitsOf(options.limits)
-  const { log = (line) => console.warn(`comity keeper: ${line}`) } = options
+  const log = guardLog(options.log ?? ((line) => console.warn(`comity keeper: ${line}`)))
   const directory = await KeeperDirectory.open(options.directory, { limits, log })
   await dropDeleted(directory)
   return new ServerKeeper(directory, { ...options, log }, limits, accept, join)
@@ -147,8 +161,7 @@ class ServerKeeper implements RoomKeeper {
   readonly #declinedFor = new WeakMap<object, string>()
   /** The listeners of `whenUnkept`, by page. */
   readonly #tellers = new WeakMap<object, (why: string) => void>()
-  readonly #logged = new Set<string>()
-  #loggedSince = 0
+  readonly #logOnce = withoutRepeats((line) => this.#options.log?.(line))
   #declined = 0
   #isClosed = false
 
@@ -222,6 +235,7 @@ class ServerKeeper implements RoomKeeper {
     const isKnown = this.#directory.has(address) || this.#open.has(address)
     const obstacle = isKnown || founding ? await this.#take(call, address, founding) : null
     if (this.#isClosed) throw new RoomLeftError('the server is closed')
+    if (this.isDeleted(address)) throw new RemovedError(deletedMessage, 'deleted')
     if (obstacle !== null) throw new LimitExceededError(obstacle, 'openRooms', this.#limits.openRooms)
     const open = this.#roomOf.get(call)
     if (!open) throw unkept(this.#declinedFor.get(call) ?? 'a page has to join it first, or pass create: true')
@@ -237,11 +251,53 @@ class ServerKeeper implements RoomKeeper {
     })
   }
 
+  async deleteRoom(address: string, refuse: () => void): Promise<void> {
+    const place = await this.#placeOf(address)
+    if (this.#isClosed) throw new RoomLeftError('the server is closed')
+    await this.#directory.delete(address, place, async () => {
+      refuse()
+      const open = this.#open.get(address)
+      if (open) this.#closeRoom(open)
+      await this.#closing.get(address)
+    })
+  }
+
+  isDeleted(address: string): boolean {
+    return this.#directory.isDeleted(address)
+  }
+
+  async needsRecovery(address: string): Promise<boolean> {
+    if (!this.#directory.has(address)) return false
+    const call = {}
+    try {
+      // An app may remove a user from thousands of rooms, so most have to stay closed.
+      const { key } = await this.#placeOf(address)
+      if (!this.#open.has(address) && (!key || this.#directory.votesAlone(key))) return false
+      await this.enter(call, address)
+      if (!(await this.#roomOf.get(call)?.room.lacksMajority())) return false
+      this.#log(address, withoutMajority)
+      return true
+    } catch {
+      // The removal holds. The room reports a failing disk or `secretOf` itself.
+      return false
+    } finally {
+      this.leave(call)
+    }
+  }
+
+  /** Asks `secretOf` only for a room that is closed, and of which the directory has no note. */
+  async #placeOf(address: string): Promise<RoomPlace> {
+    const noted = this.#directory.placeOf(address)
+    const known = noted.key ? null : (this.#open.get(address) ?? (await this.#identify(address).catch(() => null)))
+    return known ? { key: roomKeyOf(known.localName), guestAddress: known.guestAddress } : noted
+  }
+
   /** Opens the room if it can be kept, and keeps it open for `page`. Resolves as `enter` does, but does not wait for the peer. */
   async #take(page: object, address: string, wanted?: Founding): Promise<string | null> {
     this.#roomOf.set(page, null)
     const identified = this.#open.has(address) ? null : await this.#identify(address)
     if (this.#isClosed) return 'the server is closing'
+    if (this.isDeleted(address)) return deletedMessage
     if (!this.#roomOf.has(page)) return null
     // W7: a listed room is never founded again, also if its log is unreadable or gone.
     const founding = this.#directory.has(address) ? undefined : wanted
@@ -297,13 +353,13 @@ class ServerKeeper implements RoomKeeper {
   }
 
   metrics(): KeepMetrics {
-    const { rooms, bytes, documents } = this.#directory
+    const { rooms, bytes, documentMetrics } = this.#directory
     return {
       keptRooms: rooms,
       keptOpenRooms: this.#open.size,
       keptBytes: bytes,
       keptDeclined: this.#declined,
-      ...documents.metrics(),
+      ...documentMetrics,
     }
   }
 
@@ -380,7 +436,7 @@ class ServerKeeper implements RoomKeeper {
         return socket
       },
       log: (text) => this.#log(address, text),
-      onStored: () => void this.#directory.add(address, guestAddress),
+      onStored: () => void this.#directory.add(address, guestAddress, localName),
       onRunning: (peer) => app.start(peer),
       onFailed: (failure) => {
         app.stop(failure)
@@ -431,7 +487,7 @@ class ServerKeeper implements RoomKeeper {
   }
 
   #closeLater(open: OpenRoom): void {
-    if (this.#isClosed) return
+    if (this.#isClosed || this.isDeleted(open.address)) return
     const close = () => (open.room.hasCompany ? this.#closeLater(open) : this.#closeRoom(open))
     open.timer = setTimeout(close, this.#limits.lingerMs)
   }
@@ -439,10 +495,13 @@ class ServerKeeper implements RoomKeeper {
   #closeRoom({ address, localName, room, app, guests, timer }: OpenRoom): void {
     clearTimeout(timer)
     this.#open.delete(address)
-    app.stop(new RoomLeftError('the keeper has closed the room'))
+    const isDeleted = this.isDeleted(address)
+    app.stop(
+      isDeleted ? new RemovedError(deletedMessage, 'deleted') : new RoomLeftError('the keeper has closed the room'),
+    )
     if (!this.#isClosed) for (const { sendAway } of guests.values()) sendAway()
     const closed: Promise<void> = room
-      .close()
+      .close({ isDeleted })
       .then(() => (this.#directory.has(address) ? undefined : this.#directory.discard(localName)))
       .catch((error: Error) => this.#log(address, `could not be closed: ${error.message}`))
       .finally(() => this.#closing.get(address) === closed && this.#closing.delete(address))
@@ -450,13 +509,6 @@ class ServerKeeper implements RoomKeeper {
   }
 
   #log(address: string, text: string): void {
-    if (performance.now() - this.#loggedSince > repeatAfter) {
-      this.#logged.clear()
-      this.#loggedSince = performance.now()
-    }
-    const line = `the room ${JSON.stringify(address)} ${text}`
-    if (this.#logged.has(line) || this.#logged.size >= linesMax) return
-    this.#logged.add(line)
-    this.#options.log?.(line)
+    this.#logOnce(`the room ${JSON.stringify(address)} ${text}`)
   }
 }

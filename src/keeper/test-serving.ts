@@ -6,7 +6,12 @@ import { expect, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
 import { createSecret, type NodeJoinOptions, type NodeVisitOptions, roomAddress, visit } from '../node/index.js'
 import { createNodeRooms } from '../node/rooms.js'
-import { createSignalingServer, type KeepOptions, type ServedRoom } from '../signaling/index.js'
+import {
+  createSignalingServer,
+  type KeepOptions,
+  type ServedRoom,
+  type SignalingServerOptions,
+} from '../signaling/index.js'
 import { ComityProvider, GuestProvider } from '../yjs/index.js'
 
 export const until = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 60_000, interval: 10 })
@@ -17,7 +22,7 @@ export async function shareBoard({ room, guests, document }: ServedRoom): Promis
 }
 
 /** All of it ends with the test. */
-export async function startOffice(first: Partial<KeepOptions> = {}) {
+export async function startOffice(first: Partial<KeepOptions> = {}, options: SignalingServerOptions = {}) {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-serving-'))
   const directory = joinPath(folder, 'rooms')
   const secrets = new Map<string, { name: string; secret: string }>()
@@ -25,6 +30,7 @@ export async function startOffice(first: Partial<KeepOptions> = {}) {
   const endings: (() => unknown)[] = []
   const start = (keep: Partial<KeepOptions>) =>
     createSignalingServer({
+      ...options,
       port: 0,
       host: '127.0.0.1',
       keep: {
@@ -36,6 +42,7 @@ export async function startOffice(first: Partial<KeepOptions> = {}) {
         limits: { lingerMs: 20, ...keep.limits },
       },
     })
+  const admission = options.userOf ? 'server' : 'any'
   let server = await start(first)
   onTestFinished(async () => {
     vi.restoreAllMocks()
@@ -54,7 +61,13 @@ export async function startOffice(first: Partial<KeepOptions> = {}) {
 
   async function edit(address: string, options: NodeJoinOptions = {}) {
     const { name = address, ...access } = secrets.get(address) ?? {}
-    const room = await createNodeRooms().join(name, { signaling: server.url, webrtc: false, ...access, ...options })
+    const room = await createNodeRooms().join(name, {
+      signaling: server.url,
+      webrtc: false,
+      admission,
+      ...access,
+      ...options,
+    })
     endings.push(() => room.leave())
     return { room, ...follow(new ComityProvider(room, 'text', new Y.Doc())) }
   }

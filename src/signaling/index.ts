@@ -15,5 +15,10 @@ export type { KeepMetrics, KeepOptions } from './server/keeping.js'
 export type { KeepLimits, SignalingLimits } from './server/limit-types.js'
 export { defaultSignalingLimits } from './server/limits.js'
 export type { ServedDocument, ServedRoom, WithRoomOptions } from './server/served-room.js'
-export { createSignalingServer, type SignalingServer, type SignalingServerOptions } from './server/server.js'
+export {
+  createSignalingServer,
+  type RemovalResult,
+  type SignalingServer,
+  type SignalingServerOptions,
+} from './server/server.js'
 export { createToken, requireToken } from './server/token.js'

@@ -214,8 +214,8 @@ export interface Removal {
  */
 export type AdmissionMessage =
   | ({ readonly type: 'removal' } & Removal)
-  /** The user of this client is removed, and has `ms` to leave. */
-  | { readonly type: 'removed'; readonly ms: number }
+  /** The user of this client is removed, and has `ms` to leave. `isDeleted`: the whole room is deleted (W8). */
+  | { readonly type: 'removed'; readonly ms: number; readonly isDeleted?: true }
 
 export type Parsed<M> =
   | { ok: true; message: M }

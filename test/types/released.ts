@@ -6,6 +6,7 @@ import {
   defaultSignalingLimits,
   type KeepLimits,
   type SignalingLimits,
+  type SignalingServer,
 } from '../../src/signaling/index.js'
 import type { ComityProvider, ProviderEvents } from '../../src/yjs/index.js'
 
@@ -86,3 +87,18 @@ export function readsOptionsOf050(options: Parameters<typeof replicate<number, W
 }
 
 export const wrapsReplicateOf060: typeof replicate = (room, name, options) => replicate(room, `app/${name}`, options)
+
+export function stubsServerOf070({ metrics, withRoom }: SignalingServer): typeof createSignalingServer {
+  const stub: SignalingServer = { url: '', stunPort: null, metrics, withRoom, async close() {}, async removeUser() {} }
+  return async () => stub
+}
+
+export async function usesServerOf070(server: SignalingServer): Promise<void> {
+  const name: string = await server.withRoom('room', ({ name }) => name)
+  return server.removeUser(name, 'ann')
+}
+
+export async function usesServerOf080(server: SignalingServer): Promise<void> {
+  const { needsRecovery } = await server.removeUser('room', 'ann')
+  if (needsRecovery) await server.deleteRoom('room')
+}

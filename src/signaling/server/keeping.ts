@@ -61,6 +61,9 @@ export interface KeepMetrics {
   readonly keptRefusedDocuments: number
 }
 
+/** What a client of a deleted room is told. */
+export const deletedMessage = 'the server has deleted this room'
+
 export interface RoomKeeper {
   /** Resolves with null when the page may be answered, or with the reason why it has to be refused. */
   enter(page: object, room: string): Promise<string | null>
@@ -70,6 +73,12 @@ export interface RoomKeeper {
   roomOfGuests(address: string): string | undefined
   /** As `SignalingServer.withRoom`. */
   withRoom<T>(address: string, use: (served: ServedRoom) => T | PromiseLike<T>, options?: WithRoomOptions): Promise<T>
+  /** As `SignalingServer.deleteRoom`. Calls `refuse` once the deletion is on the disk. */
+  deleteRoom(address: string, refuse: () => void): Promise<void>
+  /** True for the address of a deleted room, and for that of its guests. */
+  isDeleted(address: string): boolean
+  /** After a removal: true if the keeper has this room, and finds no majority in it. Never rejects. */
+  needsRecovery(address: string): Promise<boolean>
   /** Why no page may found this room, as a sentence for the page. Null unless the keeper has the room. */
   objectionToFounding(room: string): string | null
   /** Calls `tell` with a sentence whenever the room of this page is not kept: now, or after a later failure. */

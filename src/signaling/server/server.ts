@@ -3,6 +3,7 @@
  * handles the messages. The server does not trust clients: each limit of `limits.ts` is enforced
  * before the server stores anything.
  */
+import { existsSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
@@ -106,6 +107,15 @@ export interface SignalingServerOptions {
   keep?: KeepOptions
 }
 
+/** What `removeUser` resolves with. */
+export interface RemovalResult {
+  /**
+   * True if the server's own keeper finds no majority in the room, as when the removed user has the vote and is away.
+   * Locks and writes then wait for `recover()`, unless the missing voters are other users and return.
+   */
+  readonly needsRecovery: boolean
+}
+
 export interface SignalingServer {
   /** A URL that can be opened from this machine, such as `ws://localhost:4444`. */
   readonly url: string
@@ -123,18 +133,30 @@ export interface SignalingServer {
    *
    * Rejects with `TypeError` or `RangeError` for a bad argument or a server without `keep`, with `StorageError` if the keeper does not
    * have the room or its secret or cannot open it, with `LimitExceededError` at the limit `openRooms`, with
-   * `RoomLeftError` on a closed server, with the error of `secretOf`, and with the reason of `signal`.
+   * `RemovedError` for a deleted room, with `RoomLeftError` on a closed server,
+   * with the error of `secretOf`, and with the reason of `signal`.
    */
   withRoom<T>(address: string, use: (served: ServedRoom) => T | PromiseLike<T>, options?: WithRoomOptions): Promise<T>
   /**
    * Ends the part of a user in one room. `room` is the name of an open room or the address of a private one, and `user`
    * is a result of `userOf`. Make `authorize` refuse that user first. The user's pages have 4 s to leave, and end with
-   * `RemovedError`. Then all other pages cut their links to that user, and the promise resolves.
+   * `RemovedError`. Then all other pages cut their links to that user, and the promise resolves with a
+   * `RemovalResult`. In a kept room whose voters are silent, that takes up to a lease plus 3 s longer.
    *
    * Rejects with TypeError for a bad argument or a server without `userOf`, and with Error on a closed server. Rejects
    * with the error of the disk or of Redis if the removal is not stored: call it again then.
    */
-  removeUser(room: string, user: string): Promise<void>
+  // biome-ignore lint/suspicious/noExplicitAny: programs for 0.7.0 build and read this as a `Promise<void>`
+  removeUser(room: string, user: string): Promise<any>
+  /**
+   * `deleteRoom(address: string): Promise<void>` deletes a kept room for good. The server refuses its pages, its guests
+   * and `withRoom`, also after a restart. Resolves when the keeper's copy is erased. It may be repeated.
+   *
+   * Rejects with `TypeError` for a bad argument or a server without `keep`, with `RoomLeftError` on a closed server, and
+   * with `StorageError` if the disk fails or the room's secret is needed: call it again then.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: a stub for 0.7.0 lacks it, and an optional function could not be called
+  deleteRoom?: any
 }
 
 /**
@@ -185,6 +207,12 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
     process.emitWarning(`comity signaling: ${cause}, so pages reach it only through the relay and within its quotas`)
   }
   const saved = stateFile === undefined ? null : await readStateFile(stateFile)
+  if (options.userOf && stateFile !== undefined && !saved && existsSync(stateFile)) {
+    const message = `stateFile: ${stateFile} is empty, so the server knows no earlier removals. Restore it from a backup, or delete it to start without them`
+    // An app may have made its own path as an empty file. The server never leaves one.
+    if (given.stateFile === undefined) throw new TypeError(message)
+    process.emitWarning(`comity signaling: ${message}`)
+  }
   const server = new WebSocketSignalingServer(options, saved, site)
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
@@ -362,14 +390,21 @@ class WebSocketSignalingServer implements SignalingServer {
     return { ...this.#service.metrics(), stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
   }
 
-  async removeUser(room: string, user: string): Promise<void> {
-    const { users } = this.#service
+  async removeUser(room: string, user: string): Promise<RemovalResult> {
+    const { users, keeper } = this.#service
     if (!users) throw new TypeError('removeUser: expected a server with userOf')
-    if (typeof room !== 'string' || room === '' || room.length > roomLengthMax)
-      throw new TypeError('room: expected the name of an open room, or the roomAddress of a private one')
+    checkAddress(room, 'room')
     if (typeof user !== 'string' || user === '') throw new TypeError('user: expected a string that userOf returns')
     if (this.#closing) throw new Error('removeUser: the server is closed')
     await users.remove(room, user, async () => this.#state?.flush())
+    return { needsRecovery: (await keeper?.needsRecovery(room)) ?? false }
+  }
+
+  async deleteRoom(address: string): Promise<void> {
+    const { keeper } = this.#service
+    if (!keeper) throw new TypeError('deleteRoom: expected a server with the option keep')
+    checkAddress(address, 'address')
+    await keeper.deleteRoom(address, () => this.#service.refuseDeleted())
   }
 
   async withRoom<T>(
@@ -492,6 +527,11 @@ class WebSocketSignalingServer implements SignalingServer {
       `comity signaling: connections come through a proxy, and all of its clients together may have ${connectionsPerAddress}. If the proxy is your own, say so: --trust-proxy 1, or trustProxy: 1`,
     )
   }
+}
+
+function checkAddress(address: unknown, argument: string): void {
+  if (typeof address !== 'string' || address === '' || address.length > roomLengthMax)
+    throw new TypeError(`${argument}: expected the name of an open room, or the roomAddress of a private one`)
 }
 
 function addressOfSocket({ remoteAddress = '' }: Socket): string {

@@ -21,7 +21,7 @@ import { foundAgainAfter } from '../rooms/kept-names.js'
 import { KeeperStun } from '../stun/stun-keeper.js'
 import { AddressUsage } from './address-usage.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
-import type { RoomKeeper } from './keeping.js'
+import { deletedMessage, type RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
 import { RelayQuotas } from './relay-quotas.js'
 import { SharedSocket } from './shared-socket.js'
@@ -66,7 +66,7 @@ export class SignalingService implements ConnectionListener {
   readonly #sockets = new Set<Socket>()
   readonly #addresses = new Map<string, AddressUsage>()
   /** The room that each connection counts as for its address. */
-  readonly #rooms = new Map<Connection, string>()
+  readonly #rooms = new Map<Connection, Pick<Enter, 'room' | 'admission'>>()
   readonly #refused = new Map<RefusalReason, number>()
   readonly #pingTimer: NodeJS.Timeout
   /** Null if the server relays nothing. */
@@ -201,7 +201,13 @@ export class SignalingService implements ConnectionListener {
       connection.refuse('address-full', `the network address of this page has all of its ${roomsPerAddress} rooms`)
       return
     }
-    this.#rooms.set(connection, message.room)
+    this.#rooms.set(connection, { room: message.room, admission: message.admission === true })
+    // Before `authorize`, which may no longer know the room. A returning page has to learn that its copy can go.
+    if (this.#isDeletedFor(connection, message.room)) {
+      this.#share(connection, message)
+      refuseAsDeleted(connection, message)
+      return
+    }
     // Without a hook there is no await here, so peers enter the room in the order in which they
     // arrived.
     const authorize = this.#authorize ?? (this.keeper && (() => true))
@@ -210,6 +216,17 @@ export class SignalingService implements ConnectionListener {
     if (isChecked) void this.#authorizeThenSeat(connection, message, authorize)
     this.#share(connection, message)
     if (!isChecked) this.#seat(connection, message)
+  }
+
+  /** Refuses the clients of deleted rooms, also those for which `authorize` still runs (W8). */
+  refuseDeleted(): void {
+    for (const [connection, entry] of [...this.#rooms])
+      if (this.#isDeletedFor(connection, entry.room)) refuseAsDeleted(connection, entry)
+  }
+
+  /** The keeper closes its own connections. */
+  #isDeletedFor({ handshake }: Connection, room: string): boolean {
+    return !handshake.isKeeper && this.keeper?.isDeleted(room) === true
   }
 
   message(connection: Connection, member: Member, message: SeatedMessage): void {
@@ -256,7 +273,7 @@ export class SignalingService implements ConnectionListener {
     clearInterval(this.#iceTimers.get(connection))
     this.#iceTimers.delete(connection)
     const { address } = connection.handshake
-    const room = this.#rooms.get(connection)
+    const room = this.#rooms.get(connection)?.room
     if (room !== undefined) this.#addresses.get(address)?.leave(room)
     this.#rooms.delete(connection)
     this.#removeSocket(connection, address)
@@ -457,6 +474,11 @@ export class SignalingService implements ConnectionListener {
 /** A browser sends an origin with each handshake, and no page can prevent that. A keeper sends none. */
 function isOfPage({ handshake }: Connection): boolean {
   return handshake.headers['origin'] !== undefined
+}
+
+function refuseAsDeleted(connection: Connection, { admission }: Pick<Enter, 'admission'>): void {
+  if (admission) connection.send({ type: 'removed', ms: 0, isDeleted: true })
+  connection.refuse('unauthorized', deletedMessage)
 }
 
 function closeAsUnavailable(connection: Socket): void {

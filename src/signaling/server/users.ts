@@ -61,7 +61,8 @@ export class Users {
     if (enter.frees || browserId === 'guest')
       return (await authorize(request, room)) === true ? null : refusedTokenMessage
     if (browserId === 'member') return this.#checkDoor(connection, room, request, authorize)
-    if (!enter.admission) return "this server names the user of each page: join with admission: 'server'"
+    if (!enter.admission)
+      return "this server names the user of each page: join with admission: 'server', or give a command --admission server"
     // Read before the hooks run. Only an `authorize` that begins after the cut can let a removed user in again.
     const removals = await this.#options.backend.removalsOf(room)
     const isGranted = (await authorize(request, room)) === true

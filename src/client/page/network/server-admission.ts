@@ -95,7 +95,7 @@ export class ServerAdmission {
         this.#onRemoval(removalOf(frame))
         break
       case 'removed':
-        this.#leave(removalOf(frame).ms)
+        this.#leave(removalOf(frame).ms, frame['isDeleted'] === true)
         break
       default:
         this.#listener({ data })
@@ -160,12 +160,13 @@ export class ServerAdmission {
       if (!isPresent && !this.#mesh.findingsOf(peerId)) this.#cut(peerId)
   }
 
-  /** This page's own user is removed. It gives up its holds and its vote as for `leave()` (M8), within `ms`. */
-  #leave(ms: number): void {
+  /** This page's user is removed, or its room is deleted. It gives up its holds and its vote as for `leave()` (M8), within `ms`. */
+  #leave(ms: number, isDeleted: boolean): void {
     const connection = this.#connection
-    const message = 'the server has removed this user from the room'
+    const message = `the server has ${isDeleted ? 'deleted this room' : 'removed this user from the room'}`
+    const details = { reason: isDeleted ? 'deleted' : 'removed' }
     const stop = (): void => {
-      if (!connection.ended) connection.fail({ code: 'room-auth', message, details: { reason: 'removed' } })
+      if (!connection.ended) connection.fail({ code: 'room-auth', message, details })
     }
     if (ms <= goodbyeTakes) {
       stop()
