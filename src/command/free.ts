@@ -1,18 +1,14 @@
 /** The command `comity free`: lets a room be founded again whose keeper is gone. It prints one line for each server. */
 import process from 'node:process'
 import { type Freeing, roomLengthMax } from '../signaling/protocol.js'
-import { createToken } from '../signaling/server/token.js'
+import { readAccess, tokenFlags } from './access.js'
 import { freeName } from './free-name.js'
 import { readUrls } from './keep.js'
-import { readTokenKey } from './key-file.js'
 import { readArguments, UsageError } from './mistake.js'
-
-/** How long the token of the one connection is valid, ms: enough for clocks that differ. */
-const tokenTtl = 3_600_000
 
 const flags = {
   signaling: { type: 'string', multiple: true },
-  'token-key-file': { type: 'string' },
+  ...tokenFlags,
   help: { type: 'boolean', short: 'h' },
 } as const
 
@@ -24,6 +20,7 @@ ROOM is the name of an open room, or the address of a private one.
 
   --signaling URL        the server that the pages use; repeatable
   --token-key-file FILE  has the key of a server with tokens      COMITY_TOKEN_KEY (the key itself)
+  --token-file FILE      has a token that your app has issued
   --help
 `
 
@@ -45,8 +42,7 @@ export async function free(args: readonly string[]): Promise<void> {
   if (positionals.length !== 1 || address === '' || address.length > roomLengthMax)
     throw new UsageError(`expected one room of 1 to ${roomLengthMax} characters. See comity free --help`)
   const urls = readUrls(given.signaling)
-  const key = readTokenKey(given['token-key-file'], process.env)
-  const token = key === undefined ? undefined : createToken({ key, room: address, ttl: tokenTtl })
+  const token = readAccess(given)(address).token?.()
   for (const url of urls) {
     const outcome = await freeName(url, { address, token }).catch((error: Error) => error)
     if (outcome === 'freed' || outcome === 'unknown') {

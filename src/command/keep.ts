@@ -5,15 +5,11 @@ import { defaultDocumentLimits } from '../keeper/keep-documents.js'
 import { KeptRoom } from '../keeper/keep-room.js'
 import { roomNameMax } from '../shared/secret.js'
 import { parseSignalingUrls } from '../signaling/client/urls.js'
-import { createToken } from '../signaling/server/token.js'
+import { readAccess, tokenFlags } from './access.js'
 import { freeDeletedNames } from './free-name.js'
 import { readVoters } from './keep-flags.js'
-import { readTokenKey } from './key-file.js'
 import { readArguments, UsageError } from './mistake.js'
 import { readSecrets } from './secrets-file.js'
-
-/** How long the token of one connection is valid, ms: enough for clocks that differ. */
-const tokenTtl = 3_600_000
 
 const flags = {
   signaling: { type: 'string', multiple: true },
@@ -21,7 +17,8 @@ const flags = {
   voters: { type: 'string' },
   secrets: { type: 'string' },
   limit: { type: 'string', multiple: true },
-  'token-key-file': { type: 'string' },
+  ...tokenFlags,
+  admission: { type: 'string' },
   help: { type: 'boolean', short: 'h' },
 } as const
 
@@ -42,6 +39,8 @@ and yjs for Yjs documents.
   --limit NAME=NUMBER  repeatable, for the Yjs documents of each room: documents=1000, documentBytes=31457280
   --token-key-file FILE
                        the key of a server that requires tokens   COMITY_TOKEN_KEY (the key itself)
+  --token-file FILE    has a token that your app has issued; read for each connection
+  --admission server   for a server with userOf
   --help
 `
 
@@ -65,22 +64,21 @@ export async function keep(args: readonly string[]): Promise<void> {
   const signaling = readUrls(given.signaling)
   const voters = readVoters(given.voters)
   const wanted = await readRooms([...(given.room ?? []), ...moreRooms], given.secrets)
-  const key = readTokenKey(given['token-key-file'], process.env)
+  const access = readAccess(given)
   const limits = { ...readLimits(given.limit), bytes: Number.POSITIVE_INFINITY }
   // The keeper outlives the reader of its log.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
   const log = (line: string): void => void process.stderr.write(`comity keep: ${line}\n`)
   const directory = await KeeperDirectory.open(path, { limits, log })
   const stopping = new AbortController()
-  const tokenOf = (room: string) => (key === undefined ? undefined : createToken({ key, room, ttl: tokenTtl }))
+  const tokenOf = (room: string) => access(room).token?.()
   const freed = freeDeletedNames(directory, { urls: signaling, tokenOf, log, signal: stopping.signal })
   const rooms = wanted.map(({ name, address, secret }) => {
-    const token = key === undefined ? {} : { token: () => createToken({ key, room: address, ttl: tokenTtl }) }
     return new KeptRoom({
       directory,
       voters,
       name,
-      join: { signaling, ...token, ...(secret !== undefined && { secret }) },
+      join: { signaling, ...access(address), ...(secret !== undefined && { secret }) },
       log: (text) => process.stderr.write(`comity keep: the room ${JSON.stringify(name)} ${text}\n`),
       onStored: () => void directory.add(address),
     })

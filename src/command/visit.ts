@@ -3,14 +3,15 @@ import process from 'node:process'
 import type { Waiting } from '../client/page/waiting/waiting.js'
 import type { Room } from '../client/room.js'
 import { join, roomAddress } from '../node/index.js'
-import { createToken } from '../signaling/server/token.js'
-import { readKeyFile, readTokenKey } from './key-file.js'
+import { type Access, type AccessFlags, readAccess, tokenFlags } from './access.js'
+import { readKeyFile } from './key-file.js'
 import { UsageError } from './mistake.js'
 
 export const visitFlags = {
   signaling: { type: 'string', multiple: true },
   'secret-file': { type: 'string' },
-  'token-key-file': { type: 'string' },
+  ...tokenFlags,
+  admission: { type: 'string' },
   seconds: { type: 'string', default: '60' },
   help: { type: 'boolean', short: 'h' },
 } as const
@@ -18,17 +19,15 @@ export const visitFlags = {
 export const visitHelp = `  --signaling URL        the room's signaling server; repeatable
   --secret-file FILE     has the secret of a private room         COMITY_SECRET (the secret itself)
   --token-key-file FILE  has the key of a server with tokens      COMITY_TOKEN_KEY (the key itself)
+  --token-file FILE      has a token that your app has issued
+  --admission server     for a server with userOf
   --seconds NUMBER       gives up after this long                 default ${visitFlags.seconds.default}`
 
-interface VisitFlags {
+interface VisitFlags extends AccessFlags {
   readonly signaling?: string[]
   readonly 'secret-file'?: string
-  readonly 'token-key-file'?: string
   readonly seconds: string
 }
-
-/** How long the token of one connection is valid, ms: enough for clocks that differ. */
-const tokenTtl = 3_600_000
 
 const remedies: Readonly<Record<Waiting['reason'], string>> = {
   'no-member': 'no member of it is online. Check its name and secret, and open it in a page or a keeper',
@@ -76,11 +75,11 @@ export async function visit<T>(
   }
 }
 
-async function accessTo(name: string, flags: VisitFlags): Promise<{ secret?: string; token?: () => string }> {
+async function accessTo(name: string, flags: VisitFlags): Promise<{ secret?: string } & ReturnType<Access>> {
   const secret = readSecret(flags['secret-file'])
-  const key = readTokenKey(flags['token-key-file'], process.env)
+  const access = readAccess(flags)
   const room = secret === undefined ? name : await roomAddress(name, secret)
-  return { ...(secret && { secret }), ...(key && { token: () => createToken({ key, room, ttl: tokenTtl }) }) }
+  return { ...(secret && { secret }), ...access(room) }
 }
 
 /** An empty secret is an error: a script that has failed to get it must not use the open room of that name (K11). */
