@@ -47,6 +47,29 @@ describe("[M9] with voters: 'keepers'", () => {
     expect(lock.value?.state).toBe('held')
   })
 
+  it.each(['full', 'lost'])("pages go on after one recover() if the keeper's disk is %s", async (how) => {
+    const office = new Office(`disk ${how}`)
+    const [ann, bob] = await office.gather(2)
+    await office.write(ann, 'before')
+    const { browser, page } = office.keeper
+    const { condition } = browser.disks.get(page.peerId) ?? expect.fail()
+    condition.isFull = true
+    const lock = office.ask(bob, 'summary')
+    await office.until(() => page.room.status === 'failed')
+    if (how === 'lost') {
+      browser.lose(page.peerId)
+      browser.joinOptions = { create: false }
+      office.keeper.reload()
+    }
+    await office.recover(ann)
+    await office.until(() => lock.value?.state === 'held')
+    await office.write(bob, 'apart')
+    condition.isFull = false
+    if (how === 'full') office.keeper.reload()
+    for (const key of ['before', 'apart']) await office.untilKept(key)
+    await office.until(() => office.voters.join() === office.peerOf(office.keeper))
+  })
+
   it.each(['crashes', 'leaves'])('three keepers go on when their leader %s, and no page gets its seat', async (how) => {
     const office = new Office(`three ${how}`)
     const [ann] = await office.gather(2)
