@@ -255,7 +255,7 @@ export const layers: readonly Layer[] = [
     name: 'keeper',
     files: ['keeper/**'],
     may: [
-      ...['node/**', 'client/**', 'guests/**', 'host/history/restored.ts', 'shared/**'],
+      ...['node/**', 'client/**', 'guests/**', 'host/history/restored.ts', 'host/leader/only-keepers.ts', 'shared/**'],
       ...['storage/lmdb/**', 'storage/new-identity.ts'],
       // These load no package of Yjs, which a keeper may lack.
       ...['awareness-sync', 'content', 'document-sync', 'message', 'peer-channel'].map((name) => `yjs/${name}.ts`),
