@@ -572,6 +572,22 @@ const sessions: readonly RoomMutant[] = [
     cites: ['S3'],
   },
   {
+    file: 'host/leader/silence-records.ts',
+    tests: { files: ['test/scenario/silent-holder.test.ts'] },
+    name: 'a recorded silence stays after the holder was heard',
+    find: '!this.#write(session, 0)',
+    replace: 'false',
+    cites: ['S14'],
+  },
+  {
+    file: 'host/leader/silence-records.ts',
+    tests: { files: ['test/scenario/silent-holder.test.ts'] },
+    name: 'a recorded silence of any earlier term counts',
+    find: 'entry.term !== earlier.at(-1)?.term || ',
+    replace: '',
+    cites: ['S14'],
+  },
+  {
     ...leases,
     name: 'an echo leaves before a quorum has answered',
     find: '(heard: Heard) => heard.round <= raft.confirmedRound && ',

@@ -99,6 +99,7 @@ export class Leadership {
       this.#handover.restart(now)
       this.paused(before)
     } else this.#startAfresh()
+    this.leases.inherit()
   }
 
   end(): void {

@@ -2,7 +2,7 @@
  * What the leader knows of the sessions' pages: when it last heard from each page, which page times
  * it may confirm, and which sessions have been silent for too long. Only a leader keeps this. A new
  * leader starts with full leases for all sessions, unless it also led the term before (`LastLed`,
- * S5).
+ * S5), or the log records a holder's silence (S14).
  */
 import type { SessionId } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
@@ -10,6 +10,7 @@ import { findSession, isHolding, listSessions, pendingExpiry } from '../../machi
 import type { PeerId } from '../../raft/entry.js'
 import { elapsedAtLeast, type Instant, postponed } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
+import { SilenceRecords } from './silence-records.js'
 
 /**
  * A lease counts as ending this long before its end, ms, if its page was silent for as long. That is
@@ -29,6 +30,7 @@ interface Heard {
 
 export class SessionLeases {
   readonly #context: HostContext
+  readonly #records: SilenceRecords
   readonly #heardAt = new Map<SessionId, Instant>()
   /**
    * Sessions that were confirmed in this term and since the room was idle. The first confirmation
@@ -45,6 +47,7 @@ export class SessionLeases {
 
   constructor(context: HostContext) {
     this.#context = context
+    this.#records = new SilenceRecords(context)
   }
 
   /** The number of sessions that this object keeps something of. */
@@ -68,6 +71,14 @@ export class SessionLeases {
     this.#waiting = []
   }
 
+  /** This host was elected. The silence that the leader before it has recorded counts too (S14). */
+  inherit(): void {
+    const { now } = this.#context
+    for (const [session, silence] of this.#records.begin())
+      if (silence > elapsedAtLeast(this.#since(session), now))
+        this.#heardAt.set(session, { monotonic: now.monotonic - silence, wall: now.wall - silence })
+  }
+
   /**
    * This host stood still from `stoppedAt` until now (C3). That time does not count as silence, and
    * confirmations wait until a quorum answers again.
@@ -87,6 +98,7 @@ export class SessionLeases {
     const { raft, machine, now } = this.#context
     if (findSession(machine, session)?.peerId !== from) return
     this.#heardAt.set(session, now)
+    if (!this.#records.heard(session)) return
     // The oldest message stays if its round has begun. Over slow links the page speaks again before
     // any round is answered.
     const oldest = this.#waiting.find((heard) => heard.session === session && heard.round <= raft.currentRound)
@@ -147,6 +159,7 @@ export class SessionLeases {
       const unheard = elapsedAtLeast(this.#since(session), now)
       const silence = Math.floor(onlyKeepers?.countedSilence(peerId, unheard) ?? unheard)
       if (silence >= endingWithin && pendingExpiry(machine, session, silence + endingWithin)) this.#isAnyEnding = true
+      this.#records.silent(session, silence)
       if (!pendingExpiry(machine, session, silence)) continue
       const instruction = encodeInstruction({ type: 'expire', session, silence, term: raft.term })
       expiries.push({ session, instruction })
