@@ -28,7 +28,7 @@ async function cutOff<A>(rules: ReplicateOptions<A[], A>, first: A) {
   return { table, ada, save }
 }
 
-it('[G2] [G12] old rules leave a newer saved action for the next page with its rules', async () => {
+it('[G2, G12] old rules leave a newer saved action for the next page with its rules', async () => {
   const { table, ada, save } = await cutOff(list, 'first')
   await save(['newer'], { version: 1 })
   table.network.heal()
@@ -44,7 +44,7 @@ it('[G2] [G12] old rules leave a newer saved action for the next page with its r
   expect([next.game.confirmed, next.game.dropped]).toEqual([['first', 'old', 'newer'], []])
 })
 
-it('[G2] [G12] an outdated page leaves a saved action for the page that can convert it', async () => {
+it('[G2, G12] an outdated page leaves a saved action for the page that can convert it', async () => {
   const { table, save } = await cutOff(list, 'first')
   await save(['old'])
   const rules = { ...list, version: 1, migrateAction: (word: string) => `${word}!` }
