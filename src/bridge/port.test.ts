@@ -77,7 +77,7 @@ describe("the page's port to its worker", () => {
     } as const
     const found: unknown[] = []
     const api: WorkerApi = {
-      forget: async () => ({ ok: true, value: null }),
+      forget: async () => ({ ok: true, value: true }),
       claim: async ({ room }) => ({ ok: true, value: { ...claimed, browserId: room } }),
       begin: async (_request, registrar) => {
         found.push(await registrar?.lookUp())

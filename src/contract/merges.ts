@@ -81,6 +81,10 @@ export interface Merges {
   readonly unmerged: readonly UnmergedRecord[]
   /** The browser's identities that have left their histories, the latest last (N2). */
   readonly archived?: readonly string[]
+  /** The identities that this disk had when it was found to be a copy. None of them takes part in the room again (N9). */
+  readonly copies?: readonly string[]
+  /** A random id for what those identities have written alone. */
+  readonly copyId?: string
   /** Of the last forks that the browser's peers have applied. */
   readonly bases?: readonly ForkBase[]
   /** Of the entries that snapshots have replaced in the browser's logs, the latest last. */

@@ -3,6 +3,7 @@
  * history has ended (N1 to N3). `history/history.ts` decides that.
  */
 
+import type { EndedStore } from '../contract/merges.js'
 import type { Losses } from '../contract/messages.js'
 import { barrier } from '../machine/barrier/barrier.js'
 import type { MachineState } from '../machine/machine.js'
@@ -19,6 +20,7 @@ import type { Ending, OwnHistory, OwnHistoryActions } from './history/history.js
 import type { InheritedLosses } from './history/losses.js'
 import { sharedWith } from './history/losses.js'
 import type { EventLog } from './inspection/event-log.js'
+import type { LateCode } from './late-code.js'
 import type { StateMachine } from './log/state-machine.js'
 import type { WriteQueue } from './log/write-queue.js'
 import type { PageConditions } from './members/page-condition.js'
@@ -30,7 +32,7 @@ import { sameLineage } from './wire/frame.js'
 import type { Peers } from './wire/peers.js'
 
 export interface HistoryActionsParts {
-  readonly options: Pick<HostOptions, 'emit' | 'listener' | 'merges' | 'self' | 'tokenFloor'>
+  readonly options: Pick<HostOptions, 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'self' | 'tokenFloor'>
   readonly log: Pick<EventLog, 'history'>
   readonly turns: Pick<Turns, 'now'>
   readonly shutdown: Pick<Shutdown, 'end' | 'sayGoodbye'>
@@ -102,11 +104,24 @@ export class HistoryActions implements OwnHistoryActions {
     this.#parts.askToBeAdmitted()
   }
 
+  /** N9: stops a peer that runs on a copied disk. What its browser has written alone ends like a fork. */
+  leaveCopy({ aloneFrom, asFork }: LateCode): void {
+    const { raft, options } = this.#parts
+    const { ties = [], copies = [], copyId = '' } = options.merges?.current ?? {}
+    const { firstIndex, configuration } = raft.status()
+    const machine = this.logged()
+    const partsAt = aloneFrom(machine, configuration, raft.entriesAfter(firstIndex - 1), copies)
+    const successor = this.#parts.history().lineage ?? { roomId: options.expectedRoomId ?? '', epoch: 0, forkId: '' }
+    this.leave({ successor, partsAt }, (ended) =>
+      asFork({ ...ended, ties: ties.concat(ended.ties ?? []) }, machine, partsAt, copyId),
+    )
+  }
+
   /**
    * Stops this peer because its history has ended, and tells the page what is lost. The page comes
    * back as a new peer, which has promised nothing to anyone.
    */
-  leave({ successor, partsAt }: Ending): void {
+  leave({ successor, partsAt }: Ending, prepare = (ended: EndedStore): EndedStore => ended): void {
     const { options, raft, inherited, stateMachine, peers, shutdown } = this.#parts
     const history = this.#parts.history()
     const { machine: logged, deletions, ties } = this.#afterLog()
@@ -146,6 +161,7 @@ export class HistoryActions implements OwnHistoryActions {
     if (stateMachine.machine.successor) shutdown.sayGoodbye()
     peers.flush()
     this.#parts.log.history('this history ends, and merges into', successor)
+    const ended = history.lineage && endedStoreOf(logged, history.lineage, ties, calls)
     options.emit({
       type: 'reset',
       reset: { cause: 'merged', ...lost, dropped },
@@ -153,7 +169,7 @@ export class HistoryActions implements OwnHistoryActions {
         roomId,
         tokenFloor,
         shared,
-        ended: history.lineage && endedStoreOf(logged, history.lineage, ties, calls),
+        ended: ended && prepare(ended),
       },
     })
     // The page repeats what it can, and reports the outcome of other commands as unknown.

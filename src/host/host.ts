@@ -145,6 +145,11 @@ export class Host {
     this.#parts.turns.run(() => {})
   }
 
+  /** True if a link within this browser leads to that peer. */
+  isLocal(peerId: PeerId): boolean {
+    return this.#parts.peers.linksTo(peerId).some(({ link }) => link.kind === 'broadcast' || link.kind === 'memory')
+  }
+
   /** Says goodbye on each link and stops. */
   leave(): void {
     this.#parts.shutdown.leave()

@@ -5,6 +5,7 @@
 import { exportOf, planImport } from './backup/backup.js'
 import { decodeBackup } from './backup/format.js'
 import { Carrier } from './carry/carrier.js'
+import { aloneFrom, asFork } from './carry/copied-store.js'
 import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
@@ -26,6 +27,8 @@ export const lateCode = {
   LostVotes,
   Presence,
   Recovery,
+  aloneFrom,
+  asFork,
   decodeBackup,
   exportOf,
   keepTies,

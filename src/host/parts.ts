@@ -16,6 +16,7 @@ import type { KeptUnmerged } from './carry/kept-unmerged.js'
 import type { ChannelsOptions } from './channels/channels.js'
 import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
+import { CopyWatch } from './history/copy-watch.js'
 import { OwnHistory } from './history/history.js'
 import type { Lookout } from './history/lookout.js'
 import { InheritedLosses } from './history/losses.js'
@@ -92,6 +93,7 @@ export class HostParts {
   readonly page: PageSide
   readonly loading: Loading
   readonly timing: HostTiming
+  readonly #copyWatch: CopyWatch
   #lookout: Lookout | undefined
   readonly #onlyKeepers: HostContext['onlyKeepers']
 
@@ -109,6 +111,7 @@ export class HostParts {
     this.raft = createRaft(options, this.stateMachine, timing, snapshotSizes.chunkBytes)
     const failed = (error: unknown) => this.shutdown.fail(storageFailure(error, 'the log could not be written'))
     this.proof = new LifeProof(storage, clock, failed)
+    this.#copyWatch = new CopyWatch(options, failed)
     this.turns = this.#createTurns()
     this.clusterClock = new ClusterClock(this.raft.lastTime, this.turns.now)
     this.peers = new Peers(
@@ -306,6 +309,7 @@ export class HostParts {
    * its log for a new history leaves its log as it is, even if it could go on alone now (M2).
    */
   get isActingLeader(): boolean {
+    if (this.#copyWatch.isOutdated) return false
     return this.leadership.leading && !this.history.recovery.isStandingBy && !this.#lookout?.isLooking
   }
 
@@ -363,6 +367,14 @@ export class HostParts {
     this.keptUnmerged?.value?.serve()
     this.outputs.handle()
     this.leaving.review()
+    const { self, late } = this.options
+    // N9: members of release 0.7.0 name no life in their greetings, but their log does.
+    this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
+    if (this.#copyWatch.isMarked) {
+      if (late.value) this.historyActions.leaveCopy(late.value)
+      else late.need(() => {})
+      return !late.value
+    }
     const { ending } = this.history
     if (ending) this.historyActions.leave(ending)
     return !ending
@@ -375,6 +387,8 @@ export class HostParts {
       unreachable: (peer, reason) => this.inbox.unreachable(peer, reason),
       roomFound: (lineage) => this.inbox.roomFound(lineage),
       refused: (refusal) => this.inbox.refused(refusal),
+      recordedLife: (peerId) => this.machine.peers.get(peerId)?.incarnation,
+      copyWatch: this.#copyWatch,
       dropped: (reason) => this.inbox.dropped(reason),
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),

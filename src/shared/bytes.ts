@@ -76,6 +76,8 @@ export function assertEnd(reader: ByteReader): void {
   if (hasContent(reader)) refuse('more bytes than expected')
 }
 
+export { hasContent }
+
 export function writeByte(writer: ByteWriter, value: number): void {
   write(writer, value)
 }

@@ -18,7 +18,8 @@ import { logEndOf, withTombstones } from './tombstones.js'
 export { randomText }
 
 interface Schema extends DBSchema {
-  browser: { key: 'id'; value: string }
+  /** `copies`: the peer ids of all rooms when the id was last renewed, with commas. */
+  browser: { key: 'id' | 'copies'; value: string }
   /** By room and peer id. */
   identities: { key: [string, string]; value: StoredIdentity }
   /**
@@ -96,6 +97,20 @@ export class Identities {
     if (found === undefined) await transaction.store.put(id, 'id')
     await transaction.done
     return id
+  }
+
+  /** Each room of a copied profile calls this, and only the first call changes the id (N9). */
+  async renewBrowserId(copied: string): Promise<void> {
+    const transaction = this.#database.transaction(['browser', 'identities'], 'readwrite')
+    const browser = transaction.objectStore('browser')
+    if (!(await browser.get('copies'))?.includes(copied)) {
+      const all = await transaction.objectStore('identities').getAll()
+      await Promise.all([
+        browser.put(all.map(({ peerId }) => peerId).join(), 'copies'),
+        browser.put(randomText(), 'id'),
+      ])
+    }
+    await transaction.done
   }
 
   /**

@@ -28,8 +28,8 @@ import type { GroupId, Lineage, Storage, StoredGroup, StoredState, WriteBatch } 
 const mayCommitEarly = /(Chrome|Firefox)\//.test(globalThis.navigator?.userAgent ?? '')
 
 interface Schema extends DBSchema {
-  /** `incarnation` and `lineage`. */
-  meta: { key: string; value: Incarnation | Lineage }
+  /** `incarnation`, `earlierLives` and `lineage`. */
+  meta: { key: string; value: Incarnation | Incarnation[] | Lineage }
   /** One record for each write. The less a transaction touches, the sooner it is durable. */
   journal: { key: JournalKey; value: Journaled }
   snapshots: { key: GroupId; value: SnapshotMeta }
@@ -46,6 +46,8 @@ const schemaVersion = 3
  * would not be recognized.
  */
 const endedLivesMax = 1_000
+/** How many earlier lives a database records (N9): far more than the visits of a copy that meets no member, and 3 KB. */
+const earlierLivesMax = 64
 /**
  * Snapshots are stored in chunks of this size, bytes, because some engines are slow to clone larger
  * values.
@@ -59,6 +61,7 @@ export function databaseName(room: string, peerId: string): string {
 
 export class IndexedDbStorage implements Storage {
   readonly incarnation: Incarnation
+  readonly earlierLives: readonly Incarnation[]
   readonly stored: StoredState
   readonly #database: IDBPDatabase<Schema>
   #durability: 'strict' | 'relaxed' = 'strict'
@@ -75,7 +78,9 @@ export class IndexedDbStorage implements Storage {
     database: IDBPDatabase<Schema>,
     incarnation: Incarnation,
     { stored, records }: { readonly stored: StoredState; readonly records: Records },
+    earlierLives: readonly Incarnation[],
   ) {
+    this.earlierLives = earlierLives
     this.#database = database
     this.incarnation = incarnation
     this.stored = stored
@@ -92,12 +97,16 @@ export class IndexedDbStorage implements Storage {
     const database = await openPeer(name, signal)
     try {
       const transaction = database.transaction(stores, 'readwrite', { durability: 'strict' })
-      const before = (await transaction.objectStore('meta').get('incarnation')) as Incarnation | undefined
+      const meta = transaction.objectStore('meta')
+      const read = await Promise.all([meta.get('incarnation'), meta.get('earlierLives')])
+      const [before, older = []] = read as [Incarnation?, Incarnation[]?]
+      const earlierLives = older.concat(before ?? []).slice(-earlierLivesMax)
+      if (before) void meta.put(earlierLives, 'earlierLives')
       const incarnation = { counter: (before?.counter ?? 0) + 1, nonce }
-      void transaction.objectStore('meta').put(incarnation, 'incarnation')
+      void meta.put(incarnation, 'incarnation')
       const found = await takeOver(transaction, incarnation.counter)
       await transaction.done
-      return new IndexedDbStorage(database, incarnation, found)
+      return new IndexedDbStorage(database, incarnation, found, earlierLives)
     } catch (error) {
       database.close()
       throw storageFaultOf(error)

@@ -45,6 +45,8 @@ export interface ResidentsOptions {
   readonly clock: Clock
   /** Called when this tab has held both locks of that life, which proves its end (L2). */
   readonly onDead: (life: { readonly peerId: PeerId; readonly incarnation: Incarnation }) => void
+  /** True for an identity whose log must not run again (N9). */
+  readonly isCopy?: (peerId: PeerId) => boolean | undefined
   /** The history of this tab's own host. */
   readonly lineage?: () => Lineage | null | undefined
   /** Starts a host on that disk. */
@@ -286,6 +288,7 @@ export class Residents {
 
   /** False if the identity's history has ended since an earlier listing (N2, N3). */
   async #isListed(peerId: PeerId): Promise<boolean> {
+    if (this.#options.isCopy?.(peerId)) return false
     return (await this.#options.identities.list()).some((known) => known.peerId === peerId)
   }
 

@@ -40,6 +40,8 @@ export interface HeldLock {
 export interface IdentityStore {
   /** Random, made once per browser and kept as long as its storage. */
   browserId(): Promise<string>
+  /** Draws a new browser id, since that identity has shown the disk to be a copy. Once for each copy (N9). */
+  renewBrowserId?(copied: PeerId): Promise<void>
   /** The identities that are not archived, the most recently claimed first. */
   list(): Promise<readonly { readonly peerId: PeerId }[]>
   /** A new identity. A store on the browser's disk gives it the proposed id. */

@@ -46,8 +46,13 @@ export class BrowserMerges implements MergeRecords {
         ended: store ? [{ ...store, ties: [...(merges.ties ?? []), ...(store.ties ?? [])] }] : [],
         unmerged: [],
       }),
-      archived: [...(merges.archived ?? []), peerId].slice(-archivedMax),
+      // N9: the original of a copy may still vote.
+      ...(!this.isCopy(peerId) && { archived: [...(merges.archived ?? []), peerId].slice(-archivedMax) }),
     }))
+  }
+
+  isCopy(peerId: string): boolean {
+    return this.current.copies?.includes(peerId) ?? false
   }
 
   failed(error: unknown): void {

@@ -193,11 +193,14 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const { claim, identities, browserId, cleanupStore } = tab
     const context = this.#contextOf(tab)
     const { room, locks, clock } = context
-    const createHost = (wiring: HostWiring) =>
-      this.#platform.createHost({ ...wiring, noted: () => this.#notes.lives }, room, request)
+    const createHost = (wiring: HostWiring) => {
+      const listener = { ...wiring.listener, copied: () => this.#markCopies(wiring.self.peerId, tab) }
+      return this.#platform.createHost({ ...wiring, listener, noted: () => this.#notes.lives }, room, request)
+    }
     this.#watch = new DeathWatch(room, locks, clock, (life) => this.#died(life))
     this.#residents = new Residents({
       ...context,
+      isCopy: (peerId) => this.#merges?.isCopy(peerId),
       onDead: (life) => this.#died(life),
       lineage: () => this.#host?.lineage,
       start: (peerId, storage) => {
@@ -235,7 +238,9 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
           storeRoomId(context, roomId).catch(this.#platform.report)
         },
         met: (peer) => {
-          if (peer.browserId === browserId) this.#watch?.watch(peer)
+          // N9: a copy of this profile has the same browser id, and other Web Locks.
+          const isTab = request.links === 'webrtc' || this.#host?.isLocal(peer.peerId)
+          if (peer.browserId === browserId && isTab) this.#watch?.watch(peer)
         },
         parted: (life) => {
           this.#watch?.unwatch(life)
@@ -302,6 +307,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   }
 
   #died(life: PeerLife): void {
+    if (this.#merges?.isCopy(life.peerId)) return
     this.#platform.peerGone(life)
     this.#host?.provenDead(life)
     // The worker of the closed tab may have saved variables that it could not send any more.
@@ -349,9 +355,21 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     )
   }
 
+  /**
+   * N9: all identities of a copied disk are copies. Each open tab now gives up its own. The next lives claim those
+   * of closed tabs, and give them up too.
+   */
+  async #markCopies(peerId: PeerId, { identities }: TabStorage): Promise<void> {
+    await identities.renewBrowserId?.(peerId)
+    const all = (await identities.list()).map((identity) => identity.peerId)
+    const copyId = this.#platform.randomText()
+    await this.#merges?.update(({ copies }) => (copies?.includes(peerId) ? {} : { copies: all, copyId }))
+  }
+
   /** Rejects if the store cannot be saved. Then the identity stays, and a later life tries again (N4). */
   async #archive(peerId: PeerId, successor: Successor, tab: TabStorage): Promise<void> {
     await this.#merges?.save(successor.ended, peerId)
+    if (this.#merges?.isCopy(peerId)) return tab.cleanupStore?.remove(peerId)
     await leaveHistory(this.#contextOf(tab), peerId, successor).catch(this.#platform.report)
   }
 

@@ -1,5 +1,6 @@
 /** All lists of planted bugs, in one form. */
 import { accessMutants } from './access-mutants.js'
+import { copyMutants } from './copy-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
 import { lastingMutants } from './lasting-mutants.js'
 import { mutants } from './mutants.js'
@@ -19,5 +20,6 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   access: accessMutants,
   lasting: lastingMutants,
   office: officeMutants,
+  copy: copyMutants,
   rule: ruleMutants,
 }

@@ -73,7 +73,7 @@ describe('founding', () => {
     expect(new Set(story.sim.hosts.map(({ host }) => host.lineage?.roomId)).size).toBe(1)
   })
 
-  it('[F2] of two copies of a disk with the same counter, the second to connect is refused', async () => {
+  it('[F2] of two copies of a disk with the same counter, the second to connect does not get the identity', async () => {
     const story = new Story('cloned profile', { ...withLease(5_000), registrar: true })
     const [home, original] = await story.open(1, 1)
     if (!home || !original) throw new Error('two tabs')
@@ -90,9 +90,9 @@ describe('founding', () => {
     })
     const copy = story.sim.openTab(clone)
     await story.pass(10_000)
-    expect(copy.page.peerId).toBe(peerId)
-    expect(refused).toContain(`${peerId} incarnation room-auth`)
-    expect(copy.page.room.status).not.toBe('ready')
+    expect(copy.page.peerId).not.toBe(peerId)
+    expect([original.page.peerId, refused]).toEqual([peerId, []])
+    expect(copy.page.room.status).toBe('ready')
     expect(original.page.room.status).toBe('ready')
     await story.acquire(original, 'doc')
   })

@@ -4,7 +4,7 @@
  */
 import type { Link } from '../../network/link.js'
 import { votersOf } from '../../raft/configuration.js'
-import type { Configuration, PeerId } from '../../raft/entry.js'
+import type { Configuration, Incarnation, PeerId } from '../../raft/entry.js'
 import type { Lineage } from '../../storage/storage.js'
 import { emptyHeadCache, type HeadCache } from './frame.js'
 import { MemberChanges } from './member-changes.js'
@@ -26,6 +26,10 @@ export interface Connection {
   lineage: Lineage | null
   /** The protocol version that both ends use after their greetings. */
   version: number
+  /** The life that greetings on this link name. It stays when the other end shows a later one, since a greeting can be lost (N9). */
+  knownLife?: Incarnation | undefined
+  /** True once the other end was refused with a greeting that names a newer life. */
+  isTold?: true
   readonly sentHead: HeadCache
   readonly receivedHead: HeadCache
   /** Null until the first large frame is sent. */

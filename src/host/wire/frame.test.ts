@@ -197,8 +197,10 @@ describe('[F1] a greeting', () => {
   })
 
   it('may have additional fields from a later version, which are skipped', () => {
-    const bytes = encodeFrame(greeting())
-    expect(decodeFrame(Uint8Array.from([...bytes, 1, 2, 3]))).toEqual({ ok: true, frame: greeting() })
+    for (const knownLife of [null, { counter: 4, nonce: 'n' }]) {
+      const whole = { ...greeting(), items: [{ ...hello, knownLife }] }
+      expect(decodeFrame(Uint8Array.from([...encodeFrame(whole), 1, 2, 3]))).toEqual({ ok: true, frame: whole })
+    }
   })
 
   it('has exactly one item, a hello, and no other frame has a hello', () => {

@@ -4,16 +4,18 @@
  *   frame    = version, rest
  *   greeting = 0, oldest, newest, head, hello                the frame whose version is 0
  *   head     = length, lineage or 0, sender, its incarnation, receiver, its incarnation or 0
- *   hello    = browser id, founded, joined, resident, canApply, roomVersion, later additions
+ *   hello    = browser id, founded, joined, resident, canApply, roomVersion, known life or 0, later additions
  *
  * All numbers are written in groups of seven bits (shared/bytes.ts), the head as in frame.ts.
  * `oldest` to `newest` are the versions that the sender supports. A later version may add fields to
  * the end of the hello, which older code skips. Everything in frames with a version above 0 may
  * change with that version.
  */
+import type { Incarnation } from '../../raft/entry.js'
 import {
   type ByteReader,
   type ByteWriter,
+  hasContent,
   readCount,
   readFlag,
   refuse,
@@ -21,7 +23,7 @@ import {
   writeFlag,
   writeText,
 } from '../../shared/bytes.js'
-import { readShortText } from './ids.js'
+import { readIncarnation, readShortText, writeIncarnation } from './ids.js'
 import type { VersionRange } from './versions.js'
 
 /** The first number of a greeting, in every protocol version. */
@@ -50,6 +52,8 @@ export interface HelloItem {
    * 1.
    */
   readonly roomVersion: number
+  /** The newest life of the receiver's identity that the sender knows, or null (N9). Releases up to 0.7.0 lack the field. */
+  readonly knownLife?: Incarnation | null
 }
 
 export function writeRange(writer: ByteWriter, { oldest, newest }: VersionRange): void {
@@ -70,6 +74,8 @@ export function writeHello(writer: ByteWriter, hello: HelloItem): void {
   writeFlag(writer, hello.resident)
   writeCount(writer, hello.canApply)
   writeCount(writer, hello.roomVersion)
+  if (hello.knownLife !== undefined) writeFlag(writer, hello.knownLife !== null)
+  if (hello.knownLife) writeIncarnation(writer, hello.knownLife)
 }
 
 /** Does not read to the end: later versions may have added fields. */
@@ -79,5 +85,7 @@ export function readHello(reader: ByteReader, speaks: VersionRange): HelloItem {
   const joined = readFlag(reader)
   const resident = readFlag(reader)
   const canApply = readCount(reader)
-  return { type: 'hello', speaks, browserId, founded, joined, resident, canApply, roomVersion: readCount(reader) }
+  const roomVersion = readCount(reader)
+  const added = hasContent(reader) && { knownLife: readFlag(reader) ? readIncarnation(reader) : null }
+  return { type: 'hello', speaks, browserId, founded, joined, resident, canApply, roomVersion, ...added }
 }

@@ -36,6 +36,8 @@ export class Handshake {
   joined = false
   /** The version of the room's machine (F5). */
   roomVersion = 1
+  /** The life of a peer's last session. The machine also knows that of a peer that is no member any more. */
+  recordedLife: (peerId: PeerId) => Incarnation | undefined = () => undefined
 
   constructor(self: Self, lineage: Lineage | null, abilities: Abilities) {
     this.#self = self
@@ -117,6 +119,12 @@ export class Handshake {
     }
   }
 
+  /** The newest life of that identity that this host has seen, or that the room has recorded. */
+  newestLife(peerId: PeerId): Incarnation | undefined {
+    const [seen, recorded] = [this.#newestLives.get(peerId), this.recordedLife(peerId)]
+    return seen && seen.counter > (recorded?.counter ?? 0) ? seen : recorded
+  }
+
   /** Remembers the life of a peer, and forgets the peer that was remembered first. */
   remember({ peerId, incarnation }: Peer): void {
     this.#newestLives.delete(peerId)
@@ -130,7 +138,7 @@ export class Handshake {
    * was copied, or restored from a backup (F2).
    */
   #isPlausible(peerId: PeerId, incarnation: Incarnation): boolean {
-    const seen = this.#newestLives.get(peerId)
+    const seen = this.newestLife(peerId)
     if (!seen || incarnation.counter > seen.counter) return true
     return sameIncarnation(seen, incarnation)
   }

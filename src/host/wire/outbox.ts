@@ -124,7 +124,8 @@ export class FrameOutbox {
   greet(connection: Connection): void {
     const to = connection.link.peerId
     const toIncarnation = (connection.peer ?? connection.stranger)?.incarnation ?? null
-    this.#transmit(connection, 'control', this.#frame(greetingVersion, to, toIncarnation, [this.#handshake.hello()]))
+    const hello = { ...this.#handshake.hello(), knownLife: connection.knownLife ?? null }
+    this.#transmit(connection, 'control', this.#frame(greetingVersion, to, toIncarnation, [hello]))
   }
 
   /** A frame as the present link to that peer would carry it, for the page's testament (M1). */

@@ -4,9 +4,11 @@
  */
 import type { DropReason } from '../../contract/messages.js'
 import type { DownReason, Lane, Link } from '../../network/link.js'
-import type { Configuration, PeerId } from '../../raft/entry.js'
+import type { Configuration, Incarnation, PeerId } from '../../raft/entry.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HistoryClaim } from '../history/compare.js'
+import type { CopyWatch } from '../history/copy-watch.js'
 import { type Abilities, productAbilities } from './abilities.js'
 import { DirectChannelLinks } from './channel-links.js'
 import { type Connection, Connections, isCarried } from './connections.js'
@@ -57,6 +59,9 @@ export interface PeersListener {
   forgotten?(stranger: Stranger, item: Extract<Item, { type: 'forgotten' }>): void
   /** The peer uses an unknown version, or its life is not plausible (F2). */
   refused(refusal: Refusal): void
+  /** The life of that peer's last session in the room. */
+  recordedLife?(peerId: PeerId): Incarnation | undefined
+  readonly copyWatch?: Pick<CopyWatch, 'compare' | 'ignores'>
   /** A frame was ignored. */
   dropped(reason: DropReason): void
 }
@@ -97,6 +102,7 @@ export class Peers {
     this.#abilities = abilities
     this.#connections = new Connections(now)
     this.#handshake = new Handshake(self, lineage, abilities)
+    this.#handshake.recordedLife = (peerId) => listener.recordedLife?.(peerId)
     this.#outbox = new FrameOutbox(self, abilities.protocol, this.#connections, this.#handshake, clock)
     this.replicas = new ReplicaLinks(self, this.#connections, this.#outbox, now)
     this.channels = new DirectChannelLinks(this.#connections, this.#outbox)
@@ -154,7 +160,9 @@ export class Peers {
   }
 
   up(link: Link): void {
-    this.#greet(this.#connections.add(link))
+    const connection = this.#connections.add(link)
+    connection.knownLife = this.#handshake.newestLife(link.peerId)
+    this.#greet(connection)
   }
 
   down(link: Link, reason: DownReason): void {
@@ -348,6 +356,8 @@ export class Peers {
 
   /** Does nothing if the link has gone down in the meantime. */
   #greet(connection: Connection): void {
+    // N9: the other end could take this life for the successor of the original's.
+    if (this.#listener.copyWatch?.ignores(connection.link)) return
     if (this.#connections.get(connection.link) === connection) this.#outbox.greet(connection)
   }
 
@@ -356,6 +366,10 @@ export class Peers {
     if (to !== this.#self.peerId || from !== connection.link.peerId) return this.#drop('misaddressed')
     if (toIncarnation && !sameIncarnation(toIncarnation, this.#self.incarnation)) return this.#drop('stale')
     const [first] = items
+    const { copyWatch } = this.#listener
+    // N9: a peer with this browser's id knows no more than this disk, or runs on the copy.
+    if (first?.type === 'hello' && first.browserId !== this.#self.browserId) copyWatch?.compare(first.knownLife)
+    if (copyWatch?.ignores(connection.link)) return this.#drop('stale')
     if (version === greetingVersion) {
       if (first?.type === 'hello') this.#meet(connection, frame, first)
       return null
@@ -443,6 +457,10 @@ export class Peers {
       return
     }
     const problem = this.#handshake.problemWith(frame, hello)
+    if (problem?.reason === 'incarnation' && hello.knownLife !== undefined && !isKeeperId(hello.browserId)) {
+      this.#tellOfNewerLife(connection)
+      return
+    }
     if (problem) {
       this.#refuse(connection, problem, hello.joined)
       return
@@ -485,6 +503,17 @@ export class Peers {
     this.#listener.refused({ peerId: link.peerId, reason, message, joined })
     if (reason === 'version') this.#disconnect(connection, 'local')
     else link.close(reason)
+  }
+
+  /** N9: that peer returns under a new id, so the page gets no error. The link stays open, or the greeting could be lost. */
+  #tellOfNewerLife(connection: Connection): void {
+    this.#drop('incarnation')
+    this.#disconnect(connection, 'lost')
+    // A peer that does not believe it answers each greeting with another.
+    if (connection.isTold) return
+    connection.isTold = true
+    connection.knownLife = this.#handshake.newestLife(connection.link.peerId)
+    this.#greet(connection)
   }
 
   #drop(reason: DropReason): null {

@@ -93,7 +93,7 @@ function joinDots(first: Dots, second: readonly Dot[]): Dots {
   return [head, ...rest]
 }
 
-function writerOf({ roomId, branches }: MachineState, forks: number, term: number): string {
+export function writerOf({ roomId, branches }: MachineState, forks: number, term: number): string {
   return `${(branches[forks - 1]?.forkId ?? roomId ?? '').slice(-tagLength)}.${term}`
 }
 

@@ -34,6 +34,8 @@ export class SimBrowser {
   readonly notes = new SimNotes()
   readonly textStorage = new SimTextStorage()
   roomId: string | null = null
+  /** The browser id of the original, while this is a copy of its profile that has not noticed that (N9). */
+  copiedId: string | null = null
   /** A phone may stop hidden pages. */
   isPhone = false
   /** Its tabs join as `role: 'learner'`. */
@@ -78,7 +80,11 @@ export class SimBrowser {
   identitiesOf(thread: Thread, wrap: (storage: Storage) => Storage = (storage) => storage): IdentityStore {
     const later = this.#laterOn(thread)
     return {
-      browserId: () => later('browser id', () => this.id),
+      browserId: () => later('browser id', () => this.copiedId ?? this.id),
+      renewBrowserId: () =>
+        later('new browser id', () => {
+          this.copiedId = null
+        }),
       list: () =>
         later('identities', () =>
           [...this.disks.keys()]

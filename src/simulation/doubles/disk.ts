@@ -37,6 +37,7 @@ export class SimDisk {
   readonly condition: DiskCondition = { writeMs: 0.5, stallMs: 0, isFull: false, aborts: false, trap: null }
   readonly #journal = new JournalBooks()
   readonly #world: World
+  earlierLives: readonly Incarnation[] = []
   readonly #peerId: string
   readonly #onwrite: WriteListener
   readonly #prng: Prng
@@ -59,6 +60,7 @@ export class SimDisk {
 
   open(thread: Thread): SimStorage {
     this.#interrupt()
+    this.earlierLives = [...this.earlierLives, this.memory.incarnation]
     this.memory.incarnation = { counter: this.memory.incarnation.counter + 1, nonce: this.#prng.text() }
     const storage = new SimStorage(this, thread, this.memory.incarnation, this.read())
     this.#journal.reopen()
@@ -152,6 +154,7 @@ export class SimDisk {
   copyFrom(other: SimDisk): void {
     const { lineage, groups } = other.read()
     this.memory.incarnation = other.memory.incarnation
+    this.earlierLives = other.earlierLives
     this.overwrite({
       reset: true,
       ...(lineage && { lineage }),
@@ -187,6 +190,7 @@ function takenOver(): StorageFault {
 /** A database that one incarnation has opened, on one thread. */
 export class SimStorage implements Storage {
   readonly incarnation: Incarnation
+  readonly earlierLives: readonly Incarnation[]
   readonly stored: StoredState
   readonly #disk: SimDisk
   readonly #thread: Thread
@@ -198,6 +202,7 @@ export class SimStorage implements Storage {
     this.#thread = thread
     this.incarnation = incarnation
     this.stored = stored
+    this.earlierLives = disk.earlierLives
   }
 
   write(batch: WriteBatch): Promise<void> {

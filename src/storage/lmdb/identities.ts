@@ -45,6 +45,10 @@ export class LmdbIdentities {
     })
   }
 
+  renewBrowserId(): Promise<void> {
+    return this.#directory.transact(this.#key, (records) => records.put([...this.#key, 'browser'], randomText()))
+  }
+
   async list(): Promise<readonly Identity[]> {
     return this.#directory.read((records) => this.#newestFirst(records).filter((one) => !isArchived(one)))
   }

@@ -1,0 +1,150 @@
+/** A browser's profile is restored from a backup, or copied to another device. */
+import { describe, expect, it } from 'vitest'
+import type { ComityError } from '../../src/client/errors.js'
+import { protocol, rangeOf } from '../../src/host/wire/versions.js'
+import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
+import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
+import { abroad, ready, set, storeOf } from './apart.js'
+import { Story } from './story.js'
+
+class Team extends Story {
+  /** The `error` events of the pages that `visit` has opened. */
+  readonly errors: ComityError[] = []
+
+  constructor(seed: string) {
+    super(seed, abroad)
+  }
+
+  visit(browser = this.sim.createBrowser()): Promise<SimTab> {
+    const tab = this.sim.openTab(browser)
+    tab.page.room.addEventListener('error', (event) => this.errors.push((event as CustomEvent).detail))
+    return ready(this, tab)
+  }
+
+  async close(tab: SimTab): Promise<void> {
+    await this.pass(1_000)
+    tab.close()
+    await this.pass(1_000)
+  }
+
+  backUp({ browser }: SimTab): SimBrowser {
+    const copy = this.sim.createBrowser()
+    for (const peerId of browser.disks.keys()) copy.copyIdentity(peerId, browser)
+    copy.copiedId = browser.id
+    return copy
+  }
+
+  /** Resolves when the tab is ready under an id that the original's browser never had. */
+  renewed(tab: SimTab, original: SimTab): Promise<void> {
+    const isNew = () => tab.page.room.status === 'ready' && !original.browser.disks.has(tab.page.peerId)
+    return this.until(isNew, 30_000, 'a new identity')
+  }
+
+  /** The checkers take a copy that commits alone for a second leader of its term, which no rule can prevent. */
+  allowSecondLog(): void {
+    const { world } = this.sim
+    const convict = world.convict.bind(world)
+    world.convict = (rule, sentence) => void (['uncaught', 'invariant'].includes(rule) && convict(rule, sentence))
+  }
+}
+
+/** Ann was the only voter at the backup. Her copy has written offline since, in the same term as the room. */
+async function afterWritesAlone(seed: string) {
+  const team = new Team(seed)
+  team.allowSecondLog()
+  let [ann, bob] = [await team.visit(), await team.visit()]
+  await team.close(bob)
+  for (const key of ['hers', 'theirs', 'both', 'gone']) await set(team, ann, key, 'old')
+  await team.close(ann)
+  const copy = team.backUp(ann)
+  ann = await team.visit(ann.browser)
+  bob = await team.visit(bob.browser)
+  for (const key of ['theirs', 'both', 'later']) await set(team, bob, key, 'of Bob')
+  await team.settle(bob.page.room.store.delete('gone'))
+  await team.close(ann)
+  await team.close(bob)
+  const alone = await team.visit(copy)
+  for (const key of ['hers', 'both', 'new']) await set(team, alone, key, 'of the copy')
+  await team.close(alone)
+  bob = await team.visit(bob.browser)
+  const expectMerged = async (restored: SimTab): Promise<void> => {
+    await team.renewed(restored, ann)
+    const store = { hers: 'of the copy', new: 'of the copy', theirs: 'of Bob', both: 'of Bob', later: 'of Bob' }
+    for (const tab of [restored, bob]) expect(await storeOf(team, tab)).toEqual(store)
+    expect(copy.merges?.unmerged).toMatchObject([{ key: 'both', reason: 'changed' }])
+  }
+  return { team, restored: team.sim.openTab(copy), expectMerged }
+}
+
+describe('[N9] a restored profile', () => {
+  it.each([0, 3, 6])('is a new peer after %i offline visits, and its colleagues get no error', async (visits) => {
+    const team = new Team(`restored ${visits}`)
+    const [bob, ann] = [await team.visit(), await team.visit()]
+    await team.close(ann)
+    const copy = team.backUp(ann)
+    for (let i = 0; i < 4; i++) await team.close(await team.visit(ann.browser))
+    await set(team, bob, 'title', 'later')
+    await team.close(bob)
+    for (let i = 0; i < visits; i++) await team.close(team.sim.openTab(copy))
+    await team.visit(bob.browser)
+
+    const restored = await team.visit(copy)
+
+    const { peerId } = restored.page
+    expect(peerId).not.toBe(ann.page.peerId)
+    expect(restored.page.room.user).not.toBe(ann.page.room.user)
+    await team.acquire(restored, 'doc')
+    expect(await storeOf(team, restored)).toEqual({ title: 'later' })
+    expect([team.errors, copy.merges?.unmerged ?? []]).toEqual([[], []])
+    await team.close(restored)
+    expect((await team.visit(copy)).page.peerId).toBe(peerId)
+  })
+
+  const seeds = Array.from({ length: isThorough ? 20 : 1 }, (_, i) => i)
+  it.each(seeds)(
+    'gives up all its identities, reports none as gone, and leaves its twin the lock (%i)',
+    async (seed) => {
+      const team = new Team(`twins ${seed}`)
+      const [bob, ann] = [await team.visit(), await team.visit()]
+      for (const tab of [await team.visit(ann.browser), await team.visit(ann.browser), ann]) await team.close(tab)
+      const copy = team.backUp(ann)
+      const twin = await team.visit(ann.browser)
+      const held = await team.acquire(twin, 'doc')
+
+      const tabs = [team.sim.openTab(copy), team.sim.openTab(copy)]
+      for (const tab of tabs) await team.renewed(tab, ann)
+
+      const asked = [bob, ...tabs].map((tab) => team.ask(tab, 'doc'))
+      await team.pass(15_000)
+      expect([held.state, ...asked.map(({ at }) => at)]).toEqual(['held', null, null, null])
+      expect(new Set(copy.disks.keys())).toEqual(new Set(tabs.map((tab) => tab.page.peerId)))
+      expect([...copy.archived, ...(copy.merges?.archived ?? [])]).toEqual([])
+    },
+  )
+
+  it('carries or lists what it has written as the only voter', async () => {
+    const { restored, expectMerged } = await afterWritesAlone('alone')
+    await expectMerged(restored)
+  })
+
+  const steps = Array.from({ length: isThorough ? 60 : 3 }, (_, i) => (isThorough ? 4 : 15) * i)
+  it.each(steps)('loses none of that in a crash %i events after it has heard', async (events) => {
+    const { team, restored, expectMerged } = await afterWritesAlone(`crash ${events}`)
+    let passed = 0
+    await team.until(() => restored.browser.merges?.copies !== undefined && passed++ >= events)
+    restored.crash()
+    restored.reload()
+    await expectMerged(restored)
+  })
+
+  it('of release 0.7.0 is refused, by an error that names it', async () => {
+    const team = new Team('older')
+    const [bob, ann] = [await team.visit(), await team.visit()]
+    const hello = { type: 'hello', speaks: rangeOf(protocol), browserId: 'b', canApply: 6, roomVersion: 1 } as const
+    const head = { version: 0, fromIncarnation: { counter: 1, nonce: 'copied' } }
+    team.say(ann, bob, [{ ...hello, founded: true, joined: false, resident: false }], head)
+    await team.until(() => team.errors.length > 0)
+    expect(team.errors).toMatchObject([{ name: 'RoomAuthError', reason: 'identity', peerId: ann.page.peerId }])
+  })
+})
