@@ -1,4 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
+import { storedCopies } from './documents/stored-copies.js'
+import { checkJoin } from './options.js'
+import { forgetRoom } from './page/browser-platform.js'
 import { requirePlatform } from './platform.js'
 
 const needs = { links: 'auto', urls: [], transports: [], storage: 'indexeddb', serverRelay: true } as const
@@ -32,6 +35,7 @@ it.each([
   ['secure-context', { window: { isSecureContext: false }, location: new URL('http://a.example/') }, {}],
   ['workers', { Worker: undefined }, {}],
   ['web-locks', { navigator: {} }, {}],
+  ['web-locks', { AbortSignal: class {} }, {}],
   ['indexeddb', { indexedDB: undefined }, {}],
   ['webrtc', {}, { urls: ['wss://a.example'], serverRelay: false }],
   ['webrtc', {}, { urls: ['wss://a.example'], links: 'webrtc' as const }],
@@ -43,4 +47,11 @@ it.each([
 it('what is not needed can be missing', () => {
   expect(refusal({ ...browser, indexedDB: undefined }, { storage: 'memory' })).toBeNull()
   expect(refusal(browser, { urls: ['wss://a.example'] })).toBeNull()
+})
+
+it('without a list of databases, only export() and forget() are refused', async () => {
+  expect(refusal(browser)).toBeNull()
+  const named = (call: string) => ({ missing: 'indexeddb', message: expect.stringContaining(`${call} needs`) })
+  await expect(storedCopies('room').names()).rejects.toMatchObject(named('export()'))
+  await expect(forgetRoom(checkJoin('room', {}))).rejects.toMatchObject(named('forget()'))
 })

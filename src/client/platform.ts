@@ -33,6 +33,13 @@ export function requirePlatform({
   const needsWebRtc = links === 'webrtc' || (!mayRelay && urls.length + transports.length > 0)
   need(typeof Worker !== 'undefined', 'workers', 'workers')
   need(Boolean(navigator.locks), 'web-locks', 'Web Locks')
+  need('throwIfAborted' in AbortSignal.prototype, 'web-locks', 'AbortSignal.throwIfAborted')
   need(storage === 'memory' || typeof indexedDB !== 'undefined', 'indexeddb', 'IndexedDB')
   need(!needsWebRtc || typeof RTCPeerConnection === 'function', 'webrtc', 'WebRTC, and no signaling server relays')
+}
+
+/** Throws an `UnsupportedError` in Firefox before 126, where `call` would miss the room's Yjs documents. */
+export function requireDatabaseList(call: string): void {
+  if (typeof indexedDB.databases === 'function') return
+  throw new UnsupportedError('indexeddb', `${call} needs indexedDB.databases(), which this browser lacks: update it`)
 }

@@ -200,6 +200,12 @@ function tapped(rtc: RtcClasses, tap: Tap): typeof RTCPeerConnection {
       super(configuration)
       tap.onCreated(this)
       this.addEventListener('connectionstatechange', () => tap.onState(super.connectionState))
+      // Firefox before 113 has only the state of ICE.
+      this.addEventListener('iceconnectionstatechange', () => {
+        if (super.connectionState) return
+        const state = super.iceConnectionState
+        if (state !== 'checking') tap.onState(state === 'completed' ? 'connected' : state)
+      })
       if (!tap.isOpen) tap.whenWorkerRuns(() => this.signalingState === 'closed' || this.#createChannels())
     }
 

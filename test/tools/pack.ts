@@ -35,7 +35,8 @@ export async function pack(folder: string): Promise<Packed> {
   }
   // Scripts would build once more.
   const reports = await succeed('npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', folder)
-  const [report] = JSON.parse(reports) as { filename: string; files: { path: string }[] }[]
+  // npm 12 prints an object by the package's name, and earlier releases an array.
+  const [report] = Object.values<{ filename: string; files: { path: string }[] }>(JSON.parse(reports))
   if (report === undefined) throw new Error('npm pack reported nothing')
   return { tarball: join(folder, report.filename), files: report.files.map(({ path }) => path) }
 }

@@ -60,6 +60,7 @@ export class Project {
   /** `npm install` of packages, tarballs or git URLs. */
   async install(...packages: readonly string[]): Promise<void> {
     const options = ['--package-lock', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+    if (packages.some((name) => name.startsWith('git+'))) options.push('--allow-git=root')
     await this.run('npm', 'install', ...packages, ...options)
   }
 
@@ -162,7 +163,12 @@ export function run(cwd: string, command: string, args: readonly string[]): Prom
 export function plainEnvironment(): NodeJS.ProcessEnv {
   const set = /^(VITEST.*|VITE_.*|NODE_ENV|TEST|DEV|PROD|SSR|MODE|BASE_URL|INIT_CWD|npm_(command|lifecycle|package).*)$/
   const inherited = Object.entries(process.env).filter(([name]) => !set.test(name))
-  return { ...Object.fromEntries(inherited), NEXT_TELEMETRY_DISABLED: '1' }
+  return {
+    ...Object.fromEntries(inherited),
+    NEXT_TELEMETRY_DISABLED: '1',
+    DO_NOT_TRACK: '1',
+    DENO_NO_UPDATE_CHECK: '1',
+  }
 }
 
 async function answering(url: string, child: ChildProcess): Promise<void> {

@@ -4,6 +4,7 @@ import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
+import { requireDatabaseList } from '../platform.js'
 import type { DocumentCopies } from './documents.js'
 
 /** `room` is the room's local name. */
@@ -12,6 +13,7 @@ export function storedCopies(room: string): DocumentCopies {
   const databaseOf = (name: string) => prefix + JSON.stringify(name)
   return {
     async names() {
+      requireDatabaseList('room.export()')
       const databases = await indexedDB.databases().catch(refuse)
       return databases.flatMap(({ name }) => (name?.startsWith(prefix) ? JSON.parse(name.slice(prefix.length)) : []))
     },

@@ -8,6 +8,7 @@ import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
 import { pageTimelines } from '../holds/timeline.js'
 import { type Joining, localNameOf } from '../options.js'
+import { requireDatabaseList } from '../platform.js'
 import { randomAuthor } from '../variables/author.js'
 import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { Leftovers } from '../variables/leftovers.js'
@@ -139,6 +140,7 @@ export const browserPlatform: PagePlatform = {
 
 /** Deletes a room: its databases in the worker, and what pages have stored themselves. False if the browser never had it. */
 export async function forgetRoom(joining: Joining): Promise<boolean> {
+  requireDatabaseList('forget()')
   const room = localNameOf(joining)
   const started = await startWorker(browserLocks, joining.worker ?? undefined)
   if (!started.ok) throw errorOf(started.failure)

@@ -158,13 +158,14 @@ export class Connection {
   /** Reads nothing for so many ms, and again while `isStillNeeded`, so that further frames wait at the sender. */
   pause(ms: number, isStillNeeded = (): boolean => false): void {
     if (!this.open) return
-    this.#socket.pause()
+    // Bun has a `ws` of its own, without `pause` and `resume`.
+    this.#socket.pause?.()
     this.#resumeAfter(ms, isStillNeeded)
   }
 
   #resumeAfter(ms: number, isStillNeeded = (): boolean => false): void {
     clearTimeout(this.#resumeTimer)
-    const resume = (): void => (isStillNeeded() ? this.pause(ms, isStillNeeded) : this.#socket.resume())
+    const resume = (): void => (isStillNeeded() ? this.pause(ms, isStillNeeded) : this.#socket.resume?.())
     this.#resumeTimer = setTimeout(resume, ms).unref()
   }
 
@@ -297,7 +298,7 @@ export class Connection {
     this.#state = { name: 'closing' }
     clearTimeout(this.#enterTimer)
     clearTimeout(this.#resumeTimer)
-    this.#socket.resume()
+    this.#socket.resume?.()
     if (member) this.#listener.left(member, isGoodbye)
   }
 }

@@ -104,8 +104,9 @@ export class SharedSocket implements StreamCarrier {
   setPaused(reason: object, isPaused: boolean): void {
     if (isPaused && this.#isOpen) {
       this.#pauses.add(reason)
-      this.#socket.pause()
-    } else if (this.#pauses.delete(reason) && this.#pauses.size === 0) this.#socket.resume()
+      // Bun has a `ws` of its own, without `pause` and `resume`.
+      this.#socket.pause?.()
+    } else if (this.#pauses.delete(reason) && this.#pauses.size === 0) this.#socket.resume?.()
   }
 
   ended(stream: ServerStream): void {

@@ -18,9 +18,12 @@ const damageExit = 65
 /** How a process ends that touches a wrong page: by a signal, or on Windows by a code. */
 const crashes: readonly unknown[] = ['SIGSEGV', 'SIGBUS', 'SIGABRT', 0xc0000005, 0xc0000006]
 
-/** Walks the keys, or all values too, then makes a write, which uses the list of free pages. */
+/**
+ * Walks the keys, or all values too, then makes a write, which uses the list of free pages.
+ * It counts its arguments from the end, since Deno puts a script's name before them.
+ */
 const trial = `
-const [lmdb, path, extent] = process.argv.slice(1)
+const [lmdb, path, extent] = process.argv.slice(-3)
 const options = { path, encoding: 'binary', keyEncoding: 'binary', overlappingSync: false, permissionsMode: 0o600 }
 const database = require(lmdb).open(options)
 try {
