@@ -14,11 +14,18 @@ concurrency:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest and the newest Node, each with the newest npm that runs on it.
+        include:
+          - { node: 20, npm: 11 }
+          - { node: 26, npm: 12 }
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # As root on Debian, `npm test` installs Chromium, and `npm run test:more` Firefox, WebKit and Redis.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --init --shm-size=2g
     steps:
       - uses: actions/checkout@v5
@@ -31,11 +38,12 @@ jobs:
         run: |
           export HOME=/root
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          npm install --global npm@${{ matrix.npm }}
           .ci/run
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
-          name: test-results
+          name: test-results-${{ matrix.node }}
           path: test-results
           if-no-files-found: ignore
 
@@ -44,6 +52,10 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
+        node: [20, 26]
+        include:
+          - { os: ubuntu-latest, node: 22 }
+          - { os: ubuntu-latest, node: 24 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -53,7 +65,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
       - run: npm run types
