@@ -81,7 +81,7 @@ export interface Merges {
   readonly unmerged: readonly UnmergedRecord[]
   /** The browser's identities that have left their histories, the latest last (N2). */
   readonly archived?: readonly string[]
-  /** The identities that this disk had when it was found to be a copy. None of them takes part in the room again (N9). */
+  /** The identities that this disk had when it was found to be a copy. None of them takes part in the room again (N10). */
   readonly copies?: readonly string[]
   /** A random id for what those identities have written alone. */
   readonly copyId?: string

@@ -104,7 +104,7 @@ export class HistoryActions implements OwnHistoryActions {
     this.#parts.askToBeAdmitted()
   }
 
-  /** N9: stops a peer that runs on a copied disk. What its browser has written alone ends like a fork. */
+  /** N10: stops a peer that runs on a copied disk. What its browser has written alone ends like a fork. */
   leaveCopy({ aloneFrom, asFork }: LateCode): void {
     const { raft, options } = this.#parts
     const { ties = [], copies = [], copyId = '' } = options.merges?.current ?? {}

@@ -98,7 +98,7 @@ export interface HostListener {
   joined?(lineage: Lineage): void
   /** This host has founded the room anew, so the room that this browser knew is lost (N1). */
   foundedAnew?(lineage: Lineage): void
-  /** This host runs on a copied or restored disk. Resolves when the browser has stored that (N9). */
+  /** This host runs on a copied or restored disk. Resolves when the browser has stored that (N10). */
   copied?(): Promise<void>
   met?(peer: Peer): void
   /** A transfer of leadership to that better leader has begun (M4). */

@@ -368,7 +368,7 @@ export class HostParts {
     this.outputs.handle()
     this.leaving.review()
     const { self, late } = this.options
-    // N9: members of release 0.7.0 name no life in their greetings, but their log does.
+    // N10: members of release 0.7.0 name no life in their greetings, but their log does.
     this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
     if (this.#copyWatch.isMarked) {
       if (late.value) this.historyActions.leaveCopy(late.value)

@@ -99,7 +99,7 @@ export class Identities {
     return id
   }
 
-  /** Each room of a copied profile calls this, and only the first call changes the id (N9). */
+  /** Each room of a copied profile calls this, and only the first call changes the id (N10). */
   async renewBrowserId(copied: string): Promise<void> {
     const transaction = this.#database.transaction(['browser', 'identities'], 'readwrite')
     const browser = transaction.objectStore('browser')

@@ -46,7 +46,7 @@ const schemaVersion = 3
  * would not be recognized.
  */
 const endedLivesMax = 1_000
-/** How many earlier lives a database records (N9): far more than the visits of a copy that meets no member, and 3 KB. */
+/** How many earlier lives a database records (N10): far more than the visits of a copy that meets no member, and 3 KB. */
 const earlierLivesMax = 64
 /**
  * Snapshots are stored in chunks of this size, bytes, because some engines are slow to clone larger

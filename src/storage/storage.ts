@@ -71,7 +71,7 @@ export interface WriteBatch {
  */
 export interface Storage {
   readonly incarnation: Incarnation
-  /** The last lives that this disk has had before, if it records them (N9). */
+  /** The last lives that this disk has had before, if it records them (N10). */
   readonly earlierLives?: readonly Incarnation[]
   /** The state when the storage was opened. */
   readonly stored: StoredState

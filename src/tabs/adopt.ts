@@ -45,7 +45,7 @@ export interface ResidentsOptions {
   readonly clock: Clock
   /** Called when this tab has held both locks of that life, which proves its end (L2). */
   readonly onDead: (life: { readonly peerId: PeerId; readonly incarnation: Incarnation }) => void
-  /** True for an identity whose log must not run again (N9). */
+  /** True for an identity whose log must not run again (N10). */
   readonly isCopy?: (peerId: PeerId) => boolean | undefined
   /** The history of this tab's own host. */
   readonly lineage?: () => Lineage | null | undefined

@@ -40,7 +40,7 @@ export interface HeldLock {
 export interface IdentityStore {
   /** Random, made once per browser and kept as long as its storage. */
   browserId(): Promise<string>
-  /** Draws a new browser id, since that identity has shown the disk to be a copy. Once for each copy (N9). */
+  /** Draws a new browser id, since that identity has shown the disk to be a copy. Once for each copy (N10). */
   renewBrowserId?(copied: PeerId): Promise<void>
   /** The identities that are not archived, the most recently claimed first. */
   list(): Promise<readonly { readonly peerId: PeerId }[]>

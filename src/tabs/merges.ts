@@ -46,7 +46,7 @@ export class BrowserMerges implements MergeRecords {
         ended: store ? [{ ...store, ties: [...(merges.ties ?? []), ...(store.ties ?? [])] }] : [],
         unmerged: [],
       }),
-      // N9: the original of a copy may still vote.
+      // N10: the original of a copy may still vote.
       ...(!this.isCopy(peerId) && { archived: [...(merges.archived ?? []), peerId].slice(-archivedMax) }),
     }))
   }

@@ -238,7 +238,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
           storeRoomId(context, roomId).catch(this.#platform.report)
         },
         met: (peer) => {
-          // N9: a copy of this profile has the same browser id, and other Web Locks.
+          // N10: a copy of this profile has the same browser id, and other Web Locks.
           const isTab = request.links === 'webrtc' || this.#host?.isLocal(peer.peerId)
           if (peer.browserId === browserId && isTab) this.#watch?.watch(peer)
         },
@@ -356,7 +356,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   }
 
   /**
-   * N9: all identities of a copied disk are copies. Each open tab now gives up its own. The next lives claim those
+   * N10: all identities of a copied disk are copies. Each open tab now gives up its own. The next lives claim those
    * of closed tabs, and give them up too.
    */
   async #markCopies(peerId: PeerId, { identities }: TabStorage): Promise<void> {

@@ -1,7 +1,7 @@
 /** Planted bugs in what a copied or restored disk does. */
 import type { RoomMutant } from './room-mutants.js'
 
-const restored = { tests: { files: ['test/scenario/restored-profile.test.ts'] }, cites: ['N9'] }
+const restored = { tests: { files: ['test/scenario/restored-profile.test.ts'] }, cites: ['N10'] }
 
 export const copyMutants: readonly RoomMutant[] = [
   {

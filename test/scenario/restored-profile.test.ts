@@ -77,7 +77,7 @@ async function afterWritesAlone(seed: string) {
   return { team, restored: team.sim.openTab(copy), expectMerged }
 }
 
-describe('[N9] a restored profile', () => {
+describe('[N10] a restored profile', () => {
   it.each([0, 3, 6])('is a new peer after %i offline visits, and its colleagues get no error', async (visits) => {
     const team = new Team(`restored ${visits}`)
     const [bob, ann] = [await team.visit(), await team.visit()]

@@ -1,5 +1,5 @@
 /**
- * Prepares the store of a copied disk for a carry (N9). A copy that has a majority by itself commits entries under the
+ * Prepares the store of a copied disk for a carry (N10). A copy that has a majority by itself commits entries under the
  * same terms and indexes as the room. Those writes need other dots, or the room would take them for its own.
  */
 import type { EndedStore } from '../../contract/merges.js'

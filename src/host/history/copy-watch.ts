@@ -1,4 +1,4 @@
-/** Notices that this peer runs on a copied or restored disk, whose identity has had a life elsewhere (N9). */
+/** Notices that this peer runs on a copied or restored disk, whose identity has had a life elsewhere (N10). */
 import type { Link } from '../../network/link.js'
 import type { Incarnation } from '../../raft/entry.js'
 import { isKeeperId } from '../../shared/keeper.js'

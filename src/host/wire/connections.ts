@@ -26,7 +26,7 @@ export interface Connection {
   lineage: Lineage | null
   /** The protocol version that both ends use after their greetings. */
   version: number
-  /** The life that greetings on this link name. It stays when the other end shows a later one, since a greeting can be lost (N9). */
+  /** The life that greetings on this link name. It stays when the other end shows a later one, since a greeting can be lost (N10). */
   knownLife?: Incarnation | undefined
   /** True once the other end was refused with a greeting that names a newer life. */
   isTold?: true

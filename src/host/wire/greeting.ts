@@ -52,7 +52,7 @@ export interface HelloItem {
    * 1.
    */
   readonly roomVersion: number
-  /** The newest life of the receiver's identity that the sender knows, or null (N9). Releases up to 0.7.0 lack the field. */
+  /** The newest life of the receiver's identity that the sender knows, or null (N10). Releases up to 0.7.0 lack the field. */
   readonly knownLife?: Incarnation | null
 }
 

@@ -356,7 +356,7 @@ export class Peers {
 
   /** Does nothing if the link has gone down in the meantime. */
   #greet(connection: Connection): void {
-    // N9: the other end could take this life for the successor of the original's.
+    // N10: the other end could take this life for the successor of the original's.
     if (this.#listener.copyWatch?.ignores(connection.link)) return
     if (this.#connections.get(connection.link) === connection) this.#outbox.greet(connection)
   }
@@ -367,7 +367,7 @@ export class Peers {
     if (toIncarnation && !sameIncarnation(toIncarnation, this.#self.incarnation)) return this.#drop('stale')
     const [first] = items
     const { copyWatch } = this.#listener
-    // N9: a peer with this browser's id knows no more than this disk, or runs on the copy.
+    // N10: a peer with this browser's id knows no more than this disk, or runs on the copy.
     if (first?.type === 'hello' && first.browserId !== this.#self.browserId) copyWatch?.compare(first.knownLife)
     if (copyWatch?.ignores(connection.link)) return this.#drop('stale')
     if (version === greetingVersion) {
@@ -505,7 +505,7 @@ export class Peers {
     else link.close(reason)
   }
 
-  /** N9: that peer returns under a new id, so the page gets no error. The link stays open, or the greeting could be lost. */
+  /** N10: that peer returns under a new id, so the page gets no error. The link stays open, or the greeting could be lost. */
   #tellOfNewerLife(connection: Connection): void {
     this.#drop('incarnation')
     this.#disconnect(connection, 'lost')

@@ -34,7 +34,7 @@ export class SimBrowser {
   readonly notes = new SimNotes()
   readonly textStorage = new SimTextStorage()
   roomId: string | null = null
-  /** The browser id of the original, while this is a copy of its profile that has not noticed that (N9). */
+  /** The browser id of the original, while this is a copy of its profile that has not noticed that (N10). */
   copiedId: string | null = null
   /** A phone may stop hidden pages. */
   isPhone = false
