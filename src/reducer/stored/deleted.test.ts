@@ -1,7 +1,8 @@
 /** A deleted game stays deleted. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { replicate } from '../index.js'
 import { apart, list, Table, words } from '../test-pages.js'
+import { readList } from './deleted.js'
 
 const deleted = (...actions: string[]) =>
   actions.map((action) => ({ action, reason: 'refused', message: expect.stringContaining('deleted') }))
@@ -177,4 +178,18 @@ it('the list of deleted games is one key, whose size has a bound', async () => {
   expect(entries.map(({ key }) => key)).toEqual(['reducer/%deleted/state/0'])
   const text = JSON.stringify(entries[0]?.value)
   expect([text.includes('name 99'), text.includes('name 0')]).toEqual([true, false])
+})
+
+it('[G9] 40 games that a page deletes at once take one transaction each, and are all listed', async () => {
+  const table = new Table()
+  const [, { room }] = await table.seat(['ada', 'ben'], list)
+  const games = words(40).map((name) => replicate(room, name, list))
+  await table.run(Promise.all(games.map((game) => game.dispatch('move'))))
+  const transact = vi.spyOn(room.store, 'transact')
+
+  await table.run(Promise.all(games.map((game) => game.delete())))
+
+  expect(transact.mock.calls.length).toBe(40)
+  expect(await table.run(room.store.entries('reducer/w'))).toEqual([])
+  expect((await table.run(readList(room.store))).deletions.map(({ name }) => name).sort()).toEqual(words(40).sort())
 })

@@ -7,7 +7,7 @@
  */
 import * as v from 'valibot'
 import type { ReadOptions, Store } from '../../client/store/store.js'
-import type { Transaction } from '../../client/store/transaction.js'
+import type { Transaction, TransactionOutcome } from '../../client/store/transaction.js'
 import { deletedPrefix } from '../../shared/reducer-copy.js'
 import { encodeValue, type Value } from '../../shared/value.js'
 import { type Action, idOf, isAccepted, isObserver } from '../game/action.js'
@@ -40,9 +40,11 @@ const listSchema = v.object({
   isCut: v.boolean(),
 })
 
-export type Deletion = v.InferOutput<typeof listSchema>['deletions'][number]
+type StoredList = v.InferOutput<typeof listSchema>
 
-export interface DeletedList extends v.InferOutput<typeof listSchema> {
+export type Deletion = StoredList['deletions'][number]
+
+export interface DeletedList extends StoredList {
   /** That of its key, or 0. */
   readonly revision: number
 }
@@ -77,15 +79,44 @@ export function withList(
   added: readonly Deletion[] | null,
 ): Transaction {
   const unchanged = [...compare, { key: deletedKey, revision: list.revision }]
-  if (!added) return { compare: unchanged, then }
+  return { compare: unchanged, then: added ? [...then, { set: deletedKey, value: extended(list, added) }] : then }
+}
+
+/** By store, what the list will be after this page's deletions that are on their way. */
+const expectedLists = new WeakMap<Store, StoredList>()
+
+/**
+ * Runs the transaction, and adds to the list in the same step. It builds on this page's deletions that are on their
+ * way, and fails if one of them does. Otherwise only one of many deletions would succeed in each round trip.
+ */
+export async function transactAndList(
+  store: Store,
+  { compare = [], then = [] }: Transaction,
+  list: DeletedList,
+  added: readonly Deletion[],
+): Promise<TransactionOutcome> {
+  const expected = expectedLists.get(store)
+  const value = extended(expected ?? list, added)
+  const unchanged = expected ? { key: deletedKey, value: expected } : { key: deletedKey, revision: list.revision }
+  const transaction = { compare: [...compare, unchanged], then: [...then, { set: deletedKey, value }] }
+  let result: TransactionOutcome | undefined
+  expectedLists.set(store, value)
+  try {
+    result = await store.transact(transaction, { whenNoQuorum: 'wait' })
+    return result
+  } finally {
+    if (!result?.succeeded || expectedLists.get(store) === value) expectedLists.delete(store)
+  }
+}
+
+function extended(list: StoredList, added: readonly Deletion[]): StoredList {
   const all = [...list.deletions, ...added]
   let bytes = 0
   const kept = [...all].reverse().filter((deletion) => {
     bytes += encodeValue(deletion).length
     return bytes <= listBytesMax
   })
-  const value = { deletions: kept.reverse(), isCut: list.isCut || kept.length < all.length }
-  return { compare: unchanged, then: [...then, { set: deletedKey, value }] }
+  return { deletions: kept.reverse(), isCut: list.isCut || kept.length < all.length }
 }
 
 export function deletionOf<S>(id: string, name: string, game: Pick<Game<S>, 'ids' | 'authors'>): Deletion {

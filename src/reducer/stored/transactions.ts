@@ -8,7 +8,7 @@ import type { Game } from '../game/game.js'
 import type { Engine } from '../game/rules.js'
 import { formatOf } from '../game/seed.js'
 import { encodeCheckpoint } from './checkpoint.js'
-import { deletionOf, readList, withList } from './deleted.js'
+import { deletionOf, readList, transactAndList } from './deleted.js'
 import { type Head, headKey, openGate, pastKeys, prefixOf, type StoredBatch, stateKeys } from './format.js'
 import type { Covered } from './history.js'
 import { Mirror } from './mirror.js'
@@ -104,9 +104,9 @@ export async function deleteGame<S, A>(
     if (keys.length + added.length === 0) return 0
     const compare = [{ key: prefix + headKey, revision: parts.get(headKey)?.revision ?? 0 }]
     const then = keys.slice(0, deletedMax).map((key) => ({ delete: prefix + key }))
-    const transaction =
-      deletedAt === 0 && added.length > 0 ? withList({ compare, then }, list, added) : { compare, then }
-    const { succeeded, revision } = await store.transact(transaction, { whenNoQuorum: 'wait' })
+    const { succeeded, revision } = await (deletedAt === 0 && added.length > 0
+      ? transactAndList(store, { compare, then }, list, added)
+      : store.transact({ compare, then }, { whenNoQuorum: 'wait' }))
     if (succeeded) deletedAt = revision
   }
 }
