@@ -2,8 +2,7 @@
 
 /** The most guests of one member. Chromium allows a page 500 connections, and the room needs some of them. */
 export const guestsMax = 250
-/** The most open tickets of a room. Each takes up to three of the store's 4,096 keys. */
-export const ticketsMax = 500
+export { ticketsMax } from '../shared/tickets.js'
 /** The largest `uses` of a ticket. The list of its users has to fit into one value of the store. */
 export const usesMax = 1_000
 /** The longest role, and the longest name of a share, in UTF-16 code units. The second is that of a Yjs document. */

@@ -17,6 +17,7 @@ import { compareStrings } from '../../shared/codec.js'
 import { valueBytesMax } from '../../shared/value.js'
 import { HostFailure } from '../failure.js'
 import { type Backup, encodeBackup } from './format.js'
+import { mayHaveDeletedTickets } from './old-tickets.js'
 
 export function exportOf(machine: MachineState, variables: NamedValues, documents: NamedValues): Uint8Array {
   const lasting = listStore(machine, '').filter(({ ephemeral }) => !ephemeral)
@@ -42,18 +43,22 @@ export function planImport(
 ): ImportPlan {
   const skipped: string[] = []
   /** The entries to write, and all entries of the room afterwards. */
-  const choose = <T>(entries: readonly (readonly [string, T])[], existing: Iterable<readonly [string, T]>) => {
+  const choose = <T>(
+    entries: readonly (readonly [string, T])[],
+    existing: Iterable<readonly [string, T]>,
+    isLeftOut?: (name: string) => boolean,
+  ) => {
     const after = new Map(existing)
-    const chosen = entries.filter(([name]) => overwrite || !after.has(name))
-    if (!overwrite) skipped.push(...entries.map(([name]) => name).filter((name) => after.has(name)))
+    const isSkipped = (name: string) => !overwrite && (after.has(name) || isLeftOut?.(name))
+    const chosen = entries.filter(([name]) => !isSkipped(name))
+    skipped.push(...entries.map(([name]) => name).filter(isSkipped))
     for (const [name, value] of chosen) after.set(name, value)
     return { chosen, after: [...after] }
   }
   const { items } = machine.store
-  const keys = choose(
-    backup.keys,
-    [...items].map(([key, { value }]) => [key, value] as const),
-  )
+  const stored = [...items].map(([key, { value }]) => [key, value] as const)
+  const skipsTickets = mayHaveDeletedTickets(stored, backup.keys)
+  const keys = choose(backup.keys, stored, (key) => skipsTickets && key.startsWith('comity:guests/'))
   const counters = choose(backup.counters, counter.in(machine))
   const variables = choose(backup.variables, present)
 
