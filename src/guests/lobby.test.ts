@@ -134,3 +134,61 @@ it.runIf(isInHistory('0.6.0'))(
     await expect(soon(knock(ticket).visiting)).rejects.toMatchObject({ reason: 'revoked' })
   },
 )
+
+it('[U6] keepGuests: true admits no later guest at any member while a third one sleeps', async () => {
+  const { member, guest, knock, soon, network } = await createParty()
+  const [ann, , cy] = [await member('ann'), await member('bob'), await member('cy')]
+  const ticket = await soon(ann.guests.invite())
+  const eve = await guest(ticket, 'eve')
+  await network.settle()
+  cy.page.freeze(20_000)
+
+  const closing = ann.guests.revoke(ticket, { keepGuests: true })
+  await network.advance(200)
+  const late = Promise.allSettled(Array.from({ length: 4 }, () => knock(ticket).visiting))
+  await soon(closing)
+
+  expect(await soon(late)).toMatchObject(Array(4).fill({ reason: { reason: 'revoked' } }))
+  expect((await guest(ticket, 'eve')).table.user).toBe(eve.table.user)
+})
+
+it.for(['close()', 'a reload'])('[U6] keepGuests: true closes the ticket although %s follows', async (end) => {
+  const { member, guest, soon } = await createParty()
+  const ann = await member('ann')
+  const ticket = await soon(ann.guests.invite())
+  const eve = await guest(ticket, 'eve')
+
+  const closing = ann.guests.revoke(ticket, { keepGuests: true })
+  if (end === 'close()') {
+    ann.guests.close()
+    await soon(closing)
+  } else closing.catch(() => {})
+  ann.page.close()
+  await member('ann')
+
+  await expect(guest(ticket, 'joe')).rejects.toMatchObject({ reason: 'revoked' })
+  expect((await guest(ticket, 'eve')).table.user).toBe(eve.table.user)
+})
+
+it('[U6] keepGuests: true closes the ticket although it rejects for lack of a majority', async () => {
+  const { member, join, guest, knock, soon, until, network } = await createParty()
+  await join('bob')
+  await join('cy')
+  const ann = await member('ann', { whenNoQuorum: 'reject' })
+  const ticket = await soon(ann.guests.invite())
+  const eve = await guest(ticket, 'eve')
+  await network.settle()
+  network.partition(['bob', 'cy'])
+  await until(() => ann.room.status === 'no-quorum')
+
+  await expect(soon(ann.guests.revoke(ticket, { keepGuests: true }))).rejects.toMatchObject({ code: 'no-quorum' })
+  const joe = knock(ticket, 'joe')
+  await network.advance(3_000)
+  expect(ann.guests.tickets.current).toMatchObject([{ isOpen: false }])
+  network.heal()
+
+  await expect(soon(joe.visiting)).rejects.toMatchObject({ reason: 'revoked' })
+  await network.advance(5_000)
+  expect(eve.table.status).toBe('ready')
+  expect(ann.room.variables('comity:guests/').current.size).toBe(0)
+})

@@ -2,12 +2,13 @@
 import type { ComityError } from '../../client/errors.js'
 import { LoadableValue } from '../../client/observable.js'
 import type { Timer } from '../../shared/instant.js'
+import { endedMax } from '../../shared/tickets.js'
 import { TicketError } from '../errors.js'
 import type { TicketRefusal } from '../messages.js'
 import type { MemberContext } from './context.js'
 import { covers, type End, endOf, joined, recordOf, type TicketRecord, ticketsOf } from './ends.js'
 import { SavedEnds } from './saved-ends.js'
-import { endedMax, spareTickets } from './spare-tickets.js'
+import { spareTickets } from './spare-tickets.js'
 import type { Guest, OnlineGuest, Ticket } from './types.js'
 
 /** An end that the store still lacks after this long is written again, ms. Its first write has arrived by then. */
@@ -24,6 +25,8 @@ export interface AccessEvents {
   changed(): void
   /** This member has ended something, which the others should hear even without a majority. */
   ended(key: string, end: End): void
+  /** Asks each member in reach for the users of this ticket that are online. */
+  askOnline(id: string): Promise<string[]>
 }
 
 export class Access {
@@ -43,6 +46,8 @@ export class Access {
   /** The tickets that are being written, and those that are being deleted, by their ids. */
   readonly #inviting = new Map<string, TicketRecord>()
   readonly #deleting = new Set<string>()
+  /** The ids of the closing tickets whose users this member is asking for. */
+  readonly #asking = new Set<string>()
   /** True once `#stored` has this member's copy of the store. */
   #hasStore = false
   #hasRead = false
@@ -135,6 +140,11 @@ export class Access {
     return users.length >= uses && !users.includes(user) ? 'used-up' : Object.freeze({ user, role })
   }
 
+  /** Whether this user has to wait until the members know which users a closing ticket keeps. */
+  mustWait(id: string, user: string): boolean {
+    return !this.#ends.has(`kept/${id}`) && this.#list(`closing/${id}`)?.includes(user) === false
+  }
+
   /** Whether this user has to take one of the ticket's `uses` first. */
   needsUse(id: string, user: string): boolean {
     return this.#recordOf(id)?.uses !== undefined && !this.#list(`users/${id}`)?.includes(user)
@@ -188,13 +198,51 @@ export class Access {
   async revoke(id: string, kept: readonly string[] | null): Promise<void> {
     const key = kept ? `kept/${id}` : `ticket/${id}`
     this.#end(key, kept ?? 'revoked')
-    if (!this.#stored.has(`ticket/${id}`)) await this.confirm(id)
+    if (!this.#stored.has(`ticket/${id}`)) await this.#confirm(id)
     await this.#write(key)
   }
 
+  /**
+   * Closes a ticket to newcomers at once, and keeps the `known` users and all others that are online. A list of kept
+   * users can never grow again, so it is made only when a majority is in reach and has been asked.
+   */
+  async keepOnline(id: string, known: readonly string[]): Promise<void> {
+    const { room, signal } = this.#context
+    const key = `closing/${id}`
+    const wasInTouch = room.status === 'ready'
+    this.#end(key, known)
+    void this.#saved.save(key, this.#list(key) ?? known)
+    this.#asking.add(id)
+    try {
+      await this.#confirm(id)
+      const online = await this.#events.askOnline(id)
+      // After `close()` this member hears no answer. If it was cut off before, another one has to make the list.
+      if (wasInTouch || !signal.aborted) await this.revoke(id, [...new Set([...known, ...online])])
+    } finally {
+      this.#asking.delete(id)
+      this.#mendLater()
+    }
+  }
+
+  /** Makes the list of a closing ticket, since its caller may have failed or gone. The next mending writes it. */
+  async #finishClosing(id: string): Promise<void> {
+    const key = `kept/${id}`
+    if (this.#asking.has(id) || this.#ends.has(key)) return
+    this.#asking.add(id)
+    try {
+      await this.#confirm(id, { whenNoQuorum: 'reject' })
+      const online = await this.#events.askOnline(id)
+      if (this.#context.signal.aborted || this.#ends.has(key)) return
+      this.#end(key, [...new Set([...(this.#list(`closing/${id}`) ?? []), ...online])])
+    } finally {
+      this.#asking.delete(id)
+      this.#mendLater()
+    }
+  }
+
   /** Asks a majority for this ticket. Rejects with `TicketError` if the room lacks it, and as a read of the store does. */
-  async confirm(id: string): Promise<void> {
-    if (!(await this.#context.room.store.get(`${this.#prefix}ticket/${id}`))) throw new TicketError('unknown')
+  async #confirm(id: string, options?: { whenNoQuorum: 'reject' }): Promise<void> {
+    if (!(await this.#context.room.store.get(`${this.#prefix}ticket/${id}`, options))) throw new TicketError('unknown')
   }
 
   /** A ticket that is made later admits the user again. */
@@ -237,7 +285,8 @@ export class Access {
   /** The ends that would be lost with this page. */
   get #unsaved(): [string, End][] {
     return [...this.#ends].filter(
-      ([key, end]) => this.#hasTicket(key, end) && !covers(key, this.#lasting.get(key), end),
+      ([key, end]) =>
+        this.#hasTicket(key, end) && !covers(key, this.#lasting.get(key), end) && !this.#isStored(key, end),
     )
   }
 
@@ -296,6 +345,7 @@ export class Access {
   }
 
   #mendLater(): void {
+    if (this.#context.signal.aborted) return
     this.#mending ??= this.#context.clock.after(mendAfter, () => {
       this.#mending = undefined
       this.#mend().catch((error: ComityError) => error.code === 'limit-exceeded' && this.#context.fail(error))
@@ -307,16 +357,23 @@ export class Access {
     const { room, signal } = this.#context
     if (room.status !== 'ready' || !this.isCurrent || !this.tickets.isLoaded || signal.aborted) return
     const unmerged = this.#unmerged
-    const lacking = [...this.#ends].filter(
-      ([key, end]) => this.#hasTicket(key, end) && !covers(key, endOf(key, this.#stored.get(key)?.value), end),
-    )
+    const lacking = [...this.#ends].filter(([key, end]) => this.#hasTicket(key, end) && !this.#isStored(key, end))
     this.#saved.keepOnly((saved) => lacking.some(([key]) => key === saved))
     const options = { whenNoQuorum: 'reject' } as const
     await Promise.all([
       ...this.#longEnded().map((id) => this.#delete(id, options)),
-      ...lacking.map(([key, end]) => this.#matters(key, end) && this.#write(key, options)),
+      ...lacking
+        .filter(([key, end]) => this.#matters(key, end))
+        .map(([key]) =>
+          key.startsWith('closing/') ? this.#finishClosing(key.slice('closing/'.length)) : this.#write(key, options),
+        ),
     ])
     if (unmerged.length > 0) await room.dismiss(unmerged)
+  }
+
+  #isStored(key: string, end: End): boolean {
+    if (key.startsWith('closing/')) return Array.isArray(this.#stored.get(key.replace('closing', 'kept'))?.value)
+    return covers(key, endOf(key, this.#stored.get(key)?.value), end)
   }
 
   /** False once the tickets of this end have left the store, or admit no guest anyway. */
@@ -369,7 +426,7 @@ export class Access {
     const ticket = this.#recordOf(id)
     if (!ticket || this.#ends.has(`ticket/${id}`) || this.#hasExpired(ticket)) return undefined
     const used = ticket.uses && { used: this.#list(`users/${id}`)?.length ?? 0 }
-    return { id, ...ticket, ...used, isOpen: !this.#ends.has(`kept/${id}`) }
+    return { id, ...ticket, ...used, isOpen: !this.#ends.has(`kept/${id}`) && !this.#ends.has(`closing/${id}`) }
   }
 
   #recordOf(id: string): TicketRecord | undefined {

@@ -6,6 +6,9 @@
  * - `kept/ID`: null, or the only users that the ticket still admits. `invite` reserves it, for a store that is full later.
  * - `users/ID`: the users that a ticket with `uses` has admitted.
  * - `removed/USER`: the tickets that no longer admit this user.
+ *
+ * `closing/ID` is never in the store, only on the members' channel and in a variable. It has the users that were known to
+ * be online at a call with `keepGuests: true`. Other newcomers wait until a member has made `kept/ID` of it.
  */
 import * as s from '../../shared/shape.js'
 
@@ -29,7 +32,7 @@ export function recordOf(value: unknown): TicketRecord | undefined {
 /** Undefined if the value ends nothing. */
 export function endOf(key: string, value: unknown): End | undefined {
   if (key.startsWith('ticket/')) return value === 'revoked' ? value : undefined
-  return /^(kept|users|removed)\//.test(key) ? s.fitting(texts, value) : undefined
+  return /^(kept|closing|users|removed)\//.test(key) ? s.fitting(texts, value) : undefined
 }
 
 /** The ids of the tickets that an end is about. */

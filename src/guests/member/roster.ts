@@ -38,7 +38,7 @@ export class Roster {
   /** The ids of the questions of members to which this one has no stream yet, by their peer ids. */
   readonly #owed = new Map<string, string[]>()
   /** This member's open questions, by their ids. */
-  readonly #questions = new Map<string, { readonly answered: Set<string>; check(): void }>()
+  readonly #questions = new Map<string, { readonly answered: Map<string, readonly OnlineGuest[]>; check(): void }>()
   #peers: readonly ChannelPeer[] = []
   #pause: Timer | null = null
   #isDue = false
@@ -57,7 +57,7 @@ export class Roster {
       }
       if (message?.type !== 'guests') return
       this.#others.set(from, message.guests)
-      for (const id of message.answers ?? []) this.#questions.get(id)?.answered.add(from)
+      for (const id of message.answers ?? []) this.#questions.get(id)?.answered.set(from, message.guests)
       this.#show()
     }
     this.#channel.listen(listener, { signal })
@@ -78,13 +78,13 @@ export class Roster {
   }
 
   /**
-   * Resolves when `guests` has the present guests of each member in reach, or when this member stops serving. A silent
-   * member delays it until its stream ends. Rejects as `send` of a channel does.
+   * Resolves with the guests that each member in reach has when it is asked. A silent member delays it until its stream
+   * ends, and a member that has stopped serving hears no answer. Rejects as `send` of a channel does.
    */
-  async ask(): Promise<void> {
+  async ask(): Promise<OnlineGuest[]> {
     const { peer, clock, signal } = this.#context
     const id = randomText()
-    const question = { answered: new Set<string>(), check: (): void => {} }
+    const question = { answered: new Map<string, readonly OnlineGuest[]>(), check: (): void => {} }
     this.#questions.set(id, question)
     let timer: Timer | undefined
     try {
@@ -98,6 +98,8 @@ export class Roster {
         timer = clock.after(listedWithin, resolve)
         question.check()
       })
+      // A member of 0.7.0 goes on admitting guests after its answer.
+      return [this.#own(), ...new Map([...this.#others, ...question.answered]).values()].flat()
     } finally {
       timer?.cancel()
       this.#questions.delete(id)

@@ -32,7 +32,6 @@ export class Seats implements DoorEvents {
   readonly #entries = new Map<Link, Entry>()
   /** The links that get nothing more but the reason of their end, once that is saved. */
   readonly #ending = new Map<Link, { readonly applicant: Applicant; readonly timer: Timer }>()
-  readonly #paused = new Set<{ readonly ticket: string; readonly except: readonly string[] }>()
   #hasQuorum: boolean
 
   /** `changed` is called when a guest has come or gone. */
@@ -70,8 +69,7 @@ export class Seats implements DoorEvents {
     const needsQuorum = verdict === 'unknown' || this.#access.needsUse(ticket, verdict.user)
     if (!this.#access.isCurrent || (needsQuorum && !this.#hasQuorum)) return 'no-quorum'
     if (verdict === 'unknown') return verdict
-    if ([...this.#paused].some((pause) => pause.ticket === ticket && !pause.except.includes(verdict.user)))
-      return 'no-quorum'
+    if (this.#access.mustWait(ticket, verdict.user)) return 'no-quorum'
     if (this.#placeFor(holderOf(browser, verdict)) === 'none') return 'full'
     return hasChoice && (this.isStuck || this.#context.platform.isHidden()) ? 'hidden' : null
   }
@@ -115,13 +113,6 @@ export class Seats implements DoorEvents {
       if (typeof verdict === 'string' && verdict !== 'ending')
         this.#cut(link, verdict === 'unknown' ? 'closed' : verdict)
     }
-  }
-
-  /** Lets the newcomers of a ticket wait, except these users, until the result is called. */
-  pause(ticket: string, except: readonly string[]): () => void {
-    const pause = { ticket, except }
-    this.#paused.add(pause)
-    return () => this.#paused.delete(pause)
   }
 
   setQuorum(hasQuorum: boolean): void {

@@ -143,6 +143,7 @@ class RoomGuests implements KeeperGuests {
         if (this.#access.isCurrent) becameCurrent()
       },
       ended: (key, end) => this.#roster.tellEnd(key, end),
+      askOnline: async (id) => usersOf(id, await this.#roster.ask()),
     })
     this.#shares = new Shares(context, (isContinued) => {
       // A review judges all guests. Each end but an expiry brings its own review before the next task.
@@ -246,7 +247,8 @@ class RoomGuests implements KeeperGuests {
     const { keepGuests = false } = only(options, ['keepGuests'])
     const kept = checkKept(keepGuests)
     this.#check()
-    await (kept === true ? this.#keepOnline(id) : this.#access.revoke(id, kept || null))
+    if (kept === true) await this.#access.keepOnline(id, usersOf(id, this.#roster.guests))
+    else await this.#access.revoke(id, kept || null)
   }
 
   async remove(user: string): Promise<void> {
@@ -264,21 +266,6 @@ class RoomGuests implements KeeperGuests {
     this.#closeDoor()
     this.#stuckTimer?.cancel()
     this.#closing.abort()
-  }
-
-  /** A list of kept users can never grow again, so it is made only when a majority is in reach and has been asked. */
-  async #keepOnline(id: string): Promise<void> {
-    const online = (): string[] => this.#roster.guests.flatMap((guest) => (guest.ticket === id ? guest.user : []))
-    const before = online()
-    const resume = this.#seats.pause(id, before)
-    try {
-      await this.#access.confirm(id)
-      await this.#roster.ask()
-      this.#check()
-      await this.#access.revoke(id, [...new Set([...before, ...online()])])
-    } finally {
-      resume()
-    }
   }
 
   #follow(): void {
@@ -323,6 +310,10 @@ class RoomGuests implements KeeperGuests {
         new RoomLeftError('this member has stopped serving guests: call serveGuests() again')
       )
   }
+}
+
+function usersOf(ticket: string, guests: readonly OnlineGuest[]): string[] {
+  return guests.flatMap((guest) => (guest.ticket === ticket ? guest.user : []))
 }
 
 /** A misspelt option would show or allow more than the app has meant, so it is an error. */

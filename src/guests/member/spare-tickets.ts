@@ -1,10 +1,7 @@
 /** Which tickets give up their keys in the store, so that a room can make tickets for years (U13). */
 import { LimitExceededError } from '../../client/errors.js'
-import { ticketsMax } from '../limits.js'
+import { endedMax, ticketsMax } from '../../shared/tickets.js'
 import type { OnlineGuest, Ticket } from './types.js'
-
-/** The ended tickets that stay in the store, so that their guests hear why. They take at most 150 of its 4,096 keys. */
-export const endedMax = 50
 
 export interface Stock {
   /** The ids of the stored tickets that admit no guest, the oldest first. */
