@@ -41,6 +41,8 @@ export class GuestEdits {
   #hasReceipts = true
   /** True if this member was sent all that it lacked, and each later edit. */
   #hasSentAll = false
+  /** The number of the last edit that was sent to a member of 0.6.0, or 0 if a later member was sent one. */
+  #sentWithoutReceipt = 0
   #retry: 'free' | 'pausing' | 'due' = 'free'
   #cancelPause = (): void => {}
   /** The whole document at the provider's end. */
@@ -192,6 +194,11 @@ export class GuestEdits {
     this.#settle(this.#last.made, error)
   }
 
+  /** The guest's access has ended, so it cannot ask a member of 0.6.0 any more. What that member was sent counts as applied. */
+  accessEnded(): void {
+    this.#last.taken = Math.max(this.#last.taken, this.#sentWithoutReceipt)
+  }
+
   /** The provider ends: later changes of the document are not sent. */
   freeze(): void {
     this.#frozen = this.#content()
@@ -229,6 +236,7 @@ export class GuestEdits {
 
   #sendUpdate(update: Uint8Array): void {
     const edit = { type: 'edit', name: this.#name, number: this.#last.made, total: update.length } as const
+    this.#sentWithoutReceipt = this.#hasReceipts ? 0 : edit.number
     if (update.length > this.#bytesMax) this.refuse('too-large')
     else
       for (let at = 0; at < update.length; at += editBytesMax)

@@ -1,7 +1,7 @@
 /** A guest's side of a shared Yjs document (U8). The member's side is `src/guests/member/shares/document-share.ts`. */
 import { ObservableV2 } from 'lib0/observable'
 import { Awareness, applyAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness'
-import { applyUpdate, Doc } from 'yjs'
+import { applyUpdate, Doc, type Transaction } from 'yjs'
 import { checkMembers, checkSignal } from '../client/arguments.js'
 import { ComityError, LimitExceededError } from '../client/errors.js'
 import { report } from '../client/observable.js'
@@ -57,6 +57,10 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
   /** True while that member is silent. Edits still go to its link. */
   #isStalled = false
   #mayEdit = false
+  /** Whether a member has ever let this guest edit. Null before the first answer. */
+  #wasAuthor: boolean | null = null
+  /** True once this page has made an edit. The content of a stored copy is none. */
+  #hasEdited = false
   readonly #shown = { isConnected: false, synced: false, mayEdit: false }
   /** Why the present member does not serve the document. */
   #fault: ShareError | null = null
@@ -106,6 +110,7 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
         hurry: () => this.#edits.send(),
         end: (error) => {
           this.#isVisitOver = true
+          if (error.name === 'TicketError') this.#edits.accessEnded()
           this.#settle.reject(error)
           this.#finish(error)
         },
@@ -191,8 +196,9 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
 
   readonly #destroy = (): void => this.destroy()
 
-  readonly #updated = (update: Uint8Array, origin: unknown): void => {
+  readonly #updated = (update: Uint8Array, origin: unknown, _: Doc, { local }: Transaction): void => {
     if (origin === this) return
+    this.#hasEdited ||= local
     this.#edits.add(update)
     this.#sendSoon()
   }
@@ -228,7 +234,7 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
     this.#cancelLastEdits = null
     this.#edits.close(this.#end)
     this.#port.detach()
-    if (!this.#edits.isUnconfirmed) return
+    if (!this.#edits.isUnconfirmed || !(this.#wasAuthor ?? this.#hasEdited)) return
     const text = `no member has confirmed the last edits of ${JSON.stringify(this.#name)}: keep its Y.Doc for the next visit, or await flush() before the end`
     this.#fail(new ComityError('conflict', text, { cause: this.#end }))
   }
@@ -249,6 +255,8 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
     if (!this.#end) this.#apply(message)
     if (message.type === 'document') {
       this.#fault = null
+      // A reader hears `synced` before the refusal of a default that its page has put into `doc`.
+      if (!message.mayEdit) this.#show()
       edits.opened(message)
     } else if (message.type === 'receipt' || message.type === 'flushed') edits.hear(message)
     else if (message.type === 'fault') {
@@ -283,6 +291,7 @@ export class GuestProvider extends ObservableV2<GuestProviderEvents> {
 
   #setRight(mayEdit: boolean): void {
     this.#mayEdit = mayEdit
+    this.#wasAuthor ||= mayEdit
     this.#isCursorDue = mayEdit
   }
 

@@ -56,6 +56,17 @@ describe.runIf(isInHistory('0.6.0'))('[U8] authors beside release 0.6.0', () => 
     expect(author.mayEdit).toBe(false)
   })
 
+  it('an author that an old member removes hears only of that', async () => {
+    const { network, guests, errors, table, text } = await meet(old, today)
+    text.insert(7, ' of May')
+    await network.settle()
+
+    await soon(network, guests.remove(table.user))
+    await network.advance(16_000)
+
+    expect(errors).toMatchObject([{ reason: 'removed' }])
+  })
+
   it('an old member confirms a flush and the last edits, and an edit that it cannot take gives an error', async () => {
     const { network, mayEdit, errors, table, author, text, members } = await meet(old, today)
 
