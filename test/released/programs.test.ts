@@ -3,15 +3,16 @@
  * runs the recipes of the previous release. For all of it: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
  */
 import { execFile } from 'node:child_process'
-import { appendFile, cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { JsonTestResults } from 'vitest/reporters'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
-import { checkOut, isBefore, isDue, isInHistory, previousRelease, type Release, releasesFrom } from './builds.js'
+import { isBefore, isDue, isInHistory, previousRelease, type Release, releasesFrom } from './builds.js'
 import { excused } from './excused.js'
+import { mixTree } from './mixed-tree.js'
 import { makeFolder, removeFolder } from './types/declarations.js'
 
 const recipes = ['test/recipes']
@@ -24,8 +25,6 @@ const helpers = [
   'test/package/cards-party.ts',
   'test/package/quiz-party.ts',
 ]
-/** Not copied from today's checkout. */
-const generated = /^(\..*|node_modules|dist|test-results|.*\.tgz)$/
 /** Bound for one run of tests, ms. A busy machine takes ten times as long as a quiet one. */
 const timeout = 3_600_000
 
@@ -34,17 +33,9 @@ interface Outcome {
   readonly output: string
 }
 
-/** Resolves with the path of a copy of today's checkout below `folder`, which has the release's files at these paths. */
+/** As `mixTree`, with the changes that the recipes of older releases need. */
 async function mix(release: Release, paths: readonly string[], folder: string): Promise<string> {
-  const [old, tree] = [join(folder, 'release'), join(folder, 'tree')]
-  await mkdir(old)
-  await checkOut(release, old)
-  for (const name of await readdir(root))
-    if (!generated.test(name)) await cp(join(root, name), join(tree, name), { recursive: true })
-  for (const path of paths) {
-    await rm(join(tree, path), { recursive: true, force: true })
-    await rename(join(old, path), join(tree, path))
-  }
+  const tree = await mixTree(release, paths, folder)
   if (isBefore(release, '0.6.0')) {
     // A test of the recipes imports this private module, from the place that it had in those releases.
     await writeFile(join(tree, 'src/client/page/ice-servers.ts'), "export * from './network/ice-servers.js'\n")
@@ -52,7 +43,6 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
     const noCandidates = 'CalmConnection.prototype.addIceCandidate = async () => {}\n'
     await appendFile(join(tree, 'test/recipes/pairing.test.ts'), noCandidates)
   }
-  await symlink(join(root, 'node_modules'), join(tree, 'node_modules'), 'junction')
   return tree
 }
 
