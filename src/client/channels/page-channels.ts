@@ -91,11 +91,13 @@ export class PageChannels {
     const { length } = body
     checkLimit('bytes in an encoded message', length, 'messageBytes', messageBytesMax)
     const known = [...this.#streams].filter(([, one]) => one.name === name && to.includes(one.peer.peerId))
-    const streams = this.#searches ? sought : undefined
+    const streams = this.#searches && sought?.to?.length !== 0 ? sought : undefined
     const message = ++this.#number
     if (!streams && known.length === 0) settle([])
     else {
-      checkLimit('unsettled messages', this.#unsettled.size + 1, 'unsettledMessages', unsettledMax)
+      // Without a known listener the message waits only for the search, and not for a slow reader.
+      if (known.length > 0)
+        checkLimit('unsettled messages', this.#unsettled.size + 1, 'unsettledMessages', unsettledMax)
       checkLimit('bytes of unsettled messages', this.#unsettledBytes + length, 'unsettledBytes', unsettledBytesMax)
       this.#unsettledBytes += length
       this.#unsettled.set(message, (delivered, found) => {

@@ -1,0 +1,35 @@
+/** Messages that a page sends while it still searches for listeners. */
+import { expect, it, onTestFinished } from 'vitest'
+import { createNetwork } from '../../src/testing/index.js'
+
+async function twoPages() {
+  const network = createNetwork({ latency: 10 })
+  onTestFinished(() => network.close())
+  const page = network.page('ann')
+  return { network, page, ann: await page.join('chat'), bob: await network.page('bob').join('chat') }
+}
+
+it('5,000 sends right after join all arrive, in order', async () => {
+  const { network, ann, bob } = await twoPages()
+  const heard: unknown[] = []
+  ann.channel('news').listen((value) => heard.push(value))
+  const values = Array.from({ length: 5_000 }, (_, i) => i)
+
+  const sending = Promise.allSettled(values.map((value) => bob.channel('news').send(value)))
+  await network.advance(5_000)
+
+  expect((await sending).filter(({ status }) => status === 'rejected').length).toBe(0)
+  expect(heard).toEqual(values)
+})
+
+it('a send to the known peers does not wait for a frozen page', async () => {
+  const { network, page, bob } = await twoPages()
+  page.freeze(20_000)
+  const channel = bob.channel('news')
+  let sent: unknown
+
+  void channel.send(1, { to: channel.peers.current.map(({ peerId }) => peerId) }).then((result) => (sent = result))
+  await network.advance(100)
+
+  expect(sent).toEqual({ delivered: [], unknown: [] })
+})
