@@ -14,6 +14,7 @@ export class ViewShare<T> implements Share {
   readonly #viewers = new Map<Seat, Viewer>()
   /** The guests whose views may be out of date. */
   readonly #due = new Set<Seat>()
+  #hasWarned = false
   readonly close: () => void
 
   constructor(context: ShareContext, source: Source<T>, view: ShareOptions<T>['view']) {
@@ -53,12 +54,22 @@ export class ViewShare<T> implements Share {
     if (round.fault) this.#context.fail(round.fault)
   }
 
+  #warnOfGames(): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    console.warn(
+      `comity: the share ${JSON.stringify(this.#context.name)} leaves out the keys of games. To list games, store their names under a prefix of your own, and share only that.`,
+    )
+  }
+
   /** Null until the source has loaded. A getter of the source that throws counts as a view that throws. */
   #roundOf({ recent }: Turns): Round<T> | Round<null> | null {
     const { name } = this.#context
     const source: Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>> = this.#source
     try {
-      return source.isLoaded === false ? null : new Round(name, withoutHiddenKeys(source.current), this.#view, recent)
+      if (source.isLoaded === false) return null
+      const value = withoutHiddenKeys(source.current, () => this.#warnOfGames())
+      return new Round(name, value, this.#view, recent)
     } catch (error) {
       return new Round(name, null, () => {
         throw error

@@ -4,16 +4,18 @@ import { reducerPrefixOf } from '../../../shared/reducer-copy.js'
 /**
  * The value without those keys, if it is a map as of `store.observeAll`, or a plain object or an array of such maps.
  * All games are withheld, since a game may be shared later or by another member. Any other value is returned itself.
+ * `onGame` is called if the value had a key of a game.
  */
-export function withoutHiddenKeys<T>(value: T): T {
+export function withoutHiddenKeys<T>(value: T, onGame: () => void): T {
+  const shown = (part: unknown): unknown => {
+    if (!hasHiddenKey(part)) return part
+    if ([...part.keys()].some(isOfGame)) onGame()
+    return new Map([...part].filter(([key]) => !isHidden(key)))
+  }
   if (Array.isArray(value)) return value.some(hasHiddenKey) ? (value.map(shown) as T) : value
   const isPlain = value != null && Object.getPrototypeOf(value) === Object.prototype
   if (!isPlain || !Object.values(value).some(hasHiddenKey)) return shown(value) as T
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, shown(field)])) as T
-}
-
-function shown(value: unknown): unknown {
-  return hasHiddenKey(value) ? new Map([...value].filter(([key]) => !isHidden(key))) : value
 }
 
 function hasHiddenKey(value: unknown): value is Map<unknown, unknown> {
@@ -21,5 +23,9 @@ function hasHiddenKey(value: unknown): value is Map<unknown, unknown> {
 }
 
 function isHidden(key: unknown): boolean {
-  return typeof key === 'string' && (key.startsWith('comity:guests/') || reducerPrefixOf(key) !== null)
+  return typeof key === 'string' && (key.startsWith('comity:guests/') || isOfGame(key))
+}
+
+function isOfGame(key: unknown): boolean {
+  return typeof key === 'string' && reducerPrefixOf(key) !== null
 }

@@ -1,0 +1,87 @@
+/** What programs for release 0.6.0 rely on. */
+import { expect, it, onTestFinished, vi } from 'vitest'
+import * as Y from 'yjs'
+import { GuestProvider } from '../yjs/index.js'
+import { createDesk } from './test-desk.js'
+import { createParty } from './test-party.js'
+import { createTable, log } from './test-table.js'
+
+it('[U6] an import does not bring back a revoked ticket that the store has deleted', async () => {
+  const { member, guest, soon, network } = await createParty()
+  const { guests, room, page } = await member('ann')
+  const [revoked, open] = [await soon(guests.invite()), await soon(guests.invite())]
+  const backup = await soon(room.export())
+  await soon(guests.revoke(revoked))
+  await soon(Promise.all(Array.from({ length: 60 }, async () => guests.revoke(await guests.invite()))))
+  await network.advance(3_000)
+  page.close()
+
+  const { written } = await soon((await member('ann')).room.import(backup))
+
+  await expect(guest(revoked)).rejects.toMatchObject({ name: 'TicketError' })
+  expect([written, (await guest(open)).table.status]).toEqual([0, 'ready'])
+})
+
+it('an import brings back the tickets that a room has lost, also beside new ones', async () => {
+  const { member, soon } = await createParty()
+  const { guests, room } = await member('ann')
+  await soon(Promise.all(Array.from({ length: 60 }, () => guests.invite())))
+  const backup = await soon(room.export())
+  const lost = (await soon(room.store.entries('comity:guests/'))).slice(-5)
+  await soon(Promise.all(lost.map(({ key }) => room.store.delete(key))))
+  await soon(guests.invite())
+
+  expect((await soon(room.import(backup))).written).toBe(5)
+})
+
+it('[U8] a reader with a default in its Doc hears synced, and then of the refusal', async () => {
+  const { ann, guest, soon, network } = await createDesk()
+  const { table, errors } = await guest(await soon(ann.guests.invite()))
+  const doc = new Y.Doc()
+  onTestFinished(() => doc.destroy())
+  doc.getMap('settings').set('font', 'serif')
+  const heard: string[] = []
+
+  new GuestProvider(table, 'text', doc).on('synced', ({ synced }) => heard.push(`${synced} ${doc.getText()}`))
+  await network.advance(3_000)
+
+  expect(heard).toEqual(['true Minutes', 'false Minutes'])
+  expect(errors).toMatchObject([{ reason: 'read-only' }])
+})
+
+it.for([
+  ['a reader that has loaded', 'reader', 0],
+  ['a guest with only a stored copy', 'copy', 0],
+  ['a guest that has typed before it has loaded', 'typed', 1],
+] as const)('[U8] %s leaves while no member is online', async ([, kind, conflicts]) => {
+  const { ann, open, network } = await createDesk()
+  const { table, errors, provider } = await open('reader')
+  ann.page.close()
+  await network.advance(1_000)
+  const doc = kind === 'reader' ? provider.doc : new GuestProvider(table, 'other', new Y.Doc()).doc
+  onTestFinished(() => doc.destroy())
+  if (kind === 'copy') Y.applyUpdate(doc, Y.encodeStateAsUpdate(provider.doc))
+  else doc.getMap('settings').set('font', 'serif')
+
+  table.leave()
+  await network.advance(16_000)
+
+  expect(errors).toMatchObject(Array(conflicts).fill({ code: 'conflict' }))
+})
+
+it('[U7] a share warns once that it leaves out the keys of games', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const { dealer, player, soon, network } = await createTable(log, { view: (state) => state.length })
+  const ann = await dealer('ann')
+  ann.guests.share('lobby', ann.room.store.observeAll('reducer/'), { view: (all) => [...all.keys()] })
+  const { table } = await player(await ann.invite('eve'))
+  table.observe('lobby').subscribe(() => {})
+
+  for (const action of ['first', 'second']) {
+    await soon(ann.game.dispatch(action))
+    await network.advance(500)
+  }
+
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('"lobby" leaves out the keys of games')]])
+})
