@@ -157,7 +157,7 @@ describe('without a server', () => {
   async function openAlbum(own: Given) {
     const [doc, shown, showWarning] = [new Doc(), new Map<string, Blob>(), vi.fn()]
     const connect = await evaluate<(name: string, doc: Doc) => void>(
-      block(own['table'] ? 'new GuestProvider' : 'new ComityProvider'),
+      block(own['visiting'] ? 'new GuestProvider' : 'new ComityProvider'),
       { ...own, ComityProvider, GuestProvider, showWarning },
       'connect',
     )
@@ -183,7 +183,8 @@ describe('without a server', () => {
     await until(() => bob.shown.size === 20, 120_000)
     await soon(author.room.leave())
 
-    const client = await openAlbum(await guest(await soon(other.guests.invite())))
+    const { table } = await guest(await soon(other.guests.invite()))
+    const client = await openAlbum({ visiting: table })
     await until(() => client.shown.size === 20, 120_000)
     for (const [i, file] of files.entries())
       expect(await textOf(client.shown.get(client.ids.get(i)))).toBe(await textOf(file))
