@@ -12,8 +12,9 @@ import { randomText } from '../storage/new-identity.js'
 /**
  * Resolves with the number of rooms. It may be repeated, also after an interruption.
  * Rejects with a `StorageError` if the directory has no database, or is in use, read-only, full or damaged.
+ * A damaged Yjs document counts only with `isStrict`.
  */
-export async function restoreDirectory(path: string): Promise<number> {
+export async function restoreDirectory(path: string, { isStrict = false } = {}): Promise<number> {
   let directory: Directory | undefined
   try {
     // Opening a mistyped path would create it, and report success while the real copy stays as it is.
@@ -21,6 +22,8 @@ export async function restoreDirectory(path: string): Promise<number> {
       throw new StorageFault('unavailable', `${path} has no rooms.mdb, so it is not a keeper's directory`)
     directory = await Directory.open(resolve(path))
     const rooms = directory.read((records) => records.children(['room']))
+    // Reading a record compares its checksum.
+    if (isStrict) for (const room of rooms) directory.read((records) => records.list(['room', room]))
     for (const room of rooms) await restoreRoom(directory, ['room', room])
     return rooms.length
   } catch (error) {
