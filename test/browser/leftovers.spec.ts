@@ -1,4 +1,5 @@
 /** What a page keeps of the rooms that it has left. */
+import { createSignalingServer } from '../../src/signaling/index.js'
 import { expect, test } from './kit.js'
 import { PlainChromium } from './plain-chromium.js'
 
@@ -49,5 +50,21 @@ test('a collection of garbage leaves the page in the back/forward cache', async 
     expect(await tab.evaluate('persisted')).toBe(true)
   } finally {
     await browser.close()
+  }
+})
+
+test('a page keeps no room and no visit that it has used with each entry', async ({ page }) => {
+  const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+  try {
+    await page.goto('/test/browser/pages/storage.html')
+    await page.addScriptTag({ type: 'module', url: '/test/browser/pages/entries.ts' })
+    for (let i = 0; i < 3; i++) await page.evaluate((url) => window.useEntries(url), server.url)
+    const kept = async (): Promise<boolean[]> => {
+      await page.requestGC()
+      return page.evaluate(() => window.used.map((one) => one.deref() !== undefined))
+    }
+    await expect.poll(kept).toEqual(Array(6).fill(false))
+  } finally {
+    await server.close()
   }
 })

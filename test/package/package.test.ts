@@ -52,6 +52,7 @@ describe('the tarball', () => {
       'deploy/comity-app-backup',
       'deploy/comity-app-backup.service',
       'deploy/comity-app-backup.timer',
+      'deploy/comity-app-prepare',
       'deploy/comity-app-restore',
       'deploy/comity-app.service',
       'deploy/comity-signal.service',

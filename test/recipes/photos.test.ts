@@ -14,6 +14,17 @@ const page = 'docs/reference/photos.md'
 const block = (quote: string) => blockOf(page, quote)
 const checks = () => evaluate<Given>(block('const formats'), {}, '{ photoBytes, imageType }')
 
+/** The recipe's `pictureOf` with a canvas that gives back its input. `test/browser/photos.spec.ts` has a real one. */
+async function copyingPictureOf() {
+  const createImageBitmap = async (file: Blob) => ({ file, width: 1, height: 1, close() {} })
+  class OffscreenCanvas {
+    file?: Blob
+    getContext = () => ({ drawImage: ({ file }: { file: Blob }) => Object.assign(this, { file }) })
+    convertToBlob = () => this.file
+  }
+  return evaluate(block('function pictureOf'), { ...(await checks()), createImageBitmap, OffscreenCanvas }, 'pictureOf')
+}
+
 const fileOf = (start: string, size = 100) =>
   new Blob([Buffer.from(start, 'latin1'), randomBytes(size - start.length)], { type: 'text/html' })
 const jpeg = (size?: number) => fileOf('\xff\xd8\xff', size)
@@ -52,7 +63,7 @@ describe('on a server', () => {
     const doc = new Doc()
     const ann = await evaluate<{ uploadPhoto(file: Blob): Promise<void>; photoUrl(id: string, pass?: string): string }>(
       block('uploadPhoto'),
-      { album: 'anns', doc, fetch: ask.bind(null, 'ann') },
+      { album: 'anns', doc, pictureOf: (file: Blob) => file, fetch: ask.bind(null, 'ann') },
       '{ uploadPhoto, photoUrl }',
     )
     const stored = () => fs.readdir(join(folder, 'anns'))
@@ -165,7 +176,7 @@ describe('without a server', () => {
     const screen = { showPhoto: shown.set.bind(shown), hidePhoto: shown.delete.bind(shown), showWarning }
     const album = await evaluate<{ addPhoto(file: Blob): Promise<void>; photos: Map<string, Doc> }>(
       block('followIds'),
-      { ...(await checks()), ...screen, Doc, doc, connect },
+      { ...(await checks()), ...screen, Doc, doc, connect, pictureOf: await copyingPictureOf() },
       '{ addPhoto, photos }',
     )
     onTestFinished(() => {

@@ -1,0 +1,31 @@
+/** The manual's recipes for photos, where they need a real canvas. */
+import { transformSync } from 'esbuild'
+import { blockOf } from '../recipes/blocks.js'
+import { expect, test } from './kit.js'
+
+declare const uploadPhoto: (file: Blob) => Promise<void>
+
+test("an upload has the upright picture alone, and a proxy's 413 reads as too large", async ({ page }) => {
+  const blocks = ['const formats', 'function pictureOf', 'function uploadPhoto'].map(
+    (quote) => blockOf('docs/reference/photos.md', quote).text,
+  )
+  await page.goto('/test/browser/pages/storage.html')
+  await page.addScriptTag({ content: transformSync(`const album = 'a'\n${blocks.join('\n')}`, { loader: 'ts' }).code })
+  // An Exif segment whose one tag turns the picture by a quarter, and then eight bytes of text.
+  const exif = [...Buffer.from('ffe1002a4578696600004d4d002a00000008000101120003000000010006000000000000', 'hex')]
+  const sent = await page.evaluate(async (exif) => {
+    const canvas = new OffscreenCanvas(40, 20)
+    canvas.getContext('2d')?.fillRect(0, 0, 40, 20)
+    const plain = await canvas.convertToBlob({ type: 'image/jpeg' })
+    let body = new Blob([plain.slice(0, 2), new Uint8Array(exif), 'position', plain.slice(2), 'a video clip'])
+    window.fetch = async (_url, init) => {
+      body = init?.body as Blob
+      return new Response('<h1>Request Entity Too Large</h1>', { status: 413 })
+    }
+    const refusal = await uploadPhoto(body).catch(String)
+    const { width, height } = await createImageBitmap(body)
+    return { refusal, width, height, text: await body.text() }
+  }, exif)
+  expect(sent).toMatchObject({ refusal: expect.stringContaining('too-large'), width: 20, height: 40 })
+  expect(sent.text).not.toMatch(/Exif|position|video clip/)
+})
