@@ -52,8 +52,8 @@ export class KeeperDocuments {
     return { keptDocuments: this.#stored, keptOpenDocuments: open, keptRefusedDocuments: this.#refused }
   }
 
-  /** Keeps the documents of the peer's room. */
-  serve({ connection, localName }: PagePeer, log: (text: string) => void): PeerDocuments {
+  /** Keeps the documents of the peer's room. `defersCursors` is that of `KeptProviderOptions`. */
+  serve({ connection, localName }: PagePeer, log: (text: string) => void, defersCursors = false): PeerDocuments {
     const room = new KeptDocuments({
       ...this.#options,
       channels: connection.channels,
@@ -76,7 +76,8 @@ export class KeeperDocuments {
         )
       const { channels, clock } = connection
       const fail = ({ message }: Error): void => log(`reports: ${message}`)
-      const provider = providers.get(held) ?? new KeptProvider(held, { name, protocol, channels, clock, fail })
+      const provider =
+        providers.get(held) ?? new KeptProvider(held, { name, protocol, channels, clock, fail, defersCursors })
       providers.set(held, provider)
       return provider
     }

@@ -183,7 +183,7 @@ export class KeptRoom {
         const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
         this.#peer = peer
         read = this.#follow(peer)
-        this.#documents = directory.documents.serve(peer, log)
+        this.#documents = directory.documents.serve(peer, log, voters === 'keepers')
         return peer
       },
       forgetRoom: async () => {},

@@ -2,10 +2,12 @@
 import type * as Y from 'yjs'
 import { messageBytesMax } from '../shared/channel.js'
 import type { Fault } from '../shared/documents.js'
+import type { Clock, Timer } from '../shared/instant.js'
 import { StorageFault } from '../shared/storage-fault.js'
 import type { DocumentGap, DocumentStorage } from '../storage/documents.js'
 import { type Content, contentOf, emptyVector, noUpdate, type Yjs } from '../yjs/content.js'
 import { type KeptGaps, noticeOf } from './kept-gaps.js'
+import { atNextTick } from './kept-tick.js'
 
 export type KeeperYjs = Yjs & Pick<typeof Y, 'Doc' | 'getState' | 'getItem'>
 
@@ -20,6 +22,7 @@ export interface KeptDocumentOptions {
   readonly yjs: KeeperYjs
   readonly storage: DocumentStorage
   readonly gaps: KeptGaps
+  readonly clock: Clock
   readonly limits: DocumentLimits
   /** Gets a sentence about this room, without its subject. */
   log(text: string): void
@@ -35,6 +38,8 @@ export const documentBytesMax: number = messageBytesMax - 2 * 1024 * 1024
  * disk has both states and the log, which stays below three times the document.
  */
 const logShare = 0.25
+/** The most bytes that wait for the tick. A commit writes about as many, so waiting would save little beyond that. */
+const waitingBytesMax = 32 * 1024
 
 export interface KeptDocumentListener {
   /** `own` is the update if the app or a guest has made it, so that the pages lack it. */
@@ -57,12 +62,16 @@ export class KeptDocument {
   /** Resolves after the writes so far: with the fault that has ended the storing, if any. */
   #written: Promise<Fault | null> = Promise.resolve(null)
   #isWriteDue = false
+  /** Set while updates of pages wait for the tick. */
+  #tick: Timer | null = null
   /** False after Yjs has thrown: the document in memory may be half changed, and is not written. */
   #isSound = true
   /** True after a fault: the document takes no further update, so that the limits also bound the memory. */
   #isRefused = false
   /** True once the app may have observers on the document. */
   #isLent = false
+  /** True while the disk lacked refused edits at the last look. */
+  #hasGap = false
   /** An item that the last deletion has removed. */
   #deleted: DocumentGap['deleted'] = null
 
@@ -120,7 +129,13 @@ export class KeptDocument {
 
   /** Refuses the document, since a page with this state vector has more of it than one message holds. */
   refuseTooLarge(stateVector: Uint8Array): void {
+    this.hurry()
     this.#written = this.#written.then((earlier) => earlier ?? this.#refuse(this.#tooLarge, stateVector))
+  }
+
+  /** Writes the updates that wait for the tick. */
+  hurry(): void {
+    if (this.#tick) this.#write()
   }
 
   /** Resolves when all that was applied is on the disk, with null. Else with the fault. */
@@ -128,12 +143,14 @@ export class KeptDocument {
     // The app may call this within a transaction, whose update is still to come.
     await Promise.resolve()
     this.#breakIfStuck()
+    this.hurry()
     return this.#written
   }
 
   /** Writes the document as one state, and frees its memory. Never rejects. */
   async close(): Promise<void> {
     const { storage } = this.#options
+    this.hurry()
     const fault = await this.#written
     // A full disk leaves the log as it is.
     if (!fault && this.#isSound && storage.sizeOf(this.#name)?.log) await this.#compact().catch(() => {})
@@ -197,8 +214,18 @@ export class KeptDocument {
     // Yjs holds back what builds on an update that has not come yet.
     if (!hasChanged && !doc.store.pendingStructs && !doc.store.pendingDs) return
     this.#unwritten.push(update)
-    this.#write()
+    if (this.#mayWait) this.#tick ??= atNextTick(this.#options.clock, () => this.#write())
+    else this.#write()
     if (hasChanged) this.#listener.changed(null)
+  }
+
+  /** A page sends its updates again after a crash, so they may wait. A write that may begin or end a refusal does not. */
+  get #mayWait(): boolean {
+    const { storage } = this.#options
+    if (this.#isWriteDue || this.#hasGap) return false
+    const size = storage.sizeOf(this.#name)
+    const bytes = storage.costOf(this.#unwritten)
+    return size !== null && bytes <= waitingBytesMax && !this.#limitFor(size.state + size.log + waitingBytesMax)
   }
 
   #noteDeletion({ clients }: Y.Transaction['deleteSet']): void {
@@ -207,6 +234,8 @@ export class KeptDocument {
 
   /** Updates that come during a write share the next one. */
   #write(): void {
+    this.#tick?.cancel()
+    this.#tick = null
     if (this.#isWriteDue) return
     this.#isWriteDue = true
     this.#written = this.#written.then(async (earlier) => {
@@ -234,6 +263,7 @@ export class KeptDocument {
   #fillsGap(): boolean {
     const { yjs, gaps } = this.#options
     const gap = gaps.get(this.#name)
+    this.#hasGap = gap !== null
     if (!gap || this.#lackingClocks(gap).length > 0) return false
     const { deleted } = gap
     return !deleted || attempt(() => yjs.getItem(this.#doc.store, deleted).deleted) === true

@@ -265,6 +265,8 @@ export class KeptDocuments {
     const context = { name, clock, signal, yjs, content: document.content, fail }
     sync = new DocumentSync(context, new PeerChannel(channels, documentPrefix + name, signal), {
       changed: () => {},
+      // That page cannot send its edits again after a crash.
+      ended: () => document.hurry(),
       asked: (peerId, stateVector) => {
         const notice = document.noticeFor(stateVector)
         if (notice) readers.warn(notice, peerId)

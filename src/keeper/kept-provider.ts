@@ -25,6 +25,8 @@ export interface HeldDocument {
 export interface KeptProviderOptions extends Omit<Context, 'signal'> {
   readonly channels: PageChannels
   readonly protocol: typeof protocol
+  /** As in `YjsForGuests`. */
+  readonly defersCursors: boolean
 }
 
 export class KeptProvider {
@@ -43,7 +45,12 @@ export class KeptProvider {
     this.#options = options
     this.#guard(doc, 'the Yjs document')
     const { applyAwarenessUpdate } = options.protocol
-    const forGuests: YjsForGuests = { ...yjs, applyAwarenessUpdate, whenDestroyed: new Set() }
+    const forGuests: YjsForGuests = {
+      ...yjs,
+      applyAwarenessUpdate,
+      whenDestroyed: new Set(),
+      defersCursors: options.defersCursors,
+    }
     Object.defineProperty(this, yjsKey, { get: () => (signal.aborted ? undefined : forGuests) })
     signal.addEventListener('abort', () => {
       for (const end of forGuests.whenDestroyed) end()
@@ -61,7 +68,13 @@ export class KeptProvider {
     // Editors would show the keeper as a person without a name.
     awareness.setLocalState(null)
     const channel = new PeerChannel<Uint8Array>(channels, awarenessPrefix + name, signal)
-    new AwarenessSync({ ...this.#options, signal, origin: this }, channel, awareness, () => {}).greet()
+    try {
+      new AwarenessSync({ ...this.#options, signal, origin: this }, channel, awareness, () => {}).greet()
+    } catch (error) {
+      // The peer listens to too many channels. Guests then get the text without the cursors of pages.
+      if (!this.#options.defersCursors) throw error
+      this.#options.fail(error as ComityError)
+    }
     this.#awareness = awareness
     return awareness
   }

@@ -9,16 +9,13 @@ import { uint53 } from 'lib0/random'
 import type { ChannelPeer } from '../client/channels/channel.js'
 import { ChannelError, LimitExceededError } from '../client/errors.js'
 import { messageBytesMax } from '../shared/channel.js'
-import type { Timer } from '../shared/instant.js'
 import type { Content } from './content.js'
 import type { DocumentContext } from './context.js'
+import { HashRounds } from './hash-rounds.js'
 import { checkMessage, type Message } from './message.js'
 import { Outbox, type Settled } from './outbox.js'
 import type { PeerChannel } from './peer-channel.js'
 import { StreamFlush } from './stream-flush.js'
-
-/** The time from a change to its hash, ms. A hash reads the whole document, so it is not made for each key. */
-const hashAfter = 2_000
 
 const notices: readonly Message['type'][] = ['refused', 'damaged', 'full', 'served']
 
@@ -59,15 +56,18 @@ export class DocumentSync {
   readonly #flushes: { readonly outbox: Outbox; readonly question: number }[] = []
   /** Null after a change. */
   #hash: Uint8Array | null = null
-  #hashTimer: Timer | null = null
+  readonly #rounds: HashRounds
+  /** The peer whose update is being applied. */
+  #from: string | null = null
   #isFrozen = false
 
   /** Throws `LimitExceededError` if the page listens to too many channels. */
   constructor(context: DocumentContext, channel: PeerChannel<Message>, listener: SyncListener) {
     this.#context = context
     this.#listener = listener
+    this.#rounds = new HashRounds(context.clock, (peerIds) => this.#sendHash(peerIds))
     context.signal.addEventListener('abort', () => {
-      this.#hashTimer?.cancel()
+      this.#rounds.stop()
       for (const { outbox, flush } of this.#streams.values()) {
         outbox.close()
         flush.end()
@@ -79,6 +79,7 @@ export class DocumentSync {
       (peer) => {
         const outbox = new Outbox(context, channel, peer.peerId)
         this.#streams.set(peer.peerId, { ...peer, outbox, flush: new StreamFlush(context, outbox) })
+        this.#rounds.doubt()
         this.#unanswered.add(peer.peerId)
         this.#toAsk.add(peer.peerId)
         this.#askNext()
@@ -86,6 +87,7 @@ export class DocumentSync {
       (peer) => {
         const { peerId } = peer
         listener.ended?.(peer)
+        this.#rounds.doubt()
         this.#streams.get(peerId)?.outbox.end()
         this.#streams.get(peerId)?.flush.end()
         for (const peers of [this.#streams, this.#unanswered, this.#toAsk]) peers.delete(peerId)
@@ -127,22 +129,20 @@ export class DocumentSync {
   changed(own: Uint8Array | null): void {
     this.#hash = null
     if (own) for (const { outbox } of this.#streams.values()) outbox.addUpdate(own)
-    this.#hashTimer ??= this.#context.clock.after(hashAfter, () => {
-      this.#hashTimer = null
-      this.#sendHash()
-    })
+    else if (this.#from === null) this.#rounds.doubt()
+    this.#rounds.changed(this.#from ?? 'self')
   }
 
   /** From now on the page only gives this content to others, and wants nothing of theirs. */
   freeze(content: Content): void {
     this.#context.content = content
     this.#isFrozen = true
-    this.#hashTimer?.cancel()
+    this.#rounds.stop()
     this.#answerFlushes()
   }
 
-  #sendHash(): void {
-    for (const { outbox } of this.#streams.values()) outbox.add({ type: 'hash', data: this.hash, question: 0 })
+  #sendHash(peerIds: Iterable<string> = this.#streams.keys()): void {
+    for (const peerId of peerIds) this.#streams.get(peerId)?.outbox.add({ type: 'hash', data: this.hash, question: 0 })
   }
 
   #askNext(): void {
@@ -172,13 +172,15 @@ export class DocumentSync {
     if (!message) return
     const { type, data, question } = message
     const stream = this.#streams.get(from)
-    if (type === 'update') this.#apply(data, from)
+    if (type === 'update') this.#takeUpdate(data, from)
     else if (notices.includes(type)) this.#listener.notice?.(message, from)
     else if (!stream) return
     else if (type === 'ask' || type === 'have') {
       if (!this.#attempt(from, () => this.#context.yjs.decodeStateVector(data))) return
       stream.flush.hear(message)
-      if (type === 'ask') stream.outbox.answer(message, this.#listener.asked?.(from, data))
+      if (type === 'have') return
+      this.#rounds.askers.add(from)
+      stream.outbox.answer(message, this.#listener.asked?.(from, data))
     } else if (type === 'flush') {
       this.#flushes.push({ outbox: stream.outbox, question })
       this.#answerFlushes()
@@ -191,6 +193,15 @@ export class DocumentSync {
       if (this.#asked?.peerId === from && this.#asked.question === question) this.#takeAnswer(message, from)
       // A destroyed provider of that page may have answered before the present one.
       else if (type === 'answer' && question === this.#lastAnswered) this.#apply(data, from)
+    }
+  }
+
+  #takeUpdate(update: Uint8Array, from: string): void {
+    this.#from = from
+    try {
+      this.#apply(update, from)
+    } finally {
+      this.#from = null
     }
   }
 

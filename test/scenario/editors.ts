@@ -101,11 +101,12 @@ export class Keeper {
   documents!: KeptDocuments
   yjs: typeof Y | null = Y
   /** The class of an earlier release takes effect at a restart. */
-  Documents = KeptDocuments
+  Documents: typeof KeptDocuments
   reachedLimit: { limit: string; value: number } | null = null
 
-  constructor(story: Story) {
-    this.tab = story.sim.openTab(story.sim.createKeeper())
+  constructor(story: Story, tab = story.sim.openTab(story.sim.createKeeper()), Documents = KeptDocuments) {
+    this.tab = tab
+    this.Documents = Documents
     this.#serve()
   }
 

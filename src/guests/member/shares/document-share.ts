@@ -40,6 +40,8 @@ export interface YjsForGuests
   readonly applyAwarenessUpdate: typeof applyAwarenessUpdate
   /** The provider calls these at its end. */
   readonly whenDestroyed: Set<() => void>
+  /** True if the share leaves `awareness` unused until its first guest, so that pages send the member no cursors. */
+  readonly defersCursors?: boolean
 }
 
 type Notice = Extract<MemberMessage, { type: 'receipt' | 'flushed' | 'fault' }>
@@ -78,6 +80,8 @@ export class DocumentShare implements Share {
   #vector: Uint8Array
   /** Kept until the document changes, so that a flood of refused edits does not walk it each time. */
   #snapshot: Y.Snapshot | null = null
+  /** Set once this share listens to it. */
+  #awareness: Awareness | undefined
   #isLoaded = false
   #hasToldFault = false
 
@@ -90,7 +94,7 @@ export class DocumentShare implements Share {
     this.#flushes = new GuestFlushes(context, provider)
     this.#vector = yjs.encodeStateVector(provider.doc)
     provider.doc.on('update', this.#updated)
-    provider.awareness.on('update', this.#moved)
+    if (!yjs.defersCursors) this.#followCursors()
     yjs.whenDestroyed.add(context.end)
     void provider.loaded.then(() => {
       this.#isLoaded = true
@@ -99,6 +103,7 @@ export class DocumentShare implements Share {
   }
 
   add(seat: Seat, request: Request): void {
+    if (!this.#awareness) this.#followCursors()
     const vector = request.type === 'open' ? request.vector : null
     this.#readers.set(seat, {
       vector,
@@ -166,8 +171,13 @@ export class DocumentShare implements Share {
     for (const seat of this.#readers.keys()) this.delete(seat)
     this.#flushes.close()
     this.#provider.doc.off('update', this.#updated)
-    this.#provider.awareness.off('update', this.#moved)
+    this.#awareness?.off('update', this.#moved)
     this.#yjs.whenDestroyed.delete(this.#context.end)
+  }
+
+  #followCursors(): void {
+    this.#awareness = this.#provider.awareness
+    this.#awareness.on('update', this.#moved)
   }
 
   readonly #updated = (update: Uint8Array): void => {

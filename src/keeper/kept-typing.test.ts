@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest'
+import type * as Y from 'yjs'
+import { peerOf } from '../client/entry-peer.js'
+import { awarenessPrefix } from '../yjs/awareness-sync.js'
+import { startOffice, until } from './test-serving.js'
+import { storedText } from './test-stored.js'
+
+it.each(['all', 'keepers'] as const)(
+  '[W1] with voters: %s a guest sees cursors and keys, and a stop writes the keys that wait',
+  { timeout: 120_000 },
+  async (voters) => {
+    const office = await startOffice({ voters })
+    const { address, ticket } = await office.found()
+    const ann = await office.edit(address)
+    await ann.shows('board')
+    ann.provider.awareness.setLocalState({ name: 'Ann' })
+    await office.server.withRoom(address, async ({ room, document }) => {
+      await document<Y.Doc>('text')
+      const { listening } = peerOf(room).connection.channels.usage
+      expect(listening.includes(`${awarenessPrefix}text`), 'cursors before the first guest').toBe(voters === 'all')
+    })
+    const client = await office.look(ticket)
+    await until(() => expect([...client.provider.awareness.getStates().values()]).toContainEqual({ name: 'Ann' }))
+    ann.text.insert(5, '!')
+    await client.shows('board!')
+    await office.restart()
+    expect(await storedText(office, address)).toBe('board!')
+    ann.provider.disconnect()
+  },
+)

@@ -1,0 +1,120 @@
+/** A keeper writes keystrokes together, and pages send fewer hashes while a person types. Neither may lose or delay text. */
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { importRelease } from '../../bench/release.js'
+import { KeptDocuments } from '../../src/keeper/kept-documents.js'
+import { ComityProvider } from '../../src/yjs/index.js'
+import { isInHistory } from '../released/builds.js'
+import { isThorough } from '../thorough.js'
+import { Editor, Keeper, peerOf } from './editors.js'
+import { Office } from './office.js'
+import { Story } from './story.js'
+
+const today = { ComityProvider, KeptDocuments }
+/** The time between two keys, ms. A key has passed two simulated links by then. */
+const keyEvery = 200
+/** The keys before a fault: each instant of a tick and of the next write. */
+const instants = isThorough ? Array.from({ length: 22 }, (_, n) => n + 1) : [1, 10, 13]
+
+/** Types so many keys, and checks after each that the readers have it. */
+async function type(story: Story, author: Editor, keys: number, ...readers: { toString(): string }[]): Promise<string> {
+  for (let key = 0; key < keys; key++) {
+    author.text.insert(author.text.length, `${key} `)
+    if (key % 4 === 3) author.text.delete(0, 1)
+    await story.pass(keyEvery)
+    for (const reader of readers) expect(reader.toString()).toBe(author.text.toString())
+  }
+  return author.text.toString()
+}
+
+async function meeting(seed: string, code = today) {
+  const story = new Office(seed)
+  const keeper = new Keeper(story, story.keeper, code.KeptDocuments)
+  const tabs = await story.gather(2)
+  const [ann, bob] = tabs.map((tab) => new Editor(tab, { Provider: code.ComityProvider })) as [Editor, Editor]
+  ann.text.insert(0, 'agenda '.repeat(100))
+  await story.settle(ann.provider.flush())
+  await story.pass(3_000)
+  return { story, keeper, ann, bob, stored: () => keeper.disk.textOf('notes') }
+}
+
+type Meeting = Awaited<ReturnType<typeof meeting>>
+
+/** Each resolves when the disk has to have all text. */
+const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
+  'flush()': ({ story, ann }) => story.settle(ann.provider.flush(), 500),
+  'a goodbye': ({ story, ann }) => story.settle(ann.tab.page.room.leave(), 1_000),
+  'a closed tab': ({ story, ann }) => {
+    ann.tab.close()
+    return story.pass(keyEvery)
+  },
+  'a crash of both pages': ({ story, ann, bob }) => {
+    for (const { tab } of [ann, bob]) tab.crash()
+    return story.pass(3_000 - keyEvery)
+  },
+  'a stop of the keeper': ({ story, keeper }) => story.settle(keeper.documents.close(), keyEvery),
+  'a crash of the keeper and the author': ({ story, keeper, ann }) => {
+    for (const { tab } of [ann, keeper]) tab.crash()
+    keeper.restart()
+    return story.pass(15_000)
+  },
+}
+
+describe.each(isInHistory('0.7.0') ? ['no peer', 'pages', 'a keeper'] : ['no peer'])('with %s of 0.7.0', (old) => {
+  const code = { ...today }
+  beforeAll(async () => {
+    const file = old === 'pages' ? 'src/yjs/index.ts' : 'src/yjs/kept-documents.ts'
+    if (old !== 'no peer') Object.assign(code, await importRelease<object>('0.7.0', [file]))
+  }, 120_000)
+
+  it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
+    for (const keys of old === 'no peer' || isThorough ? instants : [3]) {
+      const room = await meeting(`${name} ${keys}`, code)
+      const text = await type(room.story, room.ann, keys, room.bob.text)
+      await end(room)
+      expect(room.stored(), `after ${keys} keys`).toBe(text)
+    }
+  })
+
+  it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
+    const { story, keeper, ann } = await meeting('behind', code)
+    const browser = story.sim.createBrowser()
+    for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
+    const eve = new Editor(story.sim.openTab(browser), { Provider: code.ComityProvider })
+    const held = await story.settle(keeper.documents.hold('notes'))
+    await story.until(() => eve.provider.synced)
+    await type(story, ann, 60, eve.text, held?.doc.getText('text') ?? '')
+  })
+})
+
+it('writes 20 s of typing in ten commits, each key within 3 s, and sends few hashes', async () => {
+  const { story, keeper, ann, stored } = await meeting('commits')
+  const writes = [vi.spyOn(keeper.disk, 'append'), vi.spyOn(keeper.disk, 'replace')]
+  const sent = vi.spyOn(peerOf(keeper.tab).connection.channels, 'send')
+  const texts = [stored()]
+  for (let key = 0; key < 100; key++) {
+    texts.push(await type(story, ann, 1))
+    expect(texts.slice(-3_000 / keyEvery)).toContain(stored())
+  }
+  expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThanOrEqual(10)
+  // A hash in each round would be 20 messages.
+  expect(sent.mock.calls.length).toBeLessThan(16)
+})
+
+it('passes typing on every 2 s to a page that has no stream to the author', async () => {
+  const story = new Story('no stream', { registrar: true })
+  const [ann, , eve] = (await story.open(1, 1, 1)).map((tab) => new Editor(tab)) as [Editor, Editor, Editor]
+  await story.pass(5_000)
+  const { channels } = peerOf(ann.tab).connection
+  const send = channels.send.bind(channels)
+  channels.send = (name: string, to: string[], ...rest: unknown[]) =>
+    send(
+      name,
+      to.filter((peerId) => peerId !== eve.peerId),
+      ...rest,
+    )
+  const texts = ['']
+  for (let key = 0; key < 75; key++) {
+    texts.push(await type(story, ann, 1))
+    expect(texts.slice(-2_600 / keyEvery)).toContain(eve.text.toString())
+  }
+})
