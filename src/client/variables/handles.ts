@@ -4,16 +4,22 @@ import type { Scope } from '../scope.js'
 import { checkValue } from '../store/arguments.js'
 import { checkStrategy } from './conflict.js'
 
-const registries = new WeakMap<object, FinalizationRegistry<() => void>>()
+/** One registry for all rooms. In Node 20, a registry that is collected while it has work stops all others. */
+const registry = new FinalizationRegistry<WeakRef<() => void>>((cleanup) => cleanup.deref()?.())
+const cleanupsOf = new WeakMap<object, Set<() => void>>()
 
 /**
- * Runs a function when `target` has been garbage-collected, unless `owner` has been too. Each owner has a
- * registry of its own: the function may reach the target through the owner, and a global one would keep both.
+ * Runs a function when `target` has been garbage-collected, unless `owner` has been too. Only the owner keeps
+ * the function, since it may reach the target through the owner.
  */
 export function whenCollected(owner: object, target: object, run: () => void): void {
-  const registry = registries.get(owner) ?? new FinalizationRegistry<() => void>((held) => held())
-  registries.set(owner, registry)
-  registry.register(target, run)
+  const cleanups = cleanupsOf.get(owner) ?? new Set()
+  const cleanup = (): void => {
+    cleanups.delete(cleanup)
+    run()
+  }
+  cleanupsOf.set(owner, cleanups.add(cleanup))
+  registry.register(target, new WeakRef(cleanup))
 }
 
 const ids = new WeakMap<object, number>()
