@@ -139,6 +139,7 @@ export class HostParts {
     this.leadership = new Leadership(this.context, this.departures, this.conditions, {
       withdrawVote: () => this.page.withdrawVote(),
       yielded: (vote) => this.page.yielded(vote),
+      submit: (command) => this.page.submit(command),
       handedOver: (to) => {
         this.log.note('election', `this peer hands leadership to ${shortId(to)}`)
         options.listener?.handedOver?.(to)

@@ -20,6 +20,7 @@ import type { Departures } from '../members/departures.js'
 import type { PageConditions } from '../members/page-condition.js'
 import type { Peer } from '../wire/peers.js'
 import { absentAfter, Candidates, leaseOf } from './candidates.js'
+import { emptyCommand, endsUnusedRestore } from './empty-command.js'
 import { bestHeir, betterLeader, Handover, type PossibleLeader } from './handover.js'
 import { LastLed } from './last-led.js'
 import { MachineUpgrade } from './machine-upgrade.js'
@@ -37,6 +38,8 @@ export interface LeadershipActions {
   yielded(vote: { readonly to: PeerId; readonly term: number }): void
   /** A transfer of leadership to that voter has begun. */
   handedOver(to: PeerId): void
+  /** Sends a command in this peer's own session. */
+  submit(command: typeof emptyCommand): void
 }
 
 interface Read {
@@ -182,6 +185,10 @@ export class Leadership {
     const { raft, clusterTime, machine } = this.#context
     for (const { instruction } of read) {
       if (this.#context.onlyKeepers?.refusesEnd(instruction)) return false
+      if (endsUnusedRestore(instruction, machine)) {
+        this.#actions.submit(emptyCommand)
+        return false
+      }
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
       for (const version of [versionWanted(instruction), versionAsked(instruction)])

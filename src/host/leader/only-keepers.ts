@@ -8,19 +8,11 @@ import { votersOf } from '../../raft/configuration.js'
 import type { PeerId } from '../../raft/entry.js'
 import { elapsedAtLeast, type Instant } from '../../shared/instant.js'
 import { isKeeperId } from '../../shared/keeper.js'
-import { encodeValue } from '../../shared/value.js'
 import type { HostContext } from '../context.js'
+import { emptyCommand } from './empty-command.js'
 
 /** How long pages need to find a keeper that has started, ms: they dial every 10 s, and then have to connect. */
 export const pagesReturnWithin = 15_000
-
-/** Changes nothing in any version of the machine, since no key has this revision. */
-const emptyCommand: Command = {
-  type: 'store.compareAndSet',
-  key: 'keeper',
-  expected: { revision: Number.MAX_SAFE_INTEGER },
-  next: encodeValue(null),
-}
 
 export class OnlyKeepers {
   readonly #context: HostContext
