@@ -1,16 +1,45 @@
 import { defineConfig } from 'vite'
+import { compression } from 'vite-plugin-compression2'
 import { VitePWA } from 'vite-plugin-pwa'
 
+/**
+ * Asks the network first, so that a reload gets a new build or a proxy's sign-in. The stored page opens if the server
+ * is down, or silent for 3 s. Workbox copies this function's text into the service worker.
+ */
+async function openPage({ request }: { request: Request }): Promise<Response> {
+  const stored = await caches.match('/index.html', { ignoreSearch: true })
+  if (!stored) return fetch(request)
+  const fresh = fetch(request).then((response) => (response.status < 500 ? response : stored))
+  return Promise.race([
+    fresh.catch(() => stored),
+    new Promise<Response>((resolve) => setTimeout(resolve, 3000, stored)),
+  ])
+}
+
 export default defineConfig({
-  // The service worker stores the whole build, and each photo that a member has seen, so that the app opens offline.
   plugins: [
+    // Writes a brotli and a gzip file beside each script.
+    compression({ include: /assets\// }),
+    // The service worker stores the build, and each photo that a member has seen, so that the app opens offline.
     VitePWA({
       manifest: false,
       injectRegister: false,
       workbox: {
+        skipWaiting: true,
         clientsClaim: true,
-        navigateFallbackDenylist: [/^\/api\//],
-        runtimeCaching: [{ urlPattern: /\/photos\/[\w-]+$/, handler: 'CacheFirst', options: { cacheName: 'photos' } }],
+        // Comity uses this second copy of its worker only under a policy that forbids `blob:`.
+        globIgnores: ['**/worker-????????.js'],
+        directoryIndex: null,
+        navigateFallback: null,
+        runtimeCaching: [
+          { urlPattern: ({ request, url }) => request.mode === 'navigate' && url.pathname === '/', handler: openPage },
+          {
+            urlPattern: /\/photos\/[\w-]+$/,
+            handler: 'CacheFirst',
+            // A proxy's sign-in page must not be stored as the photo.
+            options: { cacheName: 'photos', fetchOptions: { mode: 'same-origin', redirect: 'error' } },
+          },
+        ],
       },
     }),
   ],

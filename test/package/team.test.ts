@@ -2,12 +2,18 @@
 import { resolve } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, it } from 'vitest'
+import { isThorough } from '../thorough.js'
 import { Project } from '../tools/project.js'
 import { createApp, refreshApp } from '../tools/team/install.js'
+import { endAMeeting, keepEachSummary } from '../tools/team/meeting.js'
+import { liveThroughAMonth, outliveARestore, shareABrowser } from '../tools/team/month.js'
 import { inOffice } from '../tools/team/office.js'
 import { refuseBadInput } from '../tools/team/refusals.js'
+import { openReleasedData } from '../tools/team/released.js'
+import { checkRoutes, checkSettings } from '../tools/team/routes.js'
 import { develop } from '../tools/team/starter.js'
-import { liveThroughAWeek, loseTheMajority } from '../tools/team/story.js'
+import { liveThroughAWeek, outliveAPowerCut } from '../tools/team/story.js'
+import { askTheNetworkFirst } from '../tools/team/updates.js'
 
 /** Bound for a step that takes about a minute on a quiet machine, ms. A busy one takes ten times as long. */
 const timeout = 600_000
@@ -36,7 +42,16 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     }, timeout)
 
     it('lives through a week with a crash, offline work and a removal', () => inOffice(app, liveThroughAWeek))
-    it('goes on after the loss of its majority', () => inOffice(app, loseTheMajority))
+    it('grants the lock after a meeting, and goes on without its server', () => inOffice(app, endAMeeting))
+    it('lives through a month with a suspension, a new password and a deletion', () => inOffice(app, liveThroughAMonth))
+    it('keeps each draft and summary', () => inOffice(app, keepEachSummary))
+    it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
+    it('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
+    it('opens the data folder of 0.7.0', () => inOffice(app, openReleasedData))
+    it('checks the caller of each route', () => inOffice(app, checkRoutes))
+    it('reads its settings, and serves brotli', () => inOffice(app, checkSettings))
+    it.runIf(isThorough)('grants the lock after a power cut', () => inOffice(app, outliveAPowerCut))
+    it.runIf(isThorough)('shows a new build and the sign-in of a proxy', () => inOffice(app, askTheNetworkFirst))
     it('refuses strangers and bad input', () => inOffice(app, refuseBadInput))
   })
 })

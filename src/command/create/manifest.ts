@@ -12,7 +12,11 @@ const teamVersions: Readonly<Record<string, string>> = {
   'better-auth': '1.7.30',
   'better-sqlite3': needsOldSqlite() ? '12.11.1' : '13.2.0',
   express: '5.3.0',
+  'express-rate-limit': '8.7.6',
+  'express-static-gzip': '3.0.2',
+  sharp: '0.35.6',
   tsx: '4.23.16',
+  'vite-plugin-compression2': '2.5.4',
   'vite-plugin-pwa': '2.0.0',
 }
 
@@ -51,7 +55,19 @@ const team = {
     build: 'tsc && tsc -p server && vite build',
     start: 'node dist/server/main.js',
   },
-  packages: [...editor, 'better-auth', 'better-sqlite3', 'express', 'lmdb', 'node-datachannel', 'react', 'react-dom'],
+  packages: [
+    ...editor,
+    'better-auth',
+    'better-sqlite3',
+    'express',
+    'express-rate-limit',
+    'express-static-gzip',
+    'lmdb',
+    'node-datachannel',
+    'react',
+    'react-dom',
+    'sharp',
+  ],
   tools: [
     '@types/better-sqlite3',
     '@types/express',
@@ -61,6 +77,7 @@ const team = {
     'tsx',
     'typescript',
     'vite',
+    'vite-plugin-compression2',
     'vite-plugin-pwa',
   ],
 }

@@ -1,21 +1,15 @@
 /** The routes below `/api`, each with its check of the caller. */
 import express, { type Request, Router } from 'express'
-import { answerLogin, loginOf } from './logins.ts'
+import { adminRoutes } from './admin.ts'
+import { asMember, asOwner, asUser } from './callers.ts'
+import { loginRoutes } from './logins.ts'
 import { isValidPass } from './passes.ts'
-import { receivePhoto, sendPhoto } from './photos.ts'
-import {
-  acceptInvitation,
-  addInvitation,
-  type DocumentRecord,
-  documentsOf,
-  findDocument,
-  isMember,
-  peopleOf,
-} from './records.ts'
+import { receivePhoto, sendPhoto, storePhoto } from './photos.ts'
+import { acceptInvitation, addInvitation, documentsOf, endingsOf, peopleOf } from './records.ts'
 import { Refusal } from './refusals.ts'
 import type { Rooms } from './rooms.ts'
 import { origin } from './settings.ts'
-import type { Account, Person, Sharing } from './shapes.ts'
+import type { Account, Sharing } from './shapes.ts'
 
 export function createApi(rooms: Rooms): Router {
   const api = Router()
@@ -26,23 +20,30 @@ export function createApi(rooms: Rooms): Router {
     next()
   })
   api.get('/health', (_request, response) => response.json({}))
-  // Reading the body here bounds its size.
-  api.all('/auth/*path', express.json({ type: () => true }), answerLogin)
+  api.use('/auth', loginRoutes)
+  api.use('/users', adminRoutes(rooms))
 
   api.get('/account', async (request, response) => {
     const user = await asUser(request)
-    response.json({ user, documents: documentsOf(user.id) } satisfies Account)
+    const documents = documentsOf(user.id).map(({ id, title, secret, owner }) => ({ id, title, secret, owner }))
+    response.json({ user, documents, ended: endingsOf(user.id) } satisfies Account)
   })
   api.post('/documents', express.json(), async (request, response) => {
     const user = await asUser(request)
-    const title: unknown = request.body?.title
-    if (typeof title !== 'string' || !title.trim() || title.length > 120) throw new Refusal('bad-title')
-    response.json({ id: await rooms.create(title.trim(), user.id) })
+    response.json({ id: await rooms.create(titleOf(request), user.id) })
+  })
+  api.post('/documents/:id/title', express.json(), async (request, response) => {
+    await rooms.rename(await asOwner(request), titleOf(request))
+    response.json({})
+  })
+  api.delete('/documents/:id', async (request, response) => {
+    await rooms.erase(await asOwner(request))
+    response.json({})
   })
 
   api.get('/documents/:id/sharing', async (request, response) => {
-    const { id, ticket, isOwner } = await asMember(request)
-    response.json({ people: peopleOf(id), ticket: isOwner ? ticket : null } satisfies Sharing)
+    const { id, ticket, owner, caller } = await asMember(request)
+    response.json({ people: peopleOf(id), ticket: caller === owner ? ticket : null } satisfies Sharing)
   })
   api.post('/documents/:id/invitations', async (request, response) => {
     response.json({ code: addInvitation((await asOwner(request)).id) })
@@ -52,8 +53,9 @@ export function createApi(rooms: Rooms): Router {
     response.json({ id: acceptInvitation(String(request.body?.code), user.id) })
   })
   api.delete('/documents/:id/people/:user', async (request, response) => {
-    const record = await asOwner(request)
+    const record = await asMember(request)
     const { user } = request.params
+    if (record.caller !== record.owner && record.caller !== user) throw new Refusal('not-owner')
     if (user === record.owner) throw new Refusal('owner-stays')
     if (!peopleOf(record.id).some(({ id }) => id === user)) throw new Refusal('not-found')
     await rooms.remove(record, user)
@@ -69,33 +71,22 @@ export function createApi(rooms: Rooms): Router {
   })
 
   api.post('/documents/:id/photos', async (request, response) => {
-    const { id } = await asMember(request)
-    response.json({ id: await receivePhoto(id, request, response) })
+    await asMember(request)
+    const picture = await receivePhoto(request, response)
+    // The membership or the document may have ended during the upload.
+    response.json({ id: await storePhoto((await asMember(request)).id, picture) })
   })
   api.get('/documents/:id/photos/:photo', async (request, response) => {
     const { pass } = request.query
     if (typeof pass !== 'string') await asMember(request)
     else if (!isValidPass(request.params.id, pass)) throw new Refusal('ended-pass')
-    sendPhoto(request.params.id, request.params.photo, response)
+    await sendPhoto(request.params.id, request.params.photo, response)
   })
   return api.use((_request, _response, next) => next(new Refusal('not-found')))
 }
 
-async function asUser(request: Request): Promise<Person> {
-  const user = await loginOf(request)
-  if (!user) throw new Refusal('no-login')
-  return user
-}
-
-async function asMember(request: Request<{ id: string }>): Promise<DocumentRecord & { isOwner: boolean }> {
-  const user = await asUser(request)
-  const record = findDocument('id', request.params.id)
-  if (!record || !isMember(record.id, user.id)) throw new Refusal('no-access')
-  return { ...record, isOwner: record.owner === user.id }
-}
-
-async function asOwner(request: Request<{ id: string }>): Promise<DocumentRecord> {
-  const record = await asMember(request)
-  if (!record.isOwner) throw new Refusal('not-owner')
-  return record
+function titleOf(request: Request): string {
+  const title: unknown = request.body?.title
+  if (typeof title !== 'string' || !title.trim() || title.length > 120) throw new Refusal('bad-title')
+  return title.trim()
 }

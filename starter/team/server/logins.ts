@@ -1,57 +1,75 @@
 /** Accounts and sessions. Better Auth does all that concerns passwords and cookies. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { type BetterAuthOptions, betterAuth } from 'better-auth'
-import { APIError, createAuthMiddleware } from 'better-auth/api'
 import { getMigrations } from 'better-auth/db/migration'
 import { fromNodeHeaders, toNodeHandler } from 'better-auth/node'
-import type { RequestHandler } from 'express'
-import { database, hasUsers, invitedTo } from './records.ts'
+import { admin } from 'better-auth/plugins/admin'
+import express, { Router } from 'express'
+import { rateLimit } from 'express-rate-limit'
+import { appointFirstUser, database, hasUsers, invitedTo, reserveInvitation } from './records.ts'
 import { Refusal } from './refusals.ts'
 import { key, origin } from './settings.ts'
-import type { Person } from './shapes.ts'
-
-/** Attempts of one address in a window of seconds. The default of 3 is too few for an office behind one router. */
-const attempts = { window: 60, max: 20 }
+import type { User } from './shapes.ts'
+import { takeTurns } from './turns.ts'
 
 const options = {
   database,
   secret: key,
   baseURL: origin,
   emailAndPassword: { enabled: true },
+  plugins: [admin({ bannedUserMessage: 'This account is suspended. Ask your administrator.' })],
   telemetry: { enabled: false },
-  disabledPaths: ['/update-user'],
-  rateLimit: {
-    enabled: true,
-    customRules: { '/sign-in/email': attempts, '/sign-up/email': attempts, '/get-session': false },
-  },
-  advanced: { ipAddress: { ipAddressHeaders: ['x-client-address'] } },
-  hooks: {
-    before: createAuthMiddleware(async ({ path, body }) => {
-      if (path !== '/sign-up/email') return
-      // Delete this line to let any visitor make an account.
-      if (hasUsers() && !invitedTo(String(body?.invitation))) refuse('FORBIDDEN', new Refusal('no-invitation'))
-      if (typeof body?.name !== 'string' || !body.name.trim() || body.name.length > 60)
-        refuse('BAD_REQUEST', new Refusal('bad-name'))
-    }),
+  // Better Auth's counter resets only after a quiet minute, which an office behind one router may never have.
+  rateLimit: { enabled: false },
+  databaseHooks: {
+    user: {
+      create: {
+        async after({ id }, context) {
+          reserveInvitation(String(context?.body?.invitation), id)
+          appointFirstUser()
+        },
+      },
+    },
   },
 } satisfies BetterAuthOptions
 
 await (await getMigrations(options)).runMigrations()
-const auth = betterAuth(options)
+appointFirstUser()
+export const auth = betterAuth(options)
 
-/** Answers `/api/auth/*`. */
-export const answerLogin: RequestHandler = (request, response) => {
-  request.headers['x-client-address'] = request.ip
-  return toNodeHandler(auth)(request, response)
-}
+const answer = toNodeHandler(auth)
+const inTurn = takeTurns()
+/** One address may fail 20 times in a minute: enough for an office's typing errors, and too few for guessing. */
+const limitFailures = rateLimit({
+  windowMs: 60_000,
+  limit: 20,
+  skipSuccessfulRequests: true,
+  handler: (_request, _response, next) => next(new Refusal('too-many-attempts')),
+})
+
+/** The routes below `/api/auth`. Better Auth's others stay closed. Its own ban, for one, would leave rooms open. */
+export const loginRoutes: Router = Router()
+  // Reading the body here bounds its size.
+  .use(express.json({ type: () => true }))
+  .get('/get-session', answer)
+  .post('/sign-out', answer)
+  .post(['/sign-in/email', '/change-password'], limitFailures, answer)
+  .post('/sign-up/email', limitFailures, (request, response) =>
+    // Two requests at once would both find the invitation unused.
+    inTurn(async () => {
+      const { name, invitation } = request.body ?? {}
+      // Delete this line to let any visitor make an account.
+      if (hasUsers() && !invitedTo(String(invitation), null)) throw new Refusal('no-invitation')
+      if (typeof name !== 'string' || !name.trim() || name.length > 60) throw new Refusal('bad-name')
+      await answer(request, response)
+    }),
+  )
 
 /** The user of a request or a WebSocket, or null without a login. */
-export async function loginOf({ headers }: { headers: IncomingHttpHeaders }): Promise<Person | null> {
+export async function loginOf({ headers }: { headers: IncomingHttpHeaders }): Promise<User | null> {
   // A renewed cookie would not reach the browser from here, so the page renews its session itself.
   const session = await auth.api.getSession({ headers: fromNodeHeaders(headers), query: { disableRefresh: true } })
-  return session && { id: session.user.id, name: session.user.name, email: session.user.email }
-}
-
-function refuse(status: 'FORBIDDEN' | 'BAD_REQUEST', { reason, message }: Refusal): never {
-  throw new APIError(status, { error: reason, message })
+  if (!session || session.user.banned) return null
+  const { id, name, email, role } = session.user
+  return { id, name, email, isAdmin: role === 'admin' }
 }

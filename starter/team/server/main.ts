@@ -2,6 +2,7 @@
 import { createServer } from 'node:http'
 import { fileURLToPath } from 'node:url'
 import express from 'express'
+import serveCompressed from 'express-static-gzip'
 import { createApi } from './api.ts'
 import { database } from './records.ts'
 import { answerRefusal } from './refusals.ts'
@@ -26,7 +27,8 @@ if (isDevelopment) {
   const vite = await import('vite')
   app.use((await vite.createServer({ server: { middlewareMode: true, ws: { server: http } } })).middlewares)
 } else {
-  app.use(express.static(fileURLToPath(new URL('../pages', import.meta.url))))
+  const pages = fileURLToPath(new URL('../pages', import.meta.url))
+  app.use(serveCompressed(pages, { enableBrotli: true, orderPreference: ['br'] }))
 }
 app.use(answerRefusal)
 http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))

@@ -1,14 +1,19 @@
 /** Photos are files in the data folder. A document holds only their ids. */
 import { randomUUID } from 'node:crypto'
-import { mkdir, rm, statfs, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, rename, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import express, { type Request, type Response } from 'express'
+import sharp from 'sharp'
 import { Refusal } from './refusals.ts'
 import { dataFolder } from './settings.ts'
+import { takeTurns } from './turns.ts'
 
 /** The largest photo, bytes: enough for a phone's camera. */
 const photoBytes = 10_000_000
+/** The most pixels of a photo, with all its frames. A small file with more could fill the memory. */
+const photoPixels = 120_000_000
 /** Photos leave so many bytes of the disk free, so that text and logins can still be stored. */
 const reserveBytes = 200_000_000
 
@@ -17,36 +22,63 @@ const formats = { jpeg: /^ffd8ff/, png: /^89504e470d0a1a0a/, gif: /^47494638/, w
 
 const readBody = promisify(express.raw({ type: () => true, limit: photoBytes, inflate: false }))
 const folderOf = (document: string): string => join(dataFolder, 'photos', document)
+/** One photo is decoded at a time, which leaves Node's other threads to the disk. */
+const inTurn = takeTurns()
 
-/** Stores the request's body, and returns its id. Refuses with `too-large`, `not-a-photo` or `disk-full`. */
-export async function receivePhoto(document: string, request: Request, response: Response): Promise<string> {
+/** Returns the picture in the request's body. Refuses with `too-large` or `not-a-photo`. */
+export async function receivePhoto(request: Request, response: Response): Promise<Buffer> {
   await readBody(request, response)
-  const start = Buffer.isBuffer(request.body) ? request.body.toString('hex', 0, 12) : ''
-  const format = Object.entries(formats).find(([, pattern]) => pattern.test(start))?.[0]
-  if (!format) throw new Refusal('not-a-photo')
-  const { bavail, bsize } = await statfs(dataFolder)
-  if (bavail * bsize < reserveBytes) throw new Refusal('disk-full')
+  return pictureOf(Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0))
+}
 
-  const id = `${randomUUID()}-${format}`
-  const file = join(folderOf(document), id)
+/** Returns the photo's id. Refuses with `disk-full`. */
+export async function storePhoto(document: string, picture: Buffer): Promise<string> {
+  const id = `${randomUUID()}-${formatOf(picture)}`
   await mkdir(folderOf(document), { recursive: true })
-  try {
-    await writeFile(file, request.body, { flush: true })
-  } catch (error) {
-    await rm(file, { force: true })
-    throw error
-  }
+  await writeWhole(join(folderOf(document), `${id}.picture`), picture)
   return id
 }
 
-/** Sends a photo so that no browser runs it, whatever follows its first bytes. Refuses with `not-found`. */
-export function sendPhoto(document: string, id: string, response: Response): void {
+/** Sends a photo so that no browser runs it. Refuses with `not-found`. */
+export async function sendPhoto(document: string, id: string, response: Response): Promise<void> {
   const format = /^[\da-f-]{36}-([a-z]+)$/.exec(id)?.[1]
   if (!format) throw new Refusal('not-found')
-  const headers = {
-    'Content-Type': `image/${format}`,
-    'Content-Security-Policy': "default-src 'none'; sandbox",
-    'Cache-Control': 'private, no-cache',
+  // A file without the ending is an upload that an earlier build has stored with its metadata.
+  const upload = join(folderOf(document), id)
+  if (existsSync(upload) && !existsSync(`${upload}.picture`))
+    await writeWhole(`${upload}.picture`, await pictureOf(await readFile(upload)))
+  const headers = { 'Content-Type': `image/${format}`, 'Content-Security-Policy': "default-src 'none'; sandbox" }
+  response.sendFile(`${id}.picture`, { root: folderOf(document), headers })
+}
+
+export function erasePhotos(document: string): Promise<void> {
+  return rm(folderOf(document), { recursive: true, force: true, maxRetries: 3 })
+}
+
+function formatOf(bytes: Buffer): keyof typeof formats {
+  const found = Object.entries(formats).find(([, pattern]) => pattern.test(bytes.toString('hex', 0, 12)))
+  if (!found) throw new Refusal('not-a-photo')
+  return found[0] as keyof typeof formats
+}
+
+/** Encodes the pixels again, upright. That leaves out the GPS position, all other metadata, and an appended clip. */
+function pictureOf(upload: Buffer): Promise<Buffer> {
+  const format = formatOf(upload)
+  // Some phones write files with small faults, which browsers show all the same.
+  const image = sharp(upload, { autoOrient: true, animated: true, failOn: 'none', limitInputPixels: photoPixels })
+  return inTurn(() => image.toFormat(format, format === 'png' ? {} : { quality: 90 }).toBuffer()).catch((cause) => {
+    throw new Refusal(cause.message.includes('pixel limit') ? 'too-large' : 'not-a-photo', { cause })
+  })
+}
+
+async function writeWhole(file: string, bytes: Buffer): Promise<void> {
+  const { bavail, bsize } = await statfs(dataFolder)
+  if (bavail * bsize < reserveBytes) throw new Refusal('disk-full')
+  const partial = `${file}.${randomUUID()}`
+  try {
+    await writeFile(partial, bytes, { flush: true })
+    await rename(partial, file)
+  } finally {
+    await rm(partial, { force: true })
   }
-  response.sendFile(id, { root: folderOf(document), headers })
 }

@@ -1,6 +1,6 @@
 /**
  * All that the server does with Comity. Each document is one private room. The server introduces its members to each
- * other, keeps a copy of it on disk, and shows it to guests. Connected members go on while the server is down.
+ * other, keeps it on disk, grants its lock, and shows it to guests.
  */
 import { randomUUID } from 'node:crypto'
 import type { Server } from 'node:http'
@@ -10,13 +10,19 @@ import { guestAddress } from 'comity/guests'
 import { type AuthorizeRequest, createSignalingServer, type ServedRoom } from 'comity/signaling'
 import { loginOf } from './logins.ts'
 import { isSame, passFor, passMs } from './passes.ts'
+import { erasePhotos } from './photos.ts'
 import {
   addDocument,
   barMember,
+  beginDeletion,
+  begunDeletions,
   type DocumentRecord,
   deleteMember,
+  documentsOf,
   findDocument,
+  finishDeletion,
   isMember,
+  renameDocument,
   swapTicket,
 } from './records.ts'
 import { Refusal } from './refusals.ts'
@@ -24,8 +30,13 @@ import { dataFolder, origin, proxies, stun } from './settings.ts'
 import type { Cover } from './shapes.ts'
 
 export interface Rooms {
-  /** Returns the new document's id. The first page that opens the document founds its room. */
+  /** Returns the new document's id. Refuses with `room-waits` if the server cannot store its room. */
   create(title: string, owner: string): Promise<string>
+  rename(record: DocumentRecord, title: string): Promise<void>
+  /** Deletes a document for good, with its room and its photos. */
+  erase(record: DocumentRecord): Promise<void>
+  /** Cuts off all pages of a user whose logins have ended, in about 4 s. A page with a newer login joins again. */
+  cutOff(user: string): Promise<void>
   /** Resolves after about 4 s, when the user's pages are cut off. */
   remove(record: DocumentRecord, user: string): Promise<void>
   /** Makes the view-only link, unless there is one. Refuses with `room-waits` without a majority. */
@@ -51,6 +62,8 @@ export async function openRooms(http: Server): Promise<Rooms> {
     authorize,
     keep: {
       directory: join(dataFolder, 'rooms'),
+      // Browsers have no vote, so the lock works whichever laptops are closed.
+      voters: 'keepers',
       secretOf(address) {
         const record = findDocument('address', address)
         return record ? { name: record.id, secret: record.secret } : null
@@ -60,19 +73,45 @@ export async function openRooms(http: Server): Promise<Rooms> {
       trustStoredTickets: true,
     },
   })
-  const withRoom = <T>(address: string, work: (served: ServedRoom) => Promise<T>): Promise<T> =>
-    server.withRoom(address, work, { signal: AbortSignal.timeout(majorityMs) })
+  const withRoom = <T>(address: string, work: (served: ServedRoom) => T | Promise<T>, create = false): Promise<T> =>
+    server.withRoom(address, work, { create, signal: AbortSignal.timeout(majorityMs) })
+
+  async function erase({ id, address }: { id: string; address: string }): Promise<void> {
+    beginDeletion(id)
+    await server.deleteRoom(address)
+    await erasePhotos(id)
+    finishDeletion(id)
+  }
+  for (const record of begunDeletions()) await erase(record).catch(console.error)
 
   return {
     async create(title, owner) {
       const id = randomUUID()
       const secret = await createSecret(id)
-      const addresses = {
-        address: await roomAddress(id, secret),
+      const address = await roomAddress(id, secret)
+      addDocument({
+        id,
+        title,
+        secret,
+        owner,
+        address,
         guestAddress: await guestAddress({ name: id, secret }),
-      }
-      addDocument({ id, title, secret, owner, ...addresses, ticket: null })
+        ticket: null,
+      })
+      // A page that founded the room would have its only vote at first.
+      await withRoom(address, () => {}, true).catch(async (cause) => {
+        await erase({ id, address })
+        throw new Refusal('room-waits', { cause })
+      })
       return id
+    },
+    async rename({ id, address, ticket }, title) {
+      renameDocument(id, title)
+      if (ticket) await withRoom(address, ({ guests }) => guests.refresh()).catch(console.warn)
+    },
+    erase,
+    async cutOff(user) {
+      await Promise.all(documentsOf(user).map(({ address }) => server.removeUser(address, user)))
     },
     async remove({ id, address }, user) {
       // `authorize` has to refuse the user before the cut, or the user's page would come back.
@@ -108,11 +147,11 @@ async function authorize(request: AuthorizeRequest, address: string): Promise<bo
 
 /** Runs each time the server opens a room. A guest sees only what is shared here. */
 async function serve({ name: id, room, guests, document, signal }: ServedRoom): Promise<void> {
-  const title = { current: findDocument('id', id)?.title ?? '', subscribe: () => () => {} }
+  const cover = (): Cover => ({ id, title: findDocument('id', id)?.title ?? '', pass: passFor(id) })
   const renewal = setInterval(() => guests.refresh(), passMs / 3)
   signal.addEventListener('abort', () => clearInterval(renewal))
 
-  guests.share('cover', title, { view: (title): Cover => ({ id, title, pass: passFor(id) }) })
+  guests.share('cover', { current: id, subscribe: () => () => {} }, { view: cover })
   guests.share('summary', room.store.observe('summary'), { view: (found) => found?.value ?? '' })
   guests.shareDocument('content', await document('content'))
 }

@@ -1,9 +1,10 @@
-/** Reads the environment, and prepares the data folder. */
+/** Reads the environment and `.env`, and prepares the data folder. */
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { parseEnv } from 'node:util'
 
-const { DATA, HOST, ORIGIN, PORT, STUN } = process.env
+const { DATA, HOST, ORIGIN, PORT, STUN } = { ...readEnvFile(), ...process.env }
 
 export const isDevelopment = process.argv.includes('--dev')
 export const host = HOST || '127.0.0.1'
@@ -12,9 +13,21 @@ export const stun = STUN ? { port: readPort('STUN', STUN) } : undefined
 export const origin = readOrigin(ORIGIN || `http://localhost:${port}`)
 /** This process speaks only http, so an https origin has one proxy in front of it. */
 export const proxies = origin.startsWith('https:') ? 1 : 0
-export const dataFolder = resolve(DATA || 'data')
+export const dataFolder = readFolder(DATA || 'data')
 /** Signs logins and the passes for photos. */
 export const key = readKey()
+
+function readEnvFile(): NodeJS.Dict<string> {
+  const text = existsSync('.env') ? readFileSync('.env', 'utf8') : ''
+  // Windows PowerShell writes UTF-16, and some editors begin a file with a mark that `trim` removes.
+  if (text.includes('\0')) throw new TypeError('.env: expected a file in UTF-8')
+  return parseEnv(text.trim())
+}
+
+function readFolder(text: string): string {
+  if (text === text.trim()) return resolve(text)
+  throw new TypeError(`DATA: expected a folder without a space at its start or end, got ${JSON.stringify(text)}`)
+}
 
 function readPort(name: string, text: string): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) return Number(text)
@@ -22,8 +35,8 @@ function readPort(name: string, text: string): number {
 }
 
 function readOrigin(text: string): string {
-  if (/^https?:\/\/[^/]+\/?$/.test(text) && URL.canParse(text)) return new URL(text).origin
-  throw new TypeError(`ORIGIN: expected an address without a path, such as https://docs.example.org, got ${text}`)
+  if (/^https?:\/\/[\p{L}\p{M}\w.:[\]-]+\/?$/u.test(text) && URL.canParse(text)) return new URL(text).origin
+  throw new TypeError(`ORIGIN: expected one address without a path, such as https://docs.example.org, got ${text}`)
 }
 
 function readKey(): string {

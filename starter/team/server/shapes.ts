@@ -6,6 +6,16 @@ export interface Person {
   email: string
 }
 
+export interface User extends Person {
+  isAdmin: boolean
+}
+
+/** A line of the administrator's list. `owned` counts documents. */
+export interface ListedUser extends Person {
+  isSuspended: boolean
+  owned: number
+}
+
 /** A document in a member's list. Its `id` is the name of its room. */
 export interface Entry {
   id: string
@@ -15,8 +25,10 @@ export interface Entry {
 }
 
 export interface Account {
-  user: Person
+  user: User
   documents: Entry[]
+  /** The ids of documents that the user has left, was removed from, or that are deleted. Browsers erase only these. */
+  ended?: string[]
 }
 
 export interface Sharing {

@@ -1,3 +1,6 @@
+/** How long a request for data may take, ms. On a network that drops packets, a browser alone waits for minutes. */
+const answerMs = 15_000
+
 /** The server has refused a request, or is out of reach. The message is for the user. */
 export class ApiError extends Error {
   /** A name of `server/refusals.ts`, or `offline`. */
@@ -15,11 +18,16 @@ export async function api<T>(method: 'GET' | 'POST' | 'DELETE', path: string, bo
     body instanceof Blob
       ? { body }
       : body && { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } }
-  const response = await fetch(`/api${path}`, { method, ...content }).catch(failOffline)
-  // A proxy answers for a stopped server, but not in JSON.
-  const answer = await response.json().catch(failOffline)
+  const signal = method === 'GET' ? AbortSignal.timeout(answerMs) : null
+  const response = await fetch(`/api${path}`, { method, signal, ...content }).catch(failOffline)
+  // A proxy answers for a stopped server, or has a lower limit for uploads, but does not say so in JSON.
+  const answer = await response.json().catch(response.status === 413 ? failTooLarge : failOffline)
   if (!response.ok) throw new ApiError(answer.error ?? answer.code, answer.message)
   return answer
+}
+
+function failTooLarge(): never {
+  throw new ApiError('too-large', 'This is too large for the server.')
 }
 
 function failOffline(): never {

@@ -1,38 +1,58 @@
-import { type ReactNode, useEffect, useState } from 'react'
-import { refreshAccount, useAccount } from './account.ts'
+import { type ReactNode, useState } from 'react'
+import type { Account, Entry } from '../server/shapes.ts'
+import { readAccount, refreshAccount } from './account.ts'
+import { Accounts } from './admin.tsx'
+import { api } from './api.ts'
+import { eraseDropped } from './copies.ts'
 import { DocumentPage } from './document.tsx'
 import { Invitation, List } from './list.tsx'
 import { Login } from './login.tsx'
+import { idsWith, readNote, useNotes } from './notes.ts'
+import { sendUnsent } from './outbox.ts'
+import { useChecks } from './updates.tsx'
 
-/** Chooses a member's page by the address: the list, `#document/ID` or `#join/CODE`. */
+/** A younger edit is left to the page on which it was typed, ms. That page normally saves within a second. */
+const typingMs = 3000
+
+/** Chooses a member's page by the address: the list, `#document/ID`, `#join/CODE` or `#accounts`. */
 export function App(): ReactNode {
-  const account = useAccount()
+  const account = useNotes(readAccount)
   const [hash, setHash] = useState(location.hash)
   const [isChecked, setChecked] = useState(false)
-  useEffect(() => {
-    const update = (): void => {
-      setHash(location.hash)
-      refreshAccount()
-        .catch(console.warn)
-        .finally(() => setChecked(true))
-    }
-    const listening = new AbortController()
-    for (const event of ['hashchange', 'online', 'focus']) addEventListener(event, update, { signal: listening.signal })
-    update()
-    return () => listening.abort()
-  }, [])
+  useChecks(async () => {
+    setHash(location.hash)
+    for (const id of idsWith('erase')) eraseDropped(id, 0).catch(console.warn)
+    await refreshAccount().finally(() => setChecked(true))
+    // This call renews the session and its cookie while the user is at the page.
+    if (readAccount() && document.hasFocus()) await api('GET', '/auth/get-session')
+    // The second call is for a document that the user has just closed.
+    for (const ms of [0, typingMs]) setTimeout(sendUnsent, ms, typingMs)
+  }, account?.user.id)
 
-  const [page, id = ''] = hash.slice(1).split('/')
+  // Mail programs append signs to a link.
+  const [, page, id = ''] = /^#(\w+)\/?([\da-f-]{0,36})/.exec(hash) ?? []
+  const entry = useNotes(() => entryOf(account, id))
   if (!account) return <Login invitation={page === 'join' ? id : ''} />
   if (page === 'join') return <Invitation code={id} />
-  if (page !== 'document') return <List account={account} />
-  const entry = account.documents.find((entry) => entry.id === id)
+  if (page !== 'document' && page !== 'accounts') return <List account={account} />
+  const refusal = account.ended?.includes(id)
+    ? 'This document was deleted, or you are no longer a member.'
+    : 'You have no access to this document.'
   return (
     <>
       <nav>
         <a href="#documents">← My documents</a>
       </nav>
-      <DocumentPage key={`${account.user.id}/${id}`} listed={entry} user={account.user} isChecked={isChecked} />
+      {page === 'accounts' && <Accounts self={account.user.id} />}
+      {entry && <DocumentPage key={`${account.user.id}/${id}/${!entry.owner}`} entry={entry} user={account.user} />}
+      {page === 'document' && !entry && isChecked && <p role="alert">{refusal}</p>}
     </>
   )
+}
+
+/** A document of the list, or else a copy that the server has lost, which has no owner. */
+function entryOf(account: Account | null, id: string): Entry | null {
+  const [title, secret] = [readNote(`title/${id}`), readNote(`room/${id}`)]
+  const lost = title && secret && !account?.ended?.includes(id) ? { id, title, secret, owner: '' } : null
+  return account?.documents.find((entry) => entry.id === id) ?? lost
 }

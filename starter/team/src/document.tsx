@@ -1,50 +1,70 @@
-import { RemovedError, RoomAuthError } from 'comity'
 import { RoomProvider } from 'comity/react'
-import { type ReactNode, useState } from 'react'
+import type { ReactNode } from 'react'
 import type { Entry, Person } from '../server/shapes.ts'
+import { refreshAccount } from './account.ts'
+import { Button, useAction, wordsFor } from './action.tsx'
+import { api } from './api.ts'
 import { Editor } from './editor.tsx'
+import { LostCopy } from './lost.tsx'
 import { Photos } from './photos.tsx'
 import { useDocument } from './room.ts'
 import { SharingPanel } from './sharing.tsx'
 import { Status } from './status.tsx'
 import { Summary } from './summary.tsx'
 
-interface Props {
-  listed: Entry | undefined
-  user: Person
-  /** Whether the server has been asked for the list. */
-  isChecked: boolean
-}
-
-/** A member's page of a document. It stays when the list loses the document, so that the room can tell of a removal. */
-export function DocumentPage({ listed, user, isChecked }: Props): ReactNode {
-  const [entry, setEntry] = useState(listed)
-  if (listed && !entry) setEntry(listed)
-  if (entry) return <Content entry={entry} user={user} />
-  return isChecked && <p role="alert">You have no access to this document.</p>
-}
-
-function Content({ entry, user }: { entry: Entry; user: Person }): ReactNode {
-  const { room, provider, error } = useDocument(entry, user)
-  if (error instanceof RemovedError) return <p role="alert">You were removed from this document.</p>
-  if (error instanceof RoomAuthError) return <p role="alert">The server does not let you into this document.</p>
-  if (error) return <p role="alert">The document has closed. Reload the page. The cause: {error.message}</p>
-  if (!room || !provider) return <p role="status">Opening…</p>
-  const isOwner = entry.owner === user.id
+/** A member's page of a document. */
+export function DocumentPage({ entry, user }: { entry: Entry; user: Person }): ReactNode {
+  const opened = useDocument(entry, user)
+  if (!opened) return <p role="status">Opening…</p>
+  if ('error' in opened) return <p role="alert">{wordsFor(opened.error)}</p>
+  const { room, provider, markUnsent } = opened
+  if (!entry.owner) return <LostCopy title={entry.title} room={room} provider={provider} />
   return (
     <RoomProvider room={room}>
       <header>
         <h1>{entry.title}</h1>
-        <Status provider={provider} />
+        <Status provider={provider} markUnsent={markUnsent} />
       </header>
       <div className="columns">
         <article>
-          <Summary isOwner={isOwner} />
+          <Summary markUnsent={markUnsent} />
           <Editor provider={provider} isEditable />
           <Photos id={entry.id} doc={provider.doc} />
         </article>
-        <SharingPanel entry={entry} isOwner={isOwner} />
+        <aside>
+          <SharingPanel key={entry.owner} entry={entry} isOwner={entry.owner === user.id} />
+          <Actions entry={entry} user={user} />
+        </aside>
       </div>
     </RoomProvider>
+  )
+}
+
+/** The owner renames or deletes a document, and another member leaves it. */
+function Actions({ entry: { id, title, owner }, user }: { entry: Entry; user: Person }): ReactNode {
+  const { run, isBusy, alert } = useAction()
+  const isOwner = owner === user.id
+
+  function rename(): void {
+    const next = prompt('New title', title)
+    if (next !== null) run(() => api('POST', `/documents/${id}/title`, { title: next }).then(refreshAccount))
+  }
+
+  function end(): void {
+    const question = isOwner
+      ? `Delete "${title}" and its photos for all members? This cannot be undone.`
+      : `Leave "${title}"? This deletes it from your devices, with any text that is not saved on the server.`
+    const path = isOwner ? `/documents/${id}` : `/documents/${id}/people/${user.id}`
+    if (confirm(question)) run(() => api('DELETE', path).then(refreshAccount))
+  }
+
+  return (
+    <>
+      <div className="buttons">
+        {isOwner && <Button label="Rename" disabled={isBusy} onClick={rename} />}
+        <Button label={isOwner ? 'Delete' : 'Leave'} className="danger" disabled={isBusy} onClick={end} />
+      </div>
+      {alert}
+    </>
   )
 }

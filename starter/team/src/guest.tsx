@@ -57,8 +57,9 @@ function View({ table, provider }: { table: Visit; provider: GuestProvider }): R
 }
 
 function describe(error: unknown): string {
-  const { code, message } = error as Error & { code?: string }
+  const { code } = error as { code?: string }
   if (error instanceof TicketError && error.reason === 'damaged') return 'This link is incomplete. Ask for it again.'
   if (error instanceof TicketError || code === 'room-auth') return 'This link has ended. Ask for a new one.'
-  return `The server cannot show this document: ${message}`
+  console.warn(error)
+  return 'The server cannot show this document. Try again later.'
 }

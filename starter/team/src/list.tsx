@@ -1,14 +1,18 @@
 import type { FormEvent, ReactNode } from 'react'
 import type { Account } from '../server/shapes.ts'
-import { logOut, refreshAccount } from './account.ts'
-import { useAction } from './action.tsx'
+import { logOut, readAccount, refreshAccount } from './account.ts'
+import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
-
-const logOutWarning =
-  'Log out? This deletes the documents from this device, with any edits that the server does not have yet.'
+import { unsavedCopies } from './copies.ts'
+import { useNotes } from './notes.ts'
+import { sendUnsent } from './outbox.ts'
 
 /** The documents that the user owns or has joined. */
-export function List({ account: { user, documents } }: { account: Account }): ReactNode {
+export function List({ account }: { account: Account }): ReactNode {
+  const { user, documents } = account
+  const unsaved = useNotes(() => unsavedCopies(account))
+  const lost = unsaved.filter(({ isLost }) => isLost).map((copy) => ({ ...copy, owner: '' }))
+  const leaving = useAction()
   const { run, isBusy, alert } = useAction()
 
   function create(event: FormEvent<HTMLFormElement>): void {
@@ -22,25 +26,28 @@ export function List({ account: { user, documents } }: { account: Account }): Re
       <header className="row">
         <div>
           <h1>My documents</h1>
-          <p className="muted">{user.name}</p>
+          <p className="muted">
+            {user.name} {user.isAdmin && <a href="#accounts">· Accounts</a>}
+          </p>
         </div>
-        <button type="button" disabled={isBusy} onClick={() => confirm(logOutWarning) && run(logOut)}>
-          Log out
-        </button>
+        <Button
+          label={leaving.isBusy ? 'Sending…' : 'Log out'}
+          disabled={leaving.isBusy}
+          onClick={() => leaving.run(sendAndLogOut)}
+        />
       </header>
       <form className="row" onSubmit={create}>
         <input name="title" aria-label="Title" placeholder="Title of a new document" maxLength={120} required />
-        <button type="submit" className="primary" disabled={isBusy}>
-          Create
-        </button>
+        <Button label="Create" type="submit" className="primary" disabled={isBusy} />
       </form>
-      {alert}
-      {documents.length === 0 && <p className="muted">You have no documents yet.</p>}
+      {alert || leaving.alert}
+      {documents.length + lost.length === 0 && <p className="muted">You have no documents yet.</p>}
       <div className="tiles">
-        {documents.map(({ id, title, owner }) => (
+        {[...lost, ...documents].map(({ id, title, owner }) => (
           <a key={id} className="card" href={`#document/${id}`}>
             <h2>{title}</h2>
-            <small className="muted">{owner === user.id ? 'Yours' : 'Shared with you'}</small>
+            {owner && <small className="muted">{owner === user.id ? 'Yours' : 'Shared with you'}</small>}
+            <span className="badge danger">{unsaved.find((copy) => copy.id === id)?.why}</span>
           </a>
         ))}
       </div>
@@ -55,17 +62,23 @@ export function Invitation({ code }: { code: string }): ReactNode {
     <section className="card narrow">
       <h1>You are invited</h1>
       {alert}
-      <button
-        type="button"
+      <Button
+        label="Join the document"
         className="primary"
         disabled={isBusy}
         onClick={() => run(() => addAndOpen('/memberships', { code }))}
-      >
-        Join the document
-      </button>
+      />
       <a href="#documents">My documents</a>
     </section>
   )
+}
+
+/** Sends what the server lacks, and asks before the logout deletes any text that is left. */
+async function sendAndLogOut(): Promise<void> {
+  await refreshAccount().then(() => sendUnsent(0), console.warn)
+  const lines = unsavedCopies(readAccount()).map(({ title, why }) => `${title}: ${why.toLowerCase()}`)
+  const question = `A logout deletes text that the server does not have:\n\n${lines.join('\n')}\n\nLog out anyway?`
+  if (lines.length === 0 || confirm(question)) logOut()
 }
 
 async function addAndOpen(path: string, body: object): Promise<void> {

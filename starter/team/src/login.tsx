@@ -1,17 +1,28 @@
 import { type FormEvent, type ReactNode, useState } from 'react'
-import { refreshAccount } from './account.ts'
-import { useAction } from './action.tsx'
+import { finishLogout, refreshAccount } from './account.ts'
+import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
+import { unsavedCopies } from './copies.ts'
+import { idsWith, readNote, useNotes } from './notes.ts'
 
 /** Logs in, or makes an account. Each account but the server's first needs the code of an invitation. */
 export function Login({ invitation }: { invitation: string }): ReactNode {
   const [isNew, setNew] = useState(invitation !== '')
   const { run, isBusy, alert } = useAction()
+  const isLeaving = useNotes(() => readNote('logout'))
+  const isErasing = useNotes(() => idsWith('erase').length > 0)
 
   function submit(event: FormEvent<HTMLFormElement>): void {
     event.preventDefault()
-    const fields = { ...Object.fromEntries(new FormData(event.currentTarget)), invitation }
-    run(() => api('POST', isNew ? '/auth/sign-up/email' : '/auth/sign-in/email', fields).then(refreshAccount))
+    const fields = Object.fromEntries(new FormData(event.currentTarget))
+    const last = readNote('email')
+    const losesText = last && last !== String(fields['email']).toLowerCase() && unsavedCopies(null).length > 0
+    if (losesText && !confirm(`This browser has unsaved text of ${last}. Another account deletes it. Go on?`)) return
+    run(async () => {
+      await finishLogout()
+      await api('POST', isNew ? '/auth/sign-up/email' : '/auth/sign-in/email', { ...fields, invitation })
+      await refreshAccount()
+    })
   }
 
   return (
@@ -41,12 +52,10 @@ export function Login({ invitation }: { invitation: string }): ReactNode {
         />
       </label>
       {alert}
-      <button type="submit" className="primary" disabled={isBusy}>
-        {isNew ? 'Create account' : 'Log in'}
-      </button>
-      <button type="button" onClick={() => setNew(!isNew)}>
-        {isNew ? 'I have an account' : 'I am new here'}
-      </button>
+      {isLeaving && <p role="status">Your session ends as soon as this page reaches the server.</p>}
+      {isErasing && <p className="muted">Deleting your documents here… If this stays, clear this site's data.</p>}
+      <Button label={isNew ? 'Create account' : 'Log in'} type="submit" className="primary" disabled={isBusy} />
+      <Button label={isNew ? 'I have an account' : 'I am new here'} onClick={() => setNew(!isNew)} />
     </form>
   )
 }

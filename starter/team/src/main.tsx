@@ -1,5 +1,6 @@
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
+import { ReloadOffer } from './updates.tsx'
 
 const root = createRoot(document.querySelector('main') as HTMLElement)
 const readTicket = (): string | undefined => /^#view\/(.*)/.exec(location.hash)?.[1]
@@ -12,6 +13,7 @@ async function start(): Promise<void> {
   const { App } = await import('./app.tsx')
   root.render(
     <StrictMode>
+      {import.meta.env.PROD && <ReloadOffer />}
       <App />
     </StrictMode>,
   )
@@ -19,4 +21,7 @@ async function start(): Promise<void> {
 
 // A link that is pasted into an open page changes only the part after the #, which loads nothing.
 addEventListener('hashchange', () => readTicket() !== ticket && location.reload())
-start().catch((error: Error) => root.render(<p role="alert">{error.message}</p>))
+start().catch((error) => {
+  console.warn(error)
+  root.render(<p role="alert">The app has not loaded. Check your connection, and reload the page.</p>)
+})

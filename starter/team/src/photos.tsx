@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import type { Doc } from 'yjs'
-import { useAction } from './action.tsx'
+import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
 
 /** The time until a photo that has failed is fetched again, ms: soon after a restart of the server. */
@@ -50,9 +50,7 @@ export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
     <section className="card">
       <div className="row">
         <h2>Photos</h2>
-        <button type="button" onClick={() => picker.current?.click()}>
-          {isBusy ? 'Uploading…' : 'Add photos'}
-        </button>
+        <Button label={isBusy ? 'Uploading…' : 'Add photos'} onClick={() => picker.current?.click()} />
         <input
           ref={picker}
           type="file"
@@ -67,9 +65,7 @@ export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
         {photos.map((photo) => (
           <figure key={photo}>
             <Photo path={`${id}/photos/${photo}`} />
-            <button type="button" aria-label="Take the photo out" onClick={() => remove(photo)}>
-              ×
-            </button>
+            <Button label="×" aria-label="Take the photo out" onClick={() => remove(photo)} />
           </figure>
         ))}
       </div>

@@ -1,7 +1,7 @@
 import { useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useCallback, useEffect, useState } from 'react'
 import type { Entry, Person, Sharing } from '../server/shapes.ts'
-import { useAction } from './action.tsx'
+import { Button, useAction } from './action.tsx'
 import { api } from './api.ts'
 
 /** The people of a document. Its owner invites and removes them, and makes the view-only link. */
@@ -34,7 +34,7 @@ export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolea
   }
 
   return (
-    <aside>
+    <>
       {alert}
       <section className="card">
         <h2>People</h2>
@@ -49,23 +49,17 @@ export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolea
               <small className="muted">Owner</small>
             ) : (
               isOwner && (
-                <button
-                  type="button"
+                <Button
+                  label="Remove"
                   aria-label={`Remove ${person.name}`}
                   disabled={isBusy}
                   onClick={() => remove(person)}
-                >
-                  Remove
-                </button>
+                />
               )
             )}
           </div>
         ))}
-        {isOwner && sharing && (
-          <button type="button" disabled={isBusy} onClick={() => run(invite)}>
-            Invite a colleague
-          </button>
-        )}
+        {isOwner && sharing && <Button label="Invite a colleague" disabled={isBusy} onClick={() => run(invite)} />}
         {invitation && <Link label="Invitation link" hash={`join/${invitation}`} />}
         {invitation && <small className="muted">This link admits one person, within a week.</small>}
       </section>
@@ -74,12 +68,14 @@ export function SharingPanel({ entry, isOwner }: { entry: Entry; isOwner: boolea
           <h2>View-only link</h2>
           <small className="muted">A client can read this document at any time, without an account.</small>
           {sharing.ticket && <Link label="View-only link" hash={`view/${sharing.ticket}`} />}
-          <button type="button" disabled={isBusy} onClick={() => change(sharing.ticket ? 'DELETE' : 'POST', 'link')}>
-            {sharing.ticket ? 'End the link' : 'Make a link'}
-          </button>
+          <Button
+            label={sharing.ticket ? 'End the link' : 'Make a link'}
+            disabled={isBusy}
+            onClick={() => change(sharing.ticket ? 'DELETE' : 'POST', 'link')}
+          />
         </section>
       )}
-    </aside>
+    </>
   )
 }
 
@@ -94,9 +90,7 @@ function Link({ label, hash }: { label: string; hash: string }): ReactNode {
   return (
     <div className="row">
       <input aria-label={label} value={link} readOnly onFocus={({ target }) => target.select()} />
-      <button type="button" className="primary" onClick={copy}>
-        {word}
-      </button>
+      <Button label={word} className="primary" onClick={copy} />
     </div>
   )
 }

@@ -1,59 +1,73 @@
-import { useLock, useObservable, useRoom, useStatus } from 'comity/react'
-import { type ReactNode, useState } from 'react'
-import { useAction } from './action.tsx'
-import { useIsKept } from './status.tsx'
+import type { Lock } from 'comity'
+import { useHold, useObservable, useRoom, useStatus } from 'comity/react'
+import { type ReactNode, useEffect, useState } from 'react'
+import { Button, useAction } from './action.tsx'
+import { readNote, useNotes, writeNote } from './notes.ts'
+import { useHasServer } from './status.tsx'
 
-const recoverWarning = 'Go on without them? If they are still working elsewhere, their last summary may be replaced.'
+/** How long a holder's page has to save its draft when a colleague takes over, ms: a few slow round trips. */
+const graceMs = 5000
+
+/** A member can write any value to the store. */
+export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 
 /** The part that one person edits at a time. The fence makes the store refuse a page that has lost the lock. */
-export function Summary({ isOwner }: { isOwner: boolean }): ReactNode {
+export function Summary({ markUnsent }: { markUnsent(): void }): ReactNode {
   const room = useRoom()
-  const stored = useObservable(room.store.observe('summary'))?.value
-  const summary = typeof stored === 'string' ? stored : ''
-  const [want, setWant] = useState(false)
-  const [draft, setDraft] = useState<string | null>(null)
-  const { hold, view, error, retry } = useLock('summary', { want })
-  const holder = useObservable(room.members, (members) => members.find(({ peerId }) => peerId === view?.holder)?.state)
-  const isTaken = view?.isLive && view.holder && view.holder !== room.peerId
+  const key = `draft/${room.name}` as const
+  const summary = textOf(useObservable(room.store.observe('summary'))?.value)
+  const draft = useNotes(() => readNote(key))
+  const [request, setRequest] = useState<{ takesOver: boolean } | null>(null)
+  const { hold, error } = useHold(request && acquire, [room, request])
+  const view = useObservable(room.locks.observe('summary'))
+  const holder = useObservable(room.members, (members) => members.find(({ peerId }) => peerId === view.holder)?.state)
+  const isTaken = view.isLive && view.holder && view.holder !== room.peerId
+  const isAsking = request !== null && !error
   const { run, isBusy, alert } = useAction()
 
-  function close(): void {
-    setWant(false)
-    setDraft(null)
+  function acquire(signal: AbortSignal): Promise<Lock | null> {
+    if (!request?.takesOver) return room.locks.acquire('summary', { signal })
+    // This comes first, or it could revoke this page's own grant.
+    room.locks.revoke('summary', { grace: graceMs, whenNoQuorum: 'reject' }).catch(console.warn)
+    return room.locks.acquire('summary', { signal, priority: 1000 })
   }
 
-  async function save(): Promise<void> {
-    if (!hold) return
-    if (draft !== null) await room.store.set('summary', draft, { fence: hold })
-    close()
+  async function save(fence: Lock): Promise<void> {
+    const text = readNote(key)
+    const write = (): Promise<void> => room.store.set('summary', text, { fence }).then(markUnsent)
+    // Going on without the server leaves a waiting write in doubt. The fence makes it safe to repeat.
+    if (text !== null) await write().catch((error) => (error.outcomeUnknown ? write() : Promise.reject(error)))
+    if (text === readNote(key)) writeNote(key, null)
+    setRequest(null)
   }
+
+  function cancel(): void {
+    if (draft !== null && confirm('Also delete your draft of the summary?')) writeNote(key, null)
+    setRequest(null)
+  }
+
+  function editAgain(text: string): void {
+    writeNote(key, draft ? `${draft}\n\n${text}` : text)
+    if (!isAsking) setRequest({ takesOver: false })
+  }
+
+  useEffect(() => {
+    if (!hold) return
+    const handOver = (): void => run(() => save(hold))
+    if (hold.revoking.aborted) handOver()
+    hold.revoking.addEventListener('abort', handOver)
+    return () => hold.revoking.removeEventListener('abort', handOver)
+  }, [hold])
 
   return (
     <section className="card">
       <div className="row">
         <h2>Summary</h2>
-        {!want && (
-          <button type="button" onClick={() => setWant(true)}>
-            Lock and edit
-          </button>
-        )}
-        {want && (
-          <button type="button" onClick={close}>
-            Cancel
-          </button>
-        )}
-        {want && error instanceof Error && (
-          <button type="button" onClick={retry}>
-            Lock again
-          </button>
-        )}
-        {hold && (
-          <button type="button" className="primary" disabled={isBusy} onClick={() => run(save)}>
-            Save
-          </button>
-        )}
+        {(request || draft !== null) && <Button label="Cancel" onClick={cancel} />}
+        {!isAsking && <Button label="Lock and edit" onClick={() => setRequest({ takesOver: false })} />}
+        {hold && <Button label="Save" className="primary" disabled={isBusy} onClick={() => run(() => save(hold))} />}
       </div>
-      {!hold && <p className={summary ? 'prose' : 'muted'}>{summary || 'One person at a time edits this part.'}</p>}
+      <p className={summary ? 'prose' : 'muted'}>{summary || 'One person at a time edits this part.'}</p>
       {(hold || draft !== null) && (
         <textarea
           aria-label="Summary"
@@ -61,39 +75,66 @@ export function Summary({ isOwner }: { isOwner: boolean }): ReactNode {
           maxLength={4000}
           readOnly={!hold || isBusy}
           value={draft ?? summary}
-          onChange={({ target }) => setDraft(target.value)}
+          onChange={({ target }) => writeNote(key, target.value)}
         />
       )}
       {isTaken && (
-        <p role="status">
-          {typeof holder === 'string' ? holder : 'A colleague'} is editing.{want && !error && ' You are in line.'}
-        </p>
+        <div className="row">
+          <p role="status">
+            {textOf(holder) || 'A colleague'} is editing.{isAsking && ' You are in line.'}
+          </p>
+          {isAsking && <Button label="Take over" onClick={() => setRequest({ takesOver: true })} />}
+        </div>
       )}
-      {want && error instanceof Error && <p role="alert">You do not have the lock: {error.message}</p>}
-      {want && <Waiting isOwner={isOwner} />}
+      {request && !isAsking && !alert && <p role="alert">Your lock has ended. Lock the summary again to go on.</p>}
+      {request && <Waiting />}
       {alert}
+      <Unmerged onEdit={editAgain} />
     </section>
   )
 }
 
-/** A lock needs a majority of the room. If most devices have vanished at once, the owner may go on without them. */
-function Waiting({ isOwner }: { isOwner: boolean }): ReactNode {
+/** The server grants the lock. Going on without it can give the lock a second holder, so a person decides that. */
+function Waiting(): ReactNode {
   const room = useRoom()
   const { status } = useStatus()
-  const isKept = useIsKept()
+  // A room in which browsers still vote can wait although its server runs.
+  const absent = useHasServer() ? 'the absent devices' : 'the server'
   const { run, isBusy, alert } = useAction()
   if (status === 'ready') return null
-  if (!isKept) return <p role="status">The lock waits for a connection.</p>
-  const recover = (): unknown => confirm(recoverWarning) && run(() => room.recover({ acceptDataLoss: true }))
+  if (status !== 'no-quorum') return <p role="status">The lock waits for a connection.</p>
+  const recover = (): void => run(() => room.recover({ acceptDataLoss: true }))
   return (
-    <>
-      <p role="status">The lock waits for the devices that last had this document open.</p>
-      {isOwner && status === 'no-quorum' && (
-        <button type="button" disabled={isBusy} onClick={recover}>
-          Go on without them
-        </button>
-      )}
+    <div className="notice">
+      <p>
+        The lock waits for {absent}. If you go on, a colleague elsewhere may change the summary too. When you are
+        connected again, your lock ends, your draft stays, and you see both summaries.
+      </p>
+      <Button label={`Go on without ${absent}`} disabled={isBusy} onClick={recover} />
       {alert}
-    </>
+    </div>
   )
+}
+
+/** The summaries that were saved without the server, and that a merge has not carried into the room. */
+function Unmerged({ onEdit }: { onEdit(text: string): void }): ReactNode {
+  const room = useRoom()
+  const writes = useObservable(room.unmerged)
+  const dismiss = (id: string): unknown => room.dismiss([id]).catch(console.warn)
+
+  function edit(id: string, text: string): void {
+    onEdit(text)
+    dismiss(id)
+  }
+
+  return writes.map(({ id, value }) => (
+    <div key={id} className="notice">
+      <h2>Another summary was saved without the server</h2>
+      <p className="prose">{textOf(value)}</p>
+      <div className="buttons">
+        <Button label="Edit this one" onClick={() => edit(id, textOf(value))} />
+        <Button label="Keep the one above" onClick={() => dismiss(id)} />
+      </div>
+    </div>
+  ))
 }

@@ -11,6 +11,7 @@ import { npmCommand } from '../../../scripts/processes.js'
 import { testChromium } from '../../chromium.js'
 import { expect } from '../desk.js'
 import { plainEnvironment } from '../project.js'
+import { answerDialog } from './people.js'
 
 export interface Office {
   readonly app: string
@@ -21,8 +22,10 @@ export interface Office {
   stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>
   /** What the server has printed since its last start. */
   log(): string
-  /** Starts this person's browser, with what it has stored before. It confirms each dialog. */
+  /** Starts this person's browser, with what it has stored before. It confirms each dialog but those of `answer`. */
   open(person: string, url: string, options?: { offline: boolean }): Promise<Page>
+  /** Stops all processes of these pages' browsers at once and for good, as closed lids do. */
+  freeze(...pages: Page[]): Promise<void>
 }
 
 /** Runs `work` for the app in that folder. Rejects if a page had an uncaught error. A failure shows the pages and the log. */
@@ -32,6 +35,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
   const [data, port] = [join(folder, 'server'), await freePort()]
   const url = `http://localhost:${port}`
   const browsers = new Map<string, BrowserContext>()
+  const frozen = new Map<BrowserContext, number>()
   const errors: Error[] = []
   let server: ChildProcess | null = null
   let log = ''
@@ -55,24 +59,37 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     browsers.set(person, browser)
     browser.setDefaultTimeout(120_000)
     const page = browser.pages()[0] ?? (await browser.newPage())
-    page.on('pageerror', (error) => errors.push(error)).on('dialog', (dialog) => dialog.accept())
+    page.on('pageerror', (error) => errors.push(error)).on('dialog', answerDialog)
     await page.goto(address)
     return page
   }
+  const freeze: Office['freeze'] = async (...pages) => {
+    for (const page of pages) frozen.set(page.context(), await processOf(page))
+    for (const id of frozen.values()) process.kill(-id, 'SIGSTOP')
+  }
 
   try {
-    await work({ app, data, url, start, stop, open, log: () => log })
+    await work({ app, data, url, start, stop, open, freeze, log: () => log })
     expect(errors).toEqual([])
   } catch (error) {
     const lines = [(error as Error).stack, ...errors, `The server: ${log}`]
     for (const [person, browser] of browsers) {
-      for (const page of browser.pages())
+      for (const page of frozen.has(browser) ? [] : browser.pages())
         lines.push(`${person}: ${JSON.stringify(await page.innerText('body').catch(String))}`)
     }
     throw new Error(lines.join('\n'))
   } finally {
+    for (const id of frozen.values()) process.kill(-id, 'SIGKILL')
     for (const browser of browsers.values()) await browser.close()
     await stop('SIGKILL')
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** The id of the first process of a page's browser, which leads the group of the others. */
+async function processOf(page: Page): Promise<number> {
+  const session = await page.context().browser()?.newBrowserCDPSession()
+  const id = (await session?.send('SystemInfo.getProcessInfo'))?.processInfo.find(({ type }) => type === 'browser')?.id
+  if (!id) throw new Error('Chromium has not named its process')
+  return id
 }

@@ -1,15 +1,45 @@
 /** What people do in the pages of a team's app. */
-import type { Locator, Page } from '@playwright/test'
+import type { Dialog, Locator, Page } from '@playwright/test'
 import { expect } from '../desk.js'
 
 export const password = 'correct horse battery'
 /** The size of each pasted photo, bytes. */
-export const photoBytes = 2_000_000
+const photoBytes = 2_000_000
 
-export const press = (page: Page, name: string): Promise<void> =>
+export const press = (page: Page | Locator, name: string): Promise<void> =>
   page.getByRole('button', { name, exact: true }).click()
 export const shows = (page: Page, text: string): Promise<void> => expect(page.locator('main')).toContainText(text)
 export const field = (page: Page, name: string): Locator => page.getByLabel(name, { exact: true })
+export const follow = (page: Page, name: string): Promise<void> => page.getByRole('link', { name }).click()
+
+const replies = new Map<Page | null, string | null>()
+
+/** Presses a button, and types `reply` into its dialog, or cancels that with null. Returns the dialog's text. */
+export async function answer(within: Page | Locator, button: string, reply: string | null): Promise<string> {
+  const page = 'page' in within ? within.page() : within
+  replies.set(page, reply)
+  const [dialog] = await Promise.all([page.waitForEvent('dialog'), press(within, button)])
+  replies.delete(page)
+  return dialog.message()
+}
+
+/** Confirms a dialog, unless `answer` has another reply. */
+export function answerDialog(dialog: Dialog): Promise<void> {
+  const reply = replies.get(dialog.page())
+  return reply === null ? dialog.dismiss() : dialog.accept(reply)
+}
+
+/** Closes the page, and then its browser. */
+export async function close(page: Page): Promise<void> {
+  await page.goto('about:blank')
+  await page.context().close()
+}
+
+export async function logIn(page: Page, name: string, given: string = password): Promise<void> {
+  await field(page, 'Email').fill(`${name}@example.org`)
+  await field(page, 'Password').fill(given)
+  await press(page, 'Log in')
+}
 
 /** Makes an account. On the page of an invitation, it also joins that document. */
 export async function signUp(page: Page, name: string, email = `${name}@example.org`): Promise<void> {

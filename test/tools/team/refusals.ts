@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { APIResponse, Page } from '@playwright/test'
+import type { Page } from '@playwright/test'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import {
@@ -19,6 +19,7 @@ import {
   storedIn,
   write,
 } from './people.js'
+import { refused } from './routes.js'
 
 /** Ann's open document with one photo, Dan who is a member only of another one, and a client without a login. */
 interface Scene extends Office {
@@ -37,7 +38,6 @@ const markup = '<img id=ran src=x onerror=fail()>'
 const jpegStart = Buffer.from('ffd8ff', 'hex')
 
 export async function refuseBadInput(office: Office): Promise<void> {
-  await expect(office.start('start', { ORIGIN: 'docs.example.org' })).rejects.toThrow('ORIGIN: expected')
   await office.start()
   const ann = await office.open('ann', '/')
   await signUp(ann, markup, 'ann@example.org')
@@ -58,11 +58,6 @@ export async function refuseBadInput(office: Office): Promise<void> {
   }
   const scene = { ...office, ann, dan, client, own, other, photo, link, otherLink }
   for (const part of [strangers, uploads, faultsOfTheServer, endedLink, endedLogin]) await part(scene)
-}
-
-async function refused(answer: Promise<APIResponse>, status: number, error: string): Promise<void> {
-  const response = await answer
-  expect({ status: response.status(), ...(await response.json()) }, response.url()).toMatchObject({ status, error })
 }
 
 async function strangers({ ann, dan, client, own, other, photo }: Scene): Promise<void> {
@@ -96,8 +91,9 @@ async function strangers({ ann, dan, client, own, other, photo }: Scene): Promis
 
   await dan.goto(ann.url())
   await shows(dan, 'You have no access')
-  // Even the room's secret does not let Dan in.
+  // Even the room's secret does not let Dan in. His page gets no answers, which would correct its list.
   const { user } = await (await dan.request.get('/api/account')).json()
+  await dan.addInitScript('window.fetch = () => Promise.reject(new TypeError())')
   await dan.evaluate((text) => localStorage.setItem('account', text), JSON.stringify({ ...account, user }))
   await dan.reload()
   await shows(dan, 'The server does not let you into this document')
@@ -111,12 +107,7 @@ async function uploads({ ann, own }: Scene): Promise<void> {
   for (const page of ['', markup, '<svg onload="fail()"/>']) await refused(upload(page), 415, 'not-a-photo')
   await ann.setInputFiles('[type=file]', { name: 'page.png', mimeType: 'image/png', buffer: Buffer.from(markup) })
   await shows(ann, 'page.png was not added. A photo has to be')
-  const disguised = await (await upload(Buffer.concat([jpegStart, Buffer.from(markup)]))).json()
-  expect((await ann.request.get(`${own}/photos/${disguised.id}`)).headers()).toMatchObject({
-    'content-type': 'image/jpeg',
-    'x-content-type-options': 'nosniff',
-    'content-security-policy': expect.stringContaining('sandbox'),
-  })
+  await refused(upload(Buffer.concat([jpegStart, Buffer.from(markup)])), 415, 'not-a-photo')
 }
 
 /** Loaded before the server: the disk is full after a photo's first byte. */
@@ -205,6 +196,7 @@ async function endedLogin({ start, stop, ann, client }: Scene): Promise<void> {
   await ann.getByRole('link', { name: 'My documents' }).click()
   await press(ann, 'Log out')
   await shows(ann, 'I am new here')
-  expect(await storedIn(ann)).toEqual({ databases: 0, photos: 0 })
+  await expect.poll(() => storedIn(ann)).toEqual({ databases: 0, photos: 0 })
+  await expect(ann.getByRole('status')).toBeHidden()
   await refused(ann.request.get('/api/account'), 401, 'no-login')
 }

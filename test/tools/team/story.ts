@@ -1,14 +1,13 @@
 /** A team's week: a crash of the server, work offline, a colleague that is removed, and a client's link at night. */
-import type { Page } from '@playwright/test'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import {
+  close,
   createDocument,
   field,
   invite,
   makeLink,
   pastePhotos,
-  photoBytes,
   press,
   saveSummary,
   shows,
@@ -44,11 +43,12 @@ export async function liveThroughAWeek({ start, stop, open }: Office): Promise<v
   await press(ann, 'Lock and edit')
   await shows(bob, 'Ann is editing.')
 
-  // Ann and Bob edit, and hand the lock over, without the server.
+  // Ann holds the lock as the server dies. She saves after one click, and the lock goes on to Bob.
   await stop('SIGKILL')
   await press(bob, 'Lock and edit')
-  await shows(bob, 'You are in line.')
-  await saveSummary(ann, 'The roof leaks.')
+  await field(ann, 'Summary').fill('The roof leaks.')
+  await press(ann, 'Save')
+  await press(ann, 'Go on without the server')
   await expect(field(bob, 'Summary')).toHaveValue('The roof leaks.')
   await saveSummary(bob, 'The roof leaks, and the cellar is dry.')
   await shows(ann, 'the cellar is dry.')
@@ -70,7 +70,7 @@ export async function liveThroughAWeek({ start, stop, open }: Office): Promise<v
   await shows(ann, 'Bob is editing.')
   expect((await storedIn(bob)).databases).toBeGreaterThan(0)
   await press(ann, 'Remove Bob')
-  await shows(bob, 'You were removed')
+  await shows(bob, 'you are no longer a member')
   await expect(ann.getByText('bob@example.org')).toBeHidden()
   await press(ann, 'Lock and edit')
   await saveSummary(ann, 'The offer is 9,000.')
@@ -91,7 +91,7 @@ export async function liveThroughAWeek({ start, stop, open }: Office): Promise<v
     'Ann writes after the removal.',
   ])
     await shows(client, text)
-  for (const photo of await showsPhotos(client, 20)) expect((await (await fetch(photo)).blob()).size).toBe(photoBytes)
+  await showsPhotos(client, 20)
   await expect(field(client, 'Text')).toHaveAttribute('contenteditable', 'false')
   await expect(field(client, 'Text')).not.toContainText('Cy writes')
   cy = await open('cy', address)
@@ -102,13 +102,13 @@ export async function liveThroughAWeek({ start, stop, open }: Office): Promise<v
   await shows(client, 'The offer is accepted.')
 
   bob = await open('bob', address)
-  await expect(bob.getByRole('alert')).toHaveText(/You were removed|You have no access/)
+  await expect(bob.getByRole('alert')).toHaveText(/you are no longer a member/)
   expect(await (await bob.request.get(newPhoto)).json()).toMatchObject({ error: 'no-access' })
   expect(await (await bob.request.get('/api/account')).json()).toMatchObject({ documents: [] })
 }
 
-/** The server and all editors vanish at once. The link still works, and the owner gets the lock back. */
-export async function loseTheMajority({ start, stop, open }: Office): Promise<void> {
+/** The server and all editors vanish at once. The link still works, and so does the lock. */
+export async function outliveAPowerCut({ start, stop, open }: Office): Promise<void> {
   await start()
   let ann = await open('ann', '/')
   await signUp(ann, 'Ann')
@@ -131,14 +131,7 @@ export async function loseTheMajority({ start, stop, open }: Office): Promise<vo
   await ann.context().addCookies(login)
   await ann.goto(address)
   await press(ann, 'Lock and edit')
-  await press(ann, 'Go on without them')
   await expect(field(ann, 'Summary')).toHaveValue('Before the power cut')
   await saveSummary(ann, 'After the power cut')
   await shows(client, 'After the power cut')
-}
-
-/** Closes the page, and then its browser. */
-async function close(page: Page): Promise<void> {
-  await page.goto('about:blank')
-  await page.context().close()
 }
