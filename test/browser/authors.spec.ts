@@ -1,10 +1,10 @@
 /** An author's last edits on a real data channel and on the server's relay. */
 import { newSecret } from '../../src/shared/secret.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
-import { expect, onlyInAll, test } from './kit.js'
+import { expect, test } from './kit.js'
 
 for (const path of ['data channel', 'relay'])
-  test(`[U8] an author's edits outlive leave() and a navigation, on the ${path}`, onlyInAll, async ({ browser }) => {
+  test(`[U8] an author's edits outlive leave() and a navigation, on the ${path}`, async ({ browser }) => {
     const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
     const meeting = { signaling: server.url, serverRelay: path === 'relay' }
     const [member, author] = [await browser.newPage(), await browser.newPage()]

@@ -61,32 +61,34 @@ async function allPass(tabs: readonly Tab[], phase: number, arrived: readonly Ta
 }
 
 for (const meeting of ['one browser', 'three browsers'] satisfies Meeting[]) {
-  test(`${meeting}: a phase passes with the last arrival, and goes on without a tab that closes, crashes or reloads`, async ({
-    meet,
-  }) => {
-    const meadow = await meet(meeting, { timing: { lease: 2_000 } })
-    const tabs = [...(await meadow.openAll(3)), await meadow.open(), await meadow.open()]
-    const [a, b, c, closed, crashed] = tabs as [Tab, Tab, Tab, Tab, Tab]
-    for (const tab of tabs) expect(await join(tab, { name: 'turn', parties: 2 })).toBe(1)
-    for (const tab of tabs.slice(1)) await arrive(tab)
-    expect(await outcome(b)).toBeNull()
-    await arrive(a)
-    await allPass(tabs, 1)
+  test(
+    `${meeting}: a phase passes with the last arrival, and goes on without a tab that closes, crashes or reloads`,
+    unless(meeting === 'three browsers'),
+    async ({ meet }) => {
+      const meadow = await meet(meeting, { timing: { lease: 2_000 } })
+      const tabs = [...(await meadow.openAll(3)), await meadow.open(), await meadow.open()]
+      const [a, b, c, closed, crashed] = tabs as [Tab, Tab, Tab, Tab, Tab]
+      for (const tab of tabs) expect(await join(tab, { name: 'turn', parties: 2 })).toBe(1)
+      for (const tab of tabs.slice(1)) await arrive(tab)
+      expect(await outcome(b)).toBeNull()
+      await arrive(a)
+      await allPass(tabs, 1)
 
-    const left = [a, b, c]
-    for (const tab of left) await arrive(tab)
-    expect(await outcome(a)).toBeNull()
-    await closed.close()
-    await crashed.crash()
-    await allPass(left, 2)
+      const left = [a, b, c]
+      for (const tab of left) await arrive(tab)
+      expect(await outcome(a)).toBeNull()
+      await closed.close()
+      await crashed.crash()
+      await allPass(left, 2)
 
-    for (const tab of [a, b]) await arrive(tab)
-    await c.reload(meadow.room, meadow.options)
-    await allPass([a, b], 3)
-    expect(await join(c, { name: 'turn', parties: 2 })).toBe(4)
-    for (const tab of left) await arrive(tab)
-    await allPass(left, 4)
-  })
+      for (const tab of [a, b]) await arrive(tab)
+      await c.reload(meadow.room, meadow.options)
+      await allPass([a, b], 3)
+      expect(await join(c, { name: 'turn', parties: 2 })).toBe(4)
+      for (const tab of left) await arrive(tab)
+      await allPass(left, 4)
+    },
+  )
 }
 
 test('a phase breaks at its time-out for those that were there, and the missing one comes late', async ({ share }) => {

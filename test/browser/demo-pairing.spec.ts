@@ -13,6 +13,7 @@ import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { test as base, enter, expect, play, smallTargets } from './demo.js'
 import { expectPaired, expectStep, film, invite, openInvitation, pair, paste, shownCode } from './demo-pairing.js'
+import { onlyInAll } from './kit.js'
 
 interface Host {
   /** The demo's folder. */
@@ -85,41 +86,42 @@ async function visit(page: Page, url: string): Promise<void> {
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null)
 }
 
-test('on a static host all pages open from a subfolder, also without the host, and none asks for a server', async ({
-  host,
-  page,
-}) => {
-  const complaints: string[] = []
-  page.on('websocket', (socket) => complaints.push(socket.url()))
-  page.on('console', (message) => /warning|error/.test(message.type()) && complaints.push(message.text()))
-  page.on('pageerror', (error) => complaints.push(error.message))
-  await visit(page, host.url)
-  for (const isHosted of [true, false]) {
-    if (!isHosted) host.stop()
-    for (const [name, file] of Object.entries({
-      'A document': 'document',
-      'A game': 'game',
-      'A to-do board': 'board',
-    })) {
-      await page.getByRole('link', { name }).click()
-      await expect(page).toHaveURL(`${host.url}${file}.html`)
-      await expect(page.getByTestId('status')).toHaveText('ready')
-      await page.getByTestId('copy-link').click()
-      await expect(page.locator('#share')).toContainText('Pair a device', { useInnerText: true })
-      expect(await page.locator('body').innerText()).not.toMatch(/signaling|npm start/i)
-      await page.keyboard.press('Escape')
-      await page.getByRole('link', { name: 'start page' }).click()
-      await expect(page).toHaveURL(host.url)
+test(
+  'on a static host all pages open from a subfolder, also without the host, and none asks for a server',
+  onlyInAll,
+  async ({ host, page }) => {
+    const complaints: string[] = []
+    page.on('websocket', (socket) => complaints.push(socket.url()))
+    page.on('console', (message) => /warning|error/.test(message.type()) && complaints.push(message.text()))
+    page.on('pageerror', (error) => complaints.push(error.message))
+    await visit(page, host.url)
+    for (const isHosted of [true, false]) {
+      if (!isHosted) host.stop()
+      for (const [name, file] of Object.entries({
+        'A document': 'document',
+        'A game': 'game',
+        'A to-do board': 'board',
+      })) {
+        await page.getByRole('link', { name }).click()
+        await expect(page).toHaveURL(`${host.url}${file}.html`)
+        await expect(page.getByTestId('status')).toHaveText('ready')
+        await page.getByTestId('copy-link').click()
+        await expect(page.locator('#share')).toContainText('Pair a device', { useInnerText: true })
+        expect(await page.locator('body').innerText()).not.toMatch(/signaling|npm start/i)
+        await page.keyboard.press('Escape')
+        await page.getByRole('link', { name: 'start page' }).click()
+        await expect(page).toHaveURL(host.url)
+      }
     }
-  }
-  await page.goto(`${host.url}index.html#minutes`)
-  await expect(page).toHaveURL(`${host.url}document.html#minutes`)
-  await page.getByTestId('view-link').click()
-  await expect(page.getByTestId('view').getByText('this copy of the demo has none')).toBeVisible()
-  await page.goto(`${host.url}view.html#guest1`)
-  await expect(page.getByRole('heading')).toHaveText('No view-only links here')
-  expect([...host.missed, ...complaints]).toEqual([])
-})
+    await page.goto(`${host.url}index.html#minutes`)
+    await expect(page).toHaveURL(`${host.url}document.html#minutes`)
+    await page.getByTestId('view-link').click()
+    await expect(page.getByTestId('view').getByText('this copy of the demo has none')).toBeVisible()
+    await page.goto(`${host.url}view.html#guest1`)
+    await expect(page.getByRole('heading')).toHaveText('No view-only links here')
+    expect([...host.missed, ...complaints]).toEqual([])
+  },
+)
 
 test('with the host gone, a laptop scans a phone’s answer, and the two play in a private room', async ({
   host,
@@ -152,44 +154,48 @@ test('with the host gone, a laptop scans a phone’s answer, and the two play in
   await play([laptop, mobile], [1, 2])
 })
 
-test('the scanner also reads an invitation, and leads to its page and room', async ({ host, device, filming }) => {
-  const ann = await enter(await device(), `${host.url}board.html#trip`)
-  await ann.getByTestId('add').fill('Milk')
-  await ann.getByTestId('add').press('Enter')
-  const bob = await enter(await filming.browser.newPage({ permissions: ['camera'] }), `${host.url}document.html`)
-  await invite(ann)
-  await film(ann, filming.file)
-  await invite(bob)
-  await bob.getByTestId('pairing-scan').click()
-  await expect(bob).toHaveURL(ann.url())
-  await paste(ann, await shownCode(bob, 'Show this answer'))
-  await expectPaired(ann, bob)
-  await expect(bob.getByTestId('text')).toHaveValue('Milk')
-})
+test(
+  'the scanner also reads an invitation, and leads to its page and room',
+  onlyInAll,
+  async ({ host, device, filming }) => {
+    const ann = await enter(await device(), `${host.url}board.html#trip`)
+    await ann.getByTestId('add').fill('Milk')
+    await ann.getByTestId('add').press('Enter')
+    const bob = await enter(await filming.browser.newPage({ permissions: ['camera'] }), `${host.url}document.html`)
+    await invite(ann)
+    await film(ann, filming.file)
+    await invite(bob)
+    await bob.getByTestId('pairing-scan').click()
+    await expect(bob).toHaveURL(ann.url())
+    await paste(ann, await shownCode(bob, 'Show this answer'))
+    await expectPaired(ann, bob)
+    await expect(bob.getByTestId('text')).toHaveValue('Milk')
+  },
+)
 
-test('after a refused camera the codes are copied and pasted, between two pages that each began the room', async ({
-  host,
-  device,
-  filming,
-}) => {
-  const ann = await enter(await filming.browser.newPage({ permissions: [] }), `${host.url}game.html`)
-  const bob = await enter(await device({ permissions: ['clipboard-read', 'clipboard-write'] }), ann.url())
-  const link = await invite(ann)
-  await film(ann, filming.file)
-  await ann.getByTestId('pairing-scan').click()
-  await expect(problemOf(ann)).toContainText(/camera is not allowed.*paste/)
-  await invite(bob)
-  await paste(bob, link)
-  await expectStep(bob, 'Show this answer')
-  await bob.getByTestId('pairing-copy').click()
-  await expect(bob.getByTestId('pairing-copy')).toHaveText('Copied')
-  await paste(ann, await bob.evaluate(() => navigator.clipboard.readText()))
-  await expectPaired(ann, bob)
-  await expectMembers([ann, bob])
-  await play([ann, bob], [1])
-})
+test(
+  'after a refused camera the codes are copied and pasted, between two pages that each began the room',
+  onlyInAll,
+  async ({ host, device, filming }) => {
+    const ann = await enter(await filming.browser.newPage({ permissions: [] }), `${host.url}game.html`)
+    const bob = await enter(await device({ permissions: ['clipboard-read', 'clipboard-write'] }), ann.url())
+    const link = await invite(ann)
+    await film(ann, filming.file)
+    await ann.getByTestId('pairing-scan').click()
+    await expect(problemOf(ann)).toContainText(/camera is not allowed.*paste/)
+    await invite(bob)
+    await paste(bob, link)
+    await expectStep(bob, 'Show this answer')
+    await bob.getByTestId('pairing-copy').click()
+    await expect(bob.getByTestId('pairing-copy')).toHaveText('Copied')
+    await paste(ann, await bob.evaluate(() => navigator.clipboard.readText()))
+    await expectPaired(ann, bob)
+    await expectMembers([ann, bob])
+    await play([ann, bob], [1])
+  },
+)
 
-test('a reload ends the pairing: both pages say so, and go on after a new one', async ({ host, device }) => {
+test('a reload ends the pairing: both pages say so, and go on after a new one', onlyInAll, async ({ host, device }) => {
   const [ann, bob] = [await enter(await device(), `${host.url}board.html`), await device(phone)]
   await pair(ann, bob)
   await expectMembers([ann, bob])
@@ -206,7 +212,7 @@ test('a reload ends the pairing: both pages say so, and go on after a new one', 
   for (const page of [ann, bob]) await expect(page.getByTestId('unpaired')).toBeHidden()
 })
 
-test('each bad code gets its own words, and a wrapped one works', async ({ host, device }) => {
+test('each bad code gets its own words, and a wrapped one works', onlyInAll, async ({ host, device }) => {
   const ann = await enter(await device(), `${host.url}document.html#minutes`)
   const [bob, cat] = [await device(), await device()]
   const wrapped = (text: string) => `> ${text.replace(/.{72}/g, '$&\r\n> ')}\n`
@@ -249,48 +255,53 @@ test('each bad code gets its own words, and a wrapped one works', async ({ host,
   }
 })
 
-test('an expired invitation leaves the screen, and a device that is gone is named as unreachable', async ({
-  host,
-  device,
-}) => {
-  const [ann, bob] = [await device(), await device()]
-  await ann.clock.install()
-  await enter(ann, `${host.url}board.html`)
-  const old = await openInvitation(bob, await invite(ann))
-  await ann.clock.fastForward('10:01')
-  await expect(problemOf(ann)).toContainText('has expired')
-  await expect(ann.getByTestId('pairing-code')).toBeHidden()
-  await paste(ann, old)
-  await expect(problemOf(ann)).toContainText('has expired')
+test(
+  'an expired invitation leaves the screen, and a device that is gone is named as unreachable',
+  onlyInAll,
+  async ({ host, device }) => {
+    const [ann, bob] = [await device(), await device()]
+    await ann.clock.install()
+    await enter(ann, `${host.url}board.html`)
+    const old = await openInvitation(bob, await invite(ann))
+    await ann.clock.fastForward('10:01')
+    await expect(problemOf(ann)).toContainText('has expired')
+    await expect(ann.getByTestId('pairing-code')).toBeHidden()
+    await paste(ann, old)
+    await expect(problemOf(ann)).toContainText('has expired')
 
-  await ann.getByTestId('pairing-new').click()
-  const link = await shownCode(ann, 'Pair a device')
-  await bob.goto('about:blank')
-  const answer = await openInvitation(bob, link)
-  await bob.goto('about:blank')
-  await paste(ann, answer)
-  await expectStep(ann, 'Not connected')
-  await expect(problemOf(ann)).toContainText('do not reach each other')
-  await ann.getByTestId('pairing-retry').click()
-  expect(await shownCode(ann, 'Pair a device')).not.toBe(link)
-})
+    await ann.getByTestId('pairing-new').click()
+    const link = await shownCode(ann, 'Pair a device')
+    await bob.goto('about:blank')
+    const answer = await openInvitation(bob, link)
+    await bob.goto('about:blank')
+    await paste(ann, answer)
+    await expectStep(ann, 'Not connected')
+    await expect(problemOf(ann)).toContainText('do not reach each other')
+    await ann.getByTestId('pairing-retry').click()
+    expect(await shownCode(ann, 'Pair a device')).not.toBe(link)
+  },
+)
 
-test('on a phone the dialog shows the invitation and “Scan its code” without scrolling', async ({ host, device }) => {
-  const page = await enter(await device(phone), `${host.url}board.html`)
-  await invite(page)
-  for (const [width, height] of [
-    [390, 664],
-    [375, 553],
-    [320, 480],
-    [750, 342],
-  ] as const) {
-    await page.setViewportSize({ width, height })
-    for (const id of ['pairing-close', 'pairing-code', 'pairing-scan'])
-      await expect(page.getByTestId(id), `${id} at ${width} × ${height}`).toBeInViewport({ ratio: 1 })
-  }
-})
+test(
+  'on a phone the dialog shows the invitation and “Scan its code” without scrolling',
+  onlyInAll,
+  async ({ host, device }) => {
+    const page = await enter(await device(phone), `${host.url}board.html`)
+    await invite(page)
+    for (const [width, height] of [
+      [390, 664],
+      [375, 553],
+      [320, 480],
+      [750, 342],
+    ] as const) {
+      await page.setViewportSize({ width, height })
+      for (const id of ['pairing-close', 'pairing-code', 'pairing-scan'])
+        await expect(page.getByTestId(id), `${id} at ${width} × ${height}`).toBeInViewport({ ratio: 1 })
+    }
+  },
+)
 
-test.describe('under npm start', () => {
+test.describe('under npm start', onlyInAll, () => {
   test.use({ place: 'game' })
 
   test('the dialog leads with --lan, and shows a code for localhost only on demand', async ({ demo, device }) => {

@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test'
 import { roomBehind } from '../../demo/frame/room-link.js'
 import { roomAddress } from '../../src/index.js'
 import { test as base, enter, expect, play, smallTargets } from './demo.js'
+import { onlyInAll } from './kit.js'
 import { findIn, startWiretap, type Wiretap } from './wiretap.js'
 
 const test = base.extend<{ tap: Wiretap; newBrowser: () => Promise<Page> }>({
@@ -103,20 +104,20 @@ test('[K6][K8] the server learns no name, SDP or value of a relayed game, and a 
   expect(findIn(tap.recording, content)).toEqual([])
 })
 
-test('the same recording of an open room shows its name and SDP, and its search sees through encodings', async ({
-  tap,
-  page,
-  newBrowser,
-}) => {
-  const link = `${tap.url}game#overheard`
-  await play([await enter(page, link), await enter(await newBrowser(), link)], [1])
-  const needles = { name: 'splash/overheard', ...sdp }
-  expect(findIn(tap.recording, needles)).toEqual(Object.keys(needles))
-  for (const encoding of ['base64', 'base64url', 'hex'] as const) {
-    const encoded = tap.recording.map(({ bytes }) => ({ bytes: Buffer.from(`a${bytes.toString(encoding)}`) }))
-    expect(findIn(encoded, needles)).toEqual(Object.keys(needles))
-  }
-})
+test(
+  'the same recording of an open room shows its name and SDP, and its search sees through encodings',
+  onlyInAll,
+  async ({ tap, page, newBrowser }) => {
+    const link = `${tap.url}game#overheard`
+    await play([await enter(page, link), await enter(await newBrowser(), link)], [1])
+    const needles = { name: 'splash/overheard', ...sdp }
+    expect(findIn(tap.recording, needles)).toEqual(Object.keys(needles))
+    for (const encoding of ['base64', 'base64url', 'hex'] as const) {
+      const encoded = tap.recording.map(({ bytes }) => ({ bytes: Buffer.from(`a${bytes.toString(encoding)}`) }))
+      expect(findIn(encoded, needles)).toEqual(Object.keys(needles))
+    }
+  },
+)
 
 test('[K12] a private link is kept between the pages and never stored; a cut one says so and joins nothing', async ({
   tap,

@@ -63,46 +63,46 @@ for (const place of ['three tabs of one browser', 'three browsers'] as const) {
   )
 }
 
-test('two browsers: when either is closed, the other has the paragraph, the text and the room at once', async ({
-  browser,
-  context,
-  demo,
-}) => {
-  const other = await browser.newContext()
-  const [a, b] = await enterBoth([context, other], demo)
-  await a.getByTestId('edit-1').click()
-  await a.getByTestId('input-1').fill('Written by the first.')
-  await expect(b.getByTestId('text-1')).toHaveText('Written by the first.')
-  await b.getByTestId('edit-1').click()
-  await expect(a.getByTestId('queue-1')).not.toBeEmpty()
-  await a.close({ runBeforeUnload: true })
-  await b.getByTestId('input-1').fill('Then by the second, alone.')
-  await expect(b.getByTestId('text-1')).toHaveText('Then by the second, alone.')
-  await expect(b.getByTestId('status')).toHaveText('ready')
+test(
+  'two browsers: when either is closed, the other has the paragraph, the text and the room at once',
+  onlyInAll,
+  async ({ browser, context, demo }) => {
+    const other = await browser.newContext()
+    const [a, b] = await enterBoth([context, other], demo)
+    await a.getByTestId('edit-1').click()
+    await a.getByTestId('input-1').fill('Written by the first.')
+    await expect(b.getByTestId('text-1')).toHaveText('Written by the first.')
+    await b.getByTestId('edit-1').click()
+    await expect(a.getByTestId('queue-1')).not.toBeEmpty()
+    await a.close({ runBeforeUnload: true })
+    await b.getByTestId('input-1').fill('Then by the second, alone.')
+    await expect(b.getByTestId('text-1')).toHaveText('Then by the second, alone.')
+    await expect(b.getByTestId('status')).toHaveText('ready')
 
-  // The document was at "/" before there was a start page.
-  const again = await enter(await context.newPage(), demo.replace('/document#', '/#'))
-  await expect(again.getByTestId('text-1')).toHaveText('Then by the second, alone.')
-  await expect(again.getByTestId(/^member-/).getByText('voter')).toHaveCount(2)
-  await again.getByTestId('edit-1').click()
-  await b.close({ runBeforeUnload: true })
-  await again.getByTestId('input-1').fill('And by the first, back again.')
-  await expect(again.getByTestId('text-1')).toHaveText('And by the first, back again.')
-  await other.close()
+    // The document was at "/" before there was a start page.
+    const again = await enter(await context.newPage(), demo.replace('/document#', '/#'))
+    await expect(again.getByTestId('text-1')).toHaveText('Then by the second, alone.')
+    await expect(again.getByTestId(/^member-/).getByText('voter')).toHaveCount(2)
+    await again.getByTestId('edit-1').click()
+    await b.close({ runBeforeUnload: true })
+    await again.getByTestId('input-1').fill('And by the first, back again.')
+    await expect(again.getByTestId('text-1')).toHaveText('And by the first, back again.')
+    await other.close()
 
-  await again.setViewportSize({ width: 390, height: 844 })
-  expect(await smallTargets(again)).toEqual([])
-  expect(await again.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
-  await again.getByTestId('keep-data').click()
-  await expect(again.locator('#log')).toContainText('keep this site’s data')
-  await again.getByTestId('copy-link').click()
-  await expect(again.getByTestId('share-address')).toHaveValue(demo)
-  await expect(again.getByTestId('share-needs-https')).toBeVisible()
-  await expect(again.getByTestId('share-code')).toBeHidden()
-  await again.locator('#share-close').click()
-  const secure = demo.replace('http:', 'https:').replace(/#.*/, await newFragment())
-  expect(await scan(await context.newPage(), secure)).toBe(secure)
-})
+    await again.setViewportSize({ width: 390, height: 844 })
+    expect(await smallTargets(again)).toEqual([])
+    expect(await again.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
+    await again.getByTestId('keep-data').click()
+    await expect(again.locator('#log')).toContainText('keep this site’s data')
+    await again.getByTestId('copy-link').click()
+    await expect(again.getByTestId('share-address')).toHaveValue(demo)
+    await expect(again.getByTestId('share-needs-https')).toBeVisible()
+    await expect(again.getByTestId('share-code')).toBeHidden()
+    await again.locator('#share-close').click()
+    const secure = demo.replace('http:', 'https:').replace(/#.*/, await newFragment())
+    expect(await scan(await context.newPage(), secure)).toBe(secure)
+  },
+)
 
 test('no key is lost after "Edit": on a slow link, in line behind another page, or if the lock is refused', async ({
   context,
@@ -181,38 +181,38 @@ async function scan(page: Page, link: string): Promise<string> {
   return decodeQR({ width: size, height: size, data: Uint8Array.from(pixels) })
 }
 
-test('the game’s leader crashes: the other browser names the missing peer, and goes on when it is told to', async ({
-  browser,
-  context,
-  demo,
-}) => {
-  const other = await browser.newContext()
-  const game = demo.replace('/document#', '/game#')
-  const [a, b] = await enterBoth([context, other], game)
-  const [leader, rest] = (await a.getByTestId('leader').textContent()) === (await nameOf(a)) ? [a, b] : [b, a]
-  const missing = await nameOf(leader)
+test(
+  'the game’s leader crashes: the other browser names the missing peer, and goes on when it is told to',
+  onlyInAll,
+  async ({ browser, context, demo }) => {
+    const other = await browser.newContext()
+    const game = demo.replace('/document#', '/game#')
+    const [a, b] = await enterBoth([context, other], game)
+    const [leader, rest] = (await a.getByTestId('leader').textContent()) === (await nameOf(a)) ? [a, b] : [b, a]
+    const missing = await nameOf(leader)
 
-  const session = await leader.context().newCDPSession(leader)
-  const crashed = leader.waitForEvent('crash')
-  session.send('Page.crash').catch(() => {})
-  await crashed
-  await expect(rest.getByTestId('status')).toHaveText('no-quorum')
-  await expect(rest.locator('#status-text')).toContainText(missing)
-  await rest.getByTestId('recover').click()
-  await expect(rest.locator('#recovery')).toContainText(missing)
-  await rest.getByTestId('recover-wait').click()
-  await expect(rest.getByTestId('status')).toHaveText('no-quorum')
-  await rest.getByTestId('recover').click()
-  await rest.getByTestId('recover-confirm').click()
-  await expect(rest.getByTestId('status')).toHaveText('ready')
-  await expect(rest.locator('#recovery')).toBeHidden()
-  await expect(rest.getByTestId('recover')).toBeHidden()
-  await expect(rest.getByTestId('reset')).toContainText(`went on without ${missing}`)
+    const session = await leader.context().newCDPSession(leader)
+    const crashed = leader.waitForEvent('crash')
+    session.send('Page.crash').catch(() => {})
+    await crashed
+    await expect(rest.getByTestId('status')).toHaveText('no-quorum')
+    await expect(rest.locator('#status-text')).toContainText(missing)
+    await rest.getByTestId('recover').click()
+    await expect(rest.locator('#recovery')).toContainText(missing)
+    await rest.getByTestId('recover-wait').click()
+    await expect(rest.getByTestId('status')).toHaveText('no-quorum')
+    await rest.getByTestId('recover').click()
+    await rest.getByTestId('recover-confirm').click()
+    await expect(rest.getByTestId('status')).toHaveText('ready')
+    await expect(rest.locator('#recovery')).toBeHidden()
+    await expect(rest.getByTestId('recover')).toBeHidden()
+    await expect(rest.getByTestId('reset')).toContainText(`went on without ${missing}`)
 
-  const back = await enter(await leader.context().newPage(), game)
-  await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
-  await other.close()
-})
+    const back = await enter(await leader.context().newPage(), game)
+    await expect(back.getByTestId(/^member-/).getByText(await nameOf(rest))).toBeVisible()
+    await other.close()
+  },
+)
 
 test('a lone visitor reads the last text, is told who is missing, works on, and later chooses between two texts', async ({
   launch,

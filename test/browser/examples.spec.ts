@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { test as base, type Page, expect as quickly } from '@playwright/test'
 import { root } from '../../scripts/tree.js'
 import { serve } from './examples.js'
+import { onlyInAll } from './kit.js'
 
 const expect = quickly.configure({ timeout: 60_000 })
 
@@ -84,23 +85,27 @@ test('training: the loss in the chart falls, also after a worker has closed', as
   expect(charted.at(-1)).toBeCloseTo(loss, 3)
 })
 
-test('training: a Node worker takes a part beside a tab, and exits after the last epoch', async ({ index, page }) => {
-  await page.goto(`${index}training/`)
-  await expect(page.locator('#worker')).toContainText('worker.ts')
-  const [, ...args] = (await page.locator('#worker').innerText()).replaceAll("'", '').split(' ')
-  const worker = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
-  const exited = once(worker, 'exit')
-  try {
-    await allShow([page], '#tabs', 'Node')
-    await press(page, 'Start')
-    await allShow([page], '#log', /Node \d+ trains on part \d of 2: 300 points/)
-    await allShow([page], '#chart', '2 workers')
-    expect(lossIn(await finish(page))).toBeLessThan(0.1)
-    expect(await exited).toEqual([0, null])
-  } finally {
-    worker.kill()
-  }
-})
+test(
+  'training: a Node worker takes a part beside a tab, and exits after the last epoch',
+  onlyInAll,
+  async ({ index, page }) => {
+    await page.goto(`${index}training/`)
+    await expect(page.locator('#worker')).toContainText('worker.ts')
+    const [, ...args] = (await page.locator('#worker').innerText()).replaceAll("'", '').split(' ')
+    const worker = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
+    const exited = once(worker, 'exit')
+    try {
+      await allShow([page], '#tabs', 'Node')
+      await press(page, 'Start')
+      await allShow([page], '#log', /Node \d+ trains on part \d of 2: 300 points/)
+      await allShow([page], '#chart', '2 workers')
+      expect(lossIn(await finish(page))).toBeLessThan(0.1)
+      expect(await exited).toEqual([0, null])
+    } finally {
+      worker.kill()
+    }
+  },
+)
 
 test('exploration: all agents follow a schedule that has only the unanimous steps', async ({ open }) => {
   const tabs = await open('schedule of exploration')
@@ -326,7 +331,7 @@ test('chess: a second browser takes the free seat, and sees a move', async ({ in
   await guest.close()
 })
 
-test('a pattern opens where sessionStorage is null, as in Android’s WebView', async ({ index, page }) => {
+test('a pattern opens where sessionStorage is null, as in Android’s WebView', onlyInAll, async ({ index, page }) => {
   await page.addInitScript(() => void Object.defineProperty(window, 'sessionStorage', { value: null }))
   await page.goto(`${index}search/`)
   await expect(page.locator('.own')).toHaveText('Tab 1')

@@ -1,5 +1,6 @@
 import type { Page } from '@playwright/test'
 import { enter, expect, smallTargets, test } from './demo.js'
+import { onlyInAll } from './kit.js'
 
 // Without the animation of a turn, which is not what is tested.
 test.use({ place: 'game', contextOptions: { reducedMotion: 'reduce' } })
@@ -72,47 +73,47 @@ test('three tabs and a spectator: a turn is played with the last move, and goes 
   expect(await boardOf(spectator)).toBe(await boardOf(b))
 })
 
-test('two browsers play a match to its end and begin another one, with no signaling server from its middle on', async ({
-  browser,
-  context,
-  demo,
-}) => {
-  const other = await browser.newContext({ reducedMotion: 'reduce', viewport: { width: 390, height: 844 } })
-  const a = await enter(await context.newPage(), demo)
-  const b = await enter(await other.newPage(), demo)
-  for (const page of [a, b]) await expect(page.getByTestId(/^player-/)).toHaveCount(2)
-  for (let turn = 1; turn <= 12; turn += 1) {
-    await expectTurn([a, b], turn)
-    if (turn === 6) await a.getByTestId('stop-signaling').click()
+test(
+  'two browsers play a match to its end and begin another one, with no signaling server from its middle on',
+  onlyInAll,
+  async ({ browser, context, demo }) => {
+    const other = await browser.newContext({ reducedMotion: 'reduce', viewport: { width: 390, height: 844 } })
+    const a = await enter(await context.newPage(), demo)
+    const b = await enter(await other.newPage(), demo)
+    for (const page of [a, b]) await expect(page.getByTestId(/^player-/)).toHaveCount(2)
+    for (let turn = 1; turn <= 12; turn += 1) {
+      await expectTurn([a, b], turn)
+      if (turn === 6) await a.getByTestId('stop-signaling').click()
+      await pick(a, middle)
+      await pick(b, topLeft)
+    }
+    await expect(a.getByTestId('title')).toHaveText('You win!')
+    await expect(b.getByTestId('title')).toHaveText(`${await nameOf(a)} wins`)
+    expect(await boardOf(a)).toBe(await boardOf(b))
+    expect(await smallTargets(b)).toEqual([])
+    await expect(b.getByTestId('rules').getByText('Rocks take no paint.')).toBeVisible()
+    expect(await b.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
+    await b.getByTestId('again').click()
+    await expectTurn([a, b], 1)
+    for (const page of [a, b]) await pick(page, middle)
+    await expectTurn([a, b], 2)
+
+    // A move of the match before is none of the next one.
     await pick(a, middle)
+    await expect(b.getByTestId('hint')).toHaveText('The others wait for you.')
+    await b.getByTestId('restart').click()
+    await b.getByTestId('restart-confirm').click()
+    await expectTurn([a, b], 1)
     await pick(b, topLeft)
-  }
-  await expect(a.getByTestId('title')).toHaveText('You win!')
-  await expect(b.getByTestId('title')).toHaveText(`${await nameOf(a)} wins`)
-  expect(await boardOf(a)).toBe(await boardOf(b))
-  expect(await smallTargets(b)).toEqual([])
-  await expect(b.getByTestId('rules').getByText('Rocks take no paint.')).toBeVisible()
-  expect(await b.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
-  await b.getByTestId('again').click()
-  await expectTurn([a, b], 1)
-  for (const page of [a, b]) await pick(page, middle)
-  await expectTurn([a, b], 2)
+    await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
+    await pick(a, bottomRight)
+    await expectTurn([a, b], 2)
+    await expect(a.getByTestId('signaling-state')).toHaveText('stopped')
+    await other.close()
+  },
+)
 
-  // A move of the match before is none of the next one.
-  await pick(a, middle)
-  await expect(b.getByTestId('hint')).toHaveText('The others wait for you.')
-  await b.getByTestId('restart').click()
-  await b.getByTestId('restart-confirm').click()
-  await expectTurn([a, b], 1)
-  await pick(b, topLeft)
-  await expect(b.getByTestId('title')).toHaveText(`Waiting for ${await nameOf(a)}`)
-  await pick(a, bottomRight)
-  await expectTurn([a, b], 2)
-  await expect(a.getByTestId('signaling-state')).toHaveText('stopped')
-  await other.close()
-})
-
-test('the start page leads to the document, the game and the board', async ({ page, demo }) => {
+test('the start page leads to the document, the game and the board', onlyInAll, async ({ page, demo }) => {
   const start = new URL('/', demo).href
   for (const [name, path] of [
     ['A document', 'document'],

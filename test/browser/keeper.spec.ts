@@ -177,21 +177,25 @@ for (const kind of ['open', 'private'] as const) {
       })
 
     for (const end of ['stopped', 'killed', 'wiped'] as const)
-      test(`the keeper is ${end} while two browsers work`, onlyInAll, async ({ profile, week }) => {
-        const [ann, bob] = [profile(), profile()]
-        const [a, b] = [await week.visit(ann, { timing: { lease: 3_000 } }), await week.visit(bob)]
-        await Promise.all([isKept(a, 3), isKept(b, 3)])
-        await save(a, 'p1', 'of Ann')
-        await week.keeper?.stop(end === 'stopped' ? 'SIGTERM' : 'SIGKILL')
-        await save(b, 'p2', 'of Bob')
-        if (end === 'wiped') rmSync(week.keepers.directory, { recursive: true })
-        await week.start()
-        await isKept(a, 3)
-        await goHome(bob, b)
-        await save(a, 'p1', 'of the evening')
-        await goHome(ann, a)
-        expect(await storeOf(await week.visit(profile()))).toEqual({ p1: 'of the evening', p2: 'of Bob' })
-      })
+      test(
+        `the keeper is ${end} while two browsers work`,
+        unless(kind === 'private' && end === 'wiped'),
+        async ({ profile, week }) => {
+          const [ann, bob] = [profile(), profile()]
+          const [a, b] = [await week.visit(ann, { timing: { lease: 3_000 } }), await week.visit(bob)]
+          await Promise.all([isKept(a, 3), isKept(b, 3)])
+          await save(a, 'p1', 'of Ann')
+          await week.keeper?.stop(end === 'stopped' ? 'SIGTERM' : 'SIGKILL')
+          await save(b, 'p2', 'of Bob')
+          if (end === 'wiped') rmSync(week.keepers.directory, { recursive: true })
+          await week.start()
+          await isKept(a, 3)
+          await goHome(bob, b)
+          await save(a, 'p1', 'of the evening')
+          await goHome(ann, a)
+          expect(await storeOf(await week.visit(profile()))).toEqual({ p1: 'of the evening', p2: 'of Bob' })
+        },
+      )
   })
 }
 

@@ -95,26 +95,24 @@ test.describe('a room on one profile', () => {
     expect(JSON.stringify(outcome)).toContain('gap after 2')
   })
 
-  test(
-    '[L4] three tabs die with their browser, and one that is opened again has everything',
-    onlyInAll,
-    async ({ openBrowser }) => {
-      const before = await openBrowser()
-      const tabs = [await enter(before, 'killed'), await enter(before, 'killed'), await enter(before, 'killed')]
-      const [first] = tabs
-      if (!first) throw new Error('three tabs')
-      await until('three voters', async () => (await voters(first)).length === 3)
-      expect((await first.set('text', 'agreed by three')).ok).toBe(true)
-      // No page hears of it: the browser ends as if the machine had.
-      await before.browser()?.close()
-      await before.close()
+  test('[L4] three tabs die with their browser, and one that is opened again has everything', async ({
+    openBrowser,
+  }) => {
+    const before = await openBrowser()
+    const tabs = [await enter(before, 'killed'), await enter(before, 'killed'), await enter(before, 'killed')]
+    const [first] = tabs
+    if (!first) throw new Error('three tabs')
+    await until('three voters', async () => (await voters(first)).length === 3)
+    expect((await first.set('text', 'agreed by three')).ok).toBe(true)
+    // No page hears of it: the browser ends as if the machine had.
+    await before.browser()?.close()
+    await before.close()
 
-      const alone = await enter(await openBrowser(), 'killed')
-      expect(await alone.get('text')).toBe('agreed by three')
-      expect((await alone.set('text', 'agreed by one')).ok).toBe(true)
-      await until('the room is the one tab', async () => (await voters(alone)).join() === alone.peerId)
-    },
-  )
+    const alone = await enter(await openBrowser(), 'killed')
+    expect(await alone.get('text')).toBe('agreed by three')
+    expect((await alone.set('text', 'agreed by one')).ok).toBe(true)
+    await until('the room is the one tab', async () => (await voters(alone)).join() === alone.peerId)
+  })
 })
 
 test.describe('[L4] tabs of one browser never lose their quorum', () => {

@@ -78,38 +78,34 @@ for (const [link, isPrivate] of [
 }
 
 for (const type of ['offer', 'answer'] as const) {
-  test(
-    `[K7] Node gets no link by an ${type} with another fingerprint`,
-    unless(type === 'offer'),
-    async ({ meet, context, enter }) => {
-      const meadow = await meet('three browsers')
-      const tab = await openTab(context)
-      await tab.page.evaluate(spoil)
-      const options = {
-        signaling: meadow.signaling?.url ?? '',
-        secret: await createSecret('minutes'),
-        serverRelay: false,
-      }
-      await tab.join('minutes', options)
-      await tab.set('text', 'for members')
-      // The peer with the smaller id sends the offer. Each join in memory has a new id.
-      const newcomer = { ...options, until: 'local', onWaiting: () => {} } as const
-      let node = await enter('minutes', newcomer)
-      while (tab.peerId < node.peerId !== (type === 'offer')) {
-        await node.leave()
-        node = await enter('minutes', newcomer)
-      }
-      await tab.page.evaluate(() => window.described.splice(0).length)
-      // A third attempt begins only after the first two have ended.
-      await until('three attempts', () => tab.page.evaluate(() => window.described.length >= 3), 120_000)
-      expect([node.status, linksOf(node)]).toEqual(['joining', []])
-      await tab.page.evaluate(() => {
-        window.spoils = false
-      })
-      expect((await node.store.get('text'))?.value).toBe('for members')
-      expect(linksOf(node)).toEqual(['webrtc'])
-    },
-  )
+  test(`[K7] Node gets no link by an ${type} with another fingerprint`, async ({ meet, context, enter }) => {
+    const meadow = await meet('three browsers')
+    const tab = await openTab(context)
+    await tab.page.evaluate(spoil)
+    const options = {
+      signaling: meadow.signaling?.url ?? '',
+      secret: await createSecret('minutes'),
+      serverRelay: false,
+    }
+    await tab.join('minutes', options)
+    await tab.set('text', 'for members')
+    // The peer with the smaller id sends the offer. Each join in memory has a new id.
+    const newcomer = { ...options, until: 'local', onWaiting: () => {} } as const
+    let node = await enter('minutes', newcomer)
+    while (tab.peerId < node.peerId !== (type === 'offer')) {
+      await node.leave()
+      node = await enter('minutes', newcomer)
+    }
+    await tab.page.evaluate(() => window.described.splice(0).length)
+    // A third attempt begins only after the first two have ended.
+    await until('three attempts', () => tab.page.evaluate(() => window.described.length >= 3), 120_000)
+    expect([node.status, linksOf(node)]).toEqual(['joining', []])
+    await tab.page.evaluate(() => {
+      window.spoils = false
+    })
+    expect((await node.store.get('text'))?.value).toBe('for members')
+    expect(linksOf(node)).toEqual(['webrtc'])
+  })
 }
 
 /** Runs in the page before it joins. */

@@ -121,23 +121,27 @@ test('Chromium and Firefox pair, and further devices pair with either and meet a
   await takeTurns([ann, bob, cat, dan])
 })
 
-test('a page of 0.4.0 invites a new page, and is told to update when a new page invites it', async ({
-  chromium,
-  context,
-}) => {
-  const [ann, tab] = [await chromium(), await openTab(context)]
-  await loadBuild(tab, '0.4.0')
-  const old = await load(new ChromiumTab(tab.page))
-  const refused = await old.evaluate((code) => window.kit.outcome(() => window.pairing.answer(code)), await invite(ann))
-  expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
-  await join(old)
-  await join(ann, { create: false })
-  const code = await invite(old)
-  expect(await accept(old, code, await answer(ann, `Bob: "${code}".`))).toMatchObject({ ok: true })
-  await takeTurns([old, ann])
-})
+test(
+  'a page of 0.4.0 invites a new page, and is told to update when a new page invites it',
+  onlyInAll,
+  async ({ chromium, context }) => {
+    const [ann, tab] = [await chromium(), await openTab(context)]
+    await loadBuild(tab, '0.4.0')
+    const old = await load(new ChromiumTab(tab.page))
+    const refused = await old.evaluate(
+      (code) => window.kit.outcome(() => window.pairing.answer(code)),
+      await invite(ann),
+    )
+    expect(refused).toMatchObject({ ...refusal('version'), message: expect.stringContaining('update the app') })
+    await join(old)
+    await join(ann, { create: false })
+    const code = await invite(old)
+    expect(await accept(old, code, await answer(ann, `Bob: "${code}".`))).toMatchObject({ ok: true })
+    await takeTurns([old, ann])
+  },
+)
 
-test('Firefox waits for another Firefox for longer than its own 5 s', async ({ fox }) => {
+test('Firefox waits for another Firefox for longer than its own 5 s', onlyInAll, async ({ fox }) => {
   await pair(await fox(), await fox(), 15_000)
 })
 

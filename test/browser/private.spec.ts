@@ -7,7 +7,7 @@ import { roomKeysOf } from '../../src/shared/secret.js'
 import { readPacket, writePacket } from '../../src/signaling/packet.js'
 import { buildRelease, isInHistory } from '../released/builds.js'
 import { FirefoxTab, launchFirefox } from './firefox.js'
-import { test as base, expect, onlyInAll, openTab, type PageJoinOptions, type Tab, unless, until } from './kit.js'
+import { test as base, expect, openTab, type PageJoinOptions, type Tab, until } from './kit.js'
 import { LyingServer } from './lying-server.js'
 import { loadBuild } from './released.js'
 
@@ -107,61 +107,60 @@ test('[K5] [K6] [K8] strangers that the server puts into the room get no link, a
 })
 
 for (const path of ['server', 'peer', 'tab'] as const) {
-  test(
-    `[K6] forged signals by way of a ${path} reach no connection, as they do in an open room`,
-    unless(path === 'server'),
-    async ({ liar, browse }) => {
-      const first = await browse()
-      const tabs = [first, path === 'tab' ? await openTab(first.page.context()) : await browse()]
-      const offer = { type: 'offer', sdp: 'forged' }
-      const plain = JSON.stringify({ v: 1, kind: 'signal', connectionId: 'f'.repeat(32), signal: offer })
-      for (const { page } of tabs) await page.evaluate(spy)
+  test(`[K6] forged signals by way of a ${path} reach no connection, as they do in an open room`, async ({
+    liar,
+    browse,
+  }) => {
+    const first = await browse()
+    const tabs = [first, path === 'tab' ? await openTab(first.page.context()) : await browse()]
+    const offer = { type: 'offer', sdp: 'forged' }
+    const plain = JSON.stringify({ v: 1, kind: 'signal', connectionId: 'f'.repeat(32), signal: offer })
+    for (const { page } of tabs) await page.evaluate(spy)
 
-      /** Joins both tabs. Only the one with the larger id takes offers. */
-      async function meet(room: string, local: string, options: PageJoinOptions) {
-        for (const tab of tabs) await tab.join(room, { ...options, signaling: liar.url, links: 'webrtc', linger: 0 })
-        const [from, to] = [...tabs].sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) as [Tab, Tab]
-        await until('they are linked', async () => Boolean((await linksOf(from))[to.peerId]))
-        const signal = { type: 'signal', from: from.peerId, to: to.peerId }
-        const send = async (data: string) => {
-          if (path === 'server') liar.tell(to.peerId, { type: 'signal', from: from.peerId, data })
-          else if (path === 'tab')
-            await from.page.evaluate(
-              ([local, message]) => new BroadcastChannel(`comity:signal:${local}`).postMessage(message),
-              [local, { ...signal, data }] as const,
-            )
-          else
-            await from.page.evaluate((notice) => window.postToPeer({ comity: 'notice', notice }), {
-              ...signal,
-              text: data,
-            })
-        }
-        return { from, to, send, isForged: () => to.page.evaluate(() => window.described.includes('forged')) }
+    /** Joins both tabs. Only the one with the larger id takes offers. */
+    async function meet(room: string, local: string, options: PageJoinOptions) {
+      for (const tab of tabs) await tab.join(room, { ...options, signaling: liar.url, links: 'webrtc', linger: 0 })
+      const [from, to] = [...tabs].sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) as [Tab, Tab]
+      await until('they are linked', async () => Boolean((await linksOf(from))[to.peerId]))
+      const signal = { type: 'signal', from: from.peerId, to: to.peerId }
+      const send = async (data: string) => {
+        if (path === 'server') liar.tell(to.peerId, { type: 'signal', from: from.peerId, data })
+        else if (path === 'tab')
+          await from.page.evaluate(
+            ([local, message]) => new BroadcastChannel(`comity:signal:${local}`).postMessage(message),
+            [local, { ...signal, data }] as const,
+          )
+        else
+          await from.page.evaluate((notice) => window.postToPeer({ comity: 'notice', notice }), {
+            ...signal,
+            text: data,
+          })
       }
+      return { from, to, send, isForged: () => to.page.evaluate(() => window.described.includes('forged')) }
+    }
 
-      const closed = await meet(name, await localName(), { secret })
-      const seal = new SignalSeal((await roomKeysOf(name, secret))?.signalKey ?? new Uint8Array())
-      const [from, to] = [closed.from.peerId, closed.to.peerId]
-      const genuine = seal.close(from, to, plain)
-      const altered = (genuine.startsWith('A') ? 'B' : 'A') + genuine.slice(1)
-      for (const forged of [plain, altered, seal.close(to, from, plain), seal.close(from, 'another', plain)])
-        await closed.send(forged)
-      await expect.poll(() => unsealedAt(closed.to)).toBe(4)
-      expect(await closed.isForged()).toBe(false)
-      await closed.send(genuine)
-      await until('the sealed one arrives', closed.isForged)
+    const closed = await meet(name, await localName(), { secret })
+    const seal = new SignalSeal((await roomKeysOf(name, secret))?.signalKey ?? new Uint8Array())
+    const [from, to] = [closed.from.peerId, closed.to.peerId]
+    const genuine = seal.close(from, to, plain)
+    const altered = (genuine.startsWith('A') ? 'B' : 'A') + genuine.slice(1)
+    for (const forged of [plain, altered, seal.close(to, from, plain), seal.close(from, 'another', plain)])
+      await closed.send(forged)
+    await expect.poll(() => unsealedAt(closed.to)).toBe(4)
+    expect(await closed.isForged()).toBe(false)
+    await closed.send(genuine)
+    await until('the sealed one arrives', closed.isForged)
 
-      for (const { page } of tabs)
-        await page.evaluate(() => {
-          window.described = []
-          return window.kit.room.leave()
-        })
-      liar.room = undefined
-      const open = await meet('open', 'open', {})
-      await open.send(plain)
-      await until('the plain one arrives in an open room', open.isForged)
-    },
-  )
+    for (const { page } of tabs)
+      await page.evaluate(() => {
+        window.described = []
+        return window.kit.room.leave()
+      })
+    liar.room = undefined
+    const open = await meet('open', 'open', {})
+    await open.send(plain)
+    await until('the plain one arrives in an open room', open.isForged)
+  })
 }
 
 for (const [engine, type] of [
@@ -170,93 +169,87 @@ for (const [engine, type] of [
   ['Firefox', 'offer'],
   ['Firefox', 'answer'],
 ] as const) {
-  test(
-    `[K7] ${engine} gets no link by an ${type} with another fingerprint`,
-    unless(engine === 'Chromium' && type === 'offer'),
-    async ({ liar, browse, baseURL }) => {
-      const firefox = engine === 'Firefox' ? findFirefox() : null
-      test.skip(engine === 'Firefox' && !firefox, 'NO FIREFOX on this machine')
-      const browser = engine === 'Firefox' ? await launchFirefox(firefox?.path ?? '') : null
-      try {
-        const checker = browser
-          ? await FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)
-          : await browse()
-        const inChecker = <T>(run: () => T) =>
-          checker instanceof FirefoxTab ? checker.evaluate(run) : checker.page.evaluate(run)
-        const options = { secret, signaling: liar.url, serverRelay: false }
-        const other = await browse()
-        await other.page.evaluate(() => {
-          window.spoils = true
-          const { get } =
-            Object.getOwnPropertyDescriptor(Object.getPrototypeOf(RTCPeerConnection.prototype), 'localDescription') ??
-            {}
-          Object.defineProperty(RTCPeerConnection.prototype, 'localDescription', {
-            get() {
-              const own: RTCSessionDescription | null = get?.call(this)
-              const sdp = own?.sdp.replace(
-                /(a=fingerprint:\S+ )(.)/g,
-                (_all, head, digit) => head + (digit === '0' ? 1 : 0),
-              )
-              return own && window.spoils ? { type: own.type, sdp } : own
-            },
-          })
+  test(`[K7] ${engine} gets no link by an ${type} with another fingerprint`, async ({ liar, browse, baseURL }) => {
+    const firefox = engine === 'Firefox' ? findFirefox() : null
+    test.skip(engine === 'Firefox' && !firefox, 'NO FIREFOX on this machine')
+    const browser = engine === 'Firefox' ? await launchFirefox(firefox?.path ?? '') : null
+    try {
+      const checker = browser
+        ? await FirefoxTab.open(browser, `${baseURL}/test/browser/pages/room.html`)
+        : await browse()
+      const inChecker = <T>(run: () => T) =>
+        checker instanceof FirefoxTab ? checker.evaluate(run) : checker.page.evaluate(run)
+      const options = { secret, signaling: liar.url, serverRelay: false }
+      const other = await browse()
+      await other.page.evaluate(() => {
+        window.spoils = true
+        const { get } =
+          Object.getOwnPropertyDescriptor(Object.getPrototypeOf(RTCPeerConnection.prototype), 'localDescription') ?? {}
+        Object.defineProperty(RTCPeerConnection.prototype, 'localDescription', {
+          get() {
+            const own: RTCSessionDescription | null = get?.call(this)
+            const sdp = own?.sdp.replace(
+              /(a=fingerprint:\S+ )(.)/g,
+              (_all, head, digit) => head + (digit === '0' ? 1 : 0),
+            )
+            return own && window.spoils ? { type: own.type, sdp } : own
+          },
         })
-        await inChecker(spy)
-        await checker.join(name, options)
-        await checker.set('text', 'for members')
-        // The peer with the smaller id sends the offer. Each join in memory has a new id.
-        const newcomer = { ...options, until: 'local', storage: 'memory', linger: 0 } as const
-        while ((await other.join(name, newcomer)) < checker.peerId !== (type === 'offer'))
-          await other.page.evaluate(() => window.kit.room.leave())
-        await inChecker(() => window.described.splice(0).length)
-        // A third attempt begins only after the first two have ended.
-        await until('three attempts', () => inChecker(() => window.described.length >= 3), 60_000)
-        expect(await inChecker(() => window.states)).not.toContain('connected')
-        expect(await linksOf(other)).toEqual({})
-        await other.page.evaluate(() => {
-          window.spoils = false
-        })
-        expect(await other.get('text')).toBe('for members')
-        expect(await inChecker(() => window.states)).toContain('connected')
-      } finally {
-        await browser?.close()
-      }
-    },
-  )
+      })
+      await inChecker(spy)
+      await checker.join(name, options)
+      await checker.set('text', 'for members')
+      // The peer with the smaller id sends the offer. Each join in memory has a new id.
+      const newcomer = { ...options, until: 'local', storage: 'memory', linger: 0 } as const
+      while ((await other.join(name, newcomer)) < checker.peerId !== (type === 'offer'))
+        await other.page.evaluate(() => window.kit.room.leave())
+      await inChecker(() => window.described.splice(0).length)
+      // A third attempt begins only after the first two have ended.
+      await until('three attempts', () => inChecker(() => window.described.length >= 3), 60_000)
+      expect(await inChecker(() => window.states)).not.toContain('connected')
+      expect(await linksOf(other)).toEqual({})
+      await other.page.evaluate(() => {
+        window.spoils = false
+      })
+      expect(await other.get('text')).toBe('for members')
+      expect(await inChecker(() => window.states)).toContain('connected')
+    } finally {
+      await browser?.close()
+    }
+  })
 }
 
 for (const link of ['server-relay', 'webrtc'] as const) {
-  test(
-    `[K8] [K9] replays and forged departures change nothing over ${link}, and a real goodbye does`,
-    unless(link === 'server-relay'),
-    async ({ liar, browse }) => {
-      const options = { secret, signaling: liar.url, timing: { lease: 120_000 } }
-      const [leader, holder] = [await browse(), await browse()]
-      if (link === 'server-relay') await wallIn(leader)
-      const isLinked = async () => (await linksOf(leader))[holder.peerId] === link
-      const add = () => holder.page.evaluate(() => window.kit.room.counter('votes').add(1))
-      for (const tab of [leader, holder]) await tab.join(name, options)
-      await until('they are linked', isLinked)
-      await add()
-      liar.replay()
-      // This leaves the goodbye of the earlier life in the recording.
-      await holder.reload(name, options)
-      await until('they are linked again', isLinked)
-      await holder.acquire('paragraph')
-      liar.replay()
-      liar.tell(leader.peerId, writePacket({ peerId: holder.peerId, lane: 'goodbye', body: Uint8Array.of(1) }))
-      const entered = liar.sent.filter(({ to, frame }) => to === leader.peerId && frame.includes('peer-entered')).at(-1)
-      liar.tell(leader.peerId, { type: 'peer-left', peerId: holder.peerId })
-      liar.tell(leader.peerId, entered?.frame ?? '')
-      await add()
-      expect(await leader.page.evaluate(() => window.kit.room.counter('votes').get())).toBe(2)
-      expect(await leader.acquire('paragraph', { ifAvailable: true })).toEqual({ ok: true, value: null })
-      expect(await holder.lockState('paragraph')).toBe('held')
-      await until('both vote', async () => (await leader.metrics()).voters.length === 2)
-      await holder.close()
-      expect(await leader.acquire('paragraph', { timeout: 60_000 })).toMatchObject({ ok: true })
-    },
-  )
+  test(`[K8] [K9] replays and forged departures change nothing over ${link}, and a real goodbye does`, async ({
+    liar,
+    browse,
+  }) => {
+    const options = { secret, signaling: liar.url, timing: { lease: 120_000 } }
+    const [leader, holder] = [await browse(), await browse()]
+    if (link === 'server-relay') await wallIn(leader)
+    const isLinked = async () => (await linksOf(leader))[holder.peerId] === link
+    const add = () => holder.page.evaluate(() => window.kit.room.counter('votes').add(1))
+    for (const tab of [leader, holder]) await tab.join(name, options)
+    await until('they are linked', isLinked)
+    await add()
+    liar.replay()
+    // This leaves the goodbye of the earlier life in the recording.
+    await holder.reload(name, options)
+    await until('they are linked again', isLinked)
+    await holder.acquire('paragraph')
+    liar.replay()
+    liar.tell(leader.peerId, writePacket({ peerId: holder.peerId, lane: 'goodbye', body: Uint8Array.of(1) }))
+    const entered = liar.sent.filter(({ to, frame }) => to === leader.peerId && frame.includes('peer-entered')).at(-1)
+    liar.tell(leader.peerId, { type: 'peer-left', peerId: holder.peerId })
+    liar.tell(leader.peerId, entered?.frame ?? '')
+    await add()
+    expect(await leader.page.evaluate(() => window.kit.room.counter('votes').get())).toBe(2)
+    expect(await leader.acquire('paragraph', { ifAvailable: true })).toEqual({ ok: true, value: null })
+    expect(await holder.lockState('paragraph')).toBe('held')
+    await until('both vote', async () => (await leader.metrics()).voters.length === 2)
+    await holder.close()
+    expect(await leader.acquire('paragraph', { timeout: 60_000 })).toMatchObject({ ok: true })
+  })
 }
 
 /** All that the origin has stored and locked, as text, with bytes in hex. */
@@ -340,7 +333,7 @@ test('[K1] [K2] a mistyped secret opens no socket and no database', async ({ lia
   expect(liar.room).toBe(address)
 })
 
-test('[K4] a worker of a release, which knows no link key, is refused', onlyInAll, async ({ context }) => {
+test('[K4] a worker of a release, which knows no link key, is refused', async ({ context }) => {
   test.skip(!isInHistory('0.2.0'), 'git lacks the commit of the release')
   const tab = await openTab(context)
   const runs = (code: string) =>
@@ -353,7 +346,7 @@ test('[K4] a worker of a release, which knows no link key, is refused', onlyInAl
   await tab.join(name, { secret })
 })
 
-test('[K13] after a move to a new secret, the old one sees no later write', onlyInAll, async ({ meet }) => {
+test('[K13] after a move to a new secret, the old one sees no later write', async ({ meet }) => {
   const meadow = await meet('three browsers')
   const [mover, stays, removed] = (await meadow.openAll(3)) as [Tab, Tab, Tab]
   await removed.set('text', 'before')

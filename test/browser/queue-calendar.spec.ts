@@ -1,5 +1,5 @@
 /** Queues and calendars, in one file so that their tests share three tabs. */
-import { expect, type Tab, test } from './kit.js'
+import { expect, onlyInAll, type Tab, test } from './kit.js'
 
 const viewOf = ({ page }: Tab, prefix: string) =>
   page.evaluate((prefix) => window.kit.room.queue(prefix).observe().current, prefix)
@@ -135,7 +135,7 @@ test('work() and lead() pass to another tab after a reload, which uses no try', 
   expect(await seen).toEqual({ tries: [1, 2], resting: [], ends: ['left'] })
 })
 
-test('book() takes at most twice as long among 4,000 bookings as among 400', async ({ meet }) => {
+test('book() takes at most twice as long among 4,000 bookings as among 400', onlyInAll, async ({ meet }) => {
   const [a] = (await (await meet('one browser')).openAll(1)) as [Tab]
   const [few = 0, many = 0] = await a.page.evaluate(async () => {
     const filled = async (count: number) => {

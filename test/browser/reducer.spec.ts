@@ -1,5 +1,5 @@
 /** What a reducer keeps in the `localStorage` of a real browser. */
-import { expect, onlyInAll, openTab, type Tab, test } from './kit.js'
+import { expect, openTab, type Tab, test } from './kit.js'
 import type {} from './pages/reducer.js'
 
 async function openGame({ page }: Tab): Promise<void> {
@@ -96,7 +96,7 @@ test('a roll right after delete() begins the new game in each browser', async ({
   for (const tab of tabs) await expect.poll(() => viewOf(tab)).toEqual({ rolls, pending: 0 })
 })
 
-test('a saved first roll stays out of the game that follows a deletion', onlyInAll, async ({ meet }) => {
+test('a saved first roll stays out of the game that follows a deletion', async ({ meet }) => {
   const meadow = await meet('three browsers')
   const [other, player] = (await meadow.openAll(2)) as [Tab, Tab]
   for (const tab of [other, player]) await openGame(tab)

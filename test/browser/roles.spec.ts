@@ -1,6 +1,6 @@
 import process from 'node:process'
 import type { Browser } from '@playwright/test'
-import { expect, type Meadow, openTab, type Tab, test, until } from './kit.js'
+import { expect, type Meadow, onlyInAll, openTab, type Tab, test, until } from './kit.js'
 import { loadBuild } from './released.js'
 
 function setRole(tab: Tab, role: 'voter' | 'learner'): Promise<string> {
@@ -63,22 +63,26 @@ test('[M4] two players go on while three spectators sleep, and then a spectator 
   }
 })
 
-test('[M4] a leader of 0.3.0 takes and gives a vote, also of a page whose worker has died', async ({ meet }) => {
-  const meadow = await meet('three browsers')
-  const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
-  const spectator = await meadow.open()
-  await expectVoters(old, [old, spectator])
-  expect(await setRole(spectator, 'learner')).toBe('learner')
+test(
+  '[M4] a leader of 0.3.0 takes and gives a vote, also of a page whose worker has died',
+  onlyInAll,
+  async ({ meet }) => {
+    const meadow = await meet('three browsers')
+    const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
+    const spectator = await meadow.open()
+    await expectVoters(old, [old, spectator])
+    expect(await setRole(spectator, 'learner')).toBe('learner')
 
-  await spectator.acquire('seat')
-  await spectator.page.evaluate(() => window.kit.endWorkers())
-  await until('a new life', async () => (await spectator.lockState('seat')) === 'lost')
-  expect((await spectator.set('back', 'yes')).ok).toBe(true)
-  // If the spectator could vote again, a third browser would make three voters.
-  const player = await meadow.open()
-  await expectVoters(old, [old, player])
+    await spectator.acquire('seat')
+    await spectator.page.evaluate(() => window.kit.endWorkers())
+    await until('a new life', async () => (await spectator.lockState('seat')) === 'lost')
+    expect((await spectator.set('back', 'yes')).ok).toBe(true)
+    // If the spectator could vote again, a third browser would make three voters.
+    const player = await meadow.open()
+    await expectVoters(old, [old, player])
 
-  expect(await setRole(spectator, 'voter')).toBe('voter')
-  await expectVoters(old, [old, player, spectator])
-  expect(await spectator.leader()).toBe(old.peerId)
-})
+    expect(await setRole(spectator, 'voter')).toBe('voter')
+    await expectVoters(old, [old, player, spectator])
+    expect(await spectator.leader()).toBe(old.peerId)
+  },
+)

@@ -3,6 +3,7 @@ import { test as base, expect, type JSHandle, type Locator, type Page } from '@p
 import type { Editor } from '@tiptap/core'
 import type { ComityProvider } from '../../src/yjs/index.js'
 import { serve } from './examples.js'
+import { onlyInAll } from './kit.js'
 
 const test = base.extend<{ open: () => Promise<Page> }, { index: string }>({
   index: [serve, { scope: 'worker' }],
@@ -95,37 +96,39 @@ test('the next holder has all text of the last one at the moment of the grant', 
   }
 })
 
-test('two sections are edited at once, and each page sees formats, ids and the caret of the other', async ({
-  open,
-}) => {
-  const [a, b] = [await open(), await open()]
-  await Promise.all([edit(a), edit(b, 'Decisions')])
-  await expect(statusOf(b)).toHaveText('Guest 1 is editing. Click to wait')
-  await expect(statusOf(a, 'Decisions')).toHaveText('Guest 2 is editing. Click to wait')
-  await Promise.all([press(a, 'Heading'), press(b, 'Bullets')])
-  await Promise.all([a.keyboard.type('Budget\nIt is '), b.keyboard.type('Hire\nMove')])
-  await press(a, 'Bold')
-  await a.keyboard.type('tight')
+test(
+  'two sections are edited at once, and each page sees formats, ids and the caret of the other',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b] = [await open(), await open()]
+    await Promise.all([edit(a), edit(b, 'Decisions')])
+    await expect(statusOf(b)).toHaveText('Guest 1 is editing. Click to wait')
+    await expect(statusOf(a, 'Decisions')).toHaveText('Guest 2 is editing. Click to wait')
+    await Promise.all([press(a, 'Heading'), press(b, 'Bullets')])
+    await Promise.all([a.keyboard.type('Budget\nIt is '), b.keyboard.type('Hire\nMove')])
+    await press(a, 'Bold')
+    await a.keyboard.type('tight')
 
-  await expect(textOf(b).locator('h3')).toHaveText('Budget')
-  await expect(textOf(b).locator('strong')).toContainText('tight')
-  await expect(textOf(a, 'Decisions').locator('ul li')).toContainText(['Hire', 'Move'])
-  await expect(textOf(b).locator('.collaboration-carets__label')).toHaveText('Guest 1')
-  await expect(textOf(a, 'Decisions').locator('.collaboration-carets__label')).toHaveText('Guest 2')
+    await expect(textOf(b).locator('h3')).toHaveText('Budget')
+    await expect(textOf(b).locator('strong')).toContainText('tight')
+    await expect(textOf(a, 'Decisions').locator('ul li')).toContainText(['Hire', 'Move'])
+    await expect(textOf(b).locator('.collaboration-carets__label')).toHaveText('Guest 1')
+    await expect(textOf(a, 'Decisions').locator('.collaboration-carets__label')).toHaveText('Guest 2')
 
-  const idsOf = (page: Page) =>
-    page.locator('.tiptap :is(h3, p)').evaluateAll((blocks) => blocks.map((block) => block.getAttribute('data-id')))
-  const ids = await idsOf(a)
-  // Two blocks in each edited section. The empty one of the third has its id from the event `synced`.
-  expect(ids).toEqual(Array(5).fill(expect.stringMatching(/^[\da-f-]{36}$/)))
-  expect(new Set(ids).size).toBe(5)
-  expect(await idsOf(b)).toEqual(ids)
+    const idsOf = (page: Page) =>
+      page.locator('.tiptap :is(h3, p)').evaluateAll((blocks) => blocks.map((block) => block.getAttribute('data-id')))
+    const ids = await idsOf(a)
+    // Two blocks in each edited section. The empty one of the third has its id from the event `synced`.
+    expect(ids).toEqual(Array(5).fill(expect.stringMatching(/^[\da-f-]{36}$/)))
+    expect(new Set(ids).size).toBe(5)
+    expect(await idsOf(b)).toEqual(ids)
 
-  await press(a, 'Done')
-  await expect(textOf(b).locator('.collaboration-carets__label')).toHaveCount(0)
-})
+    await press(a, 'Done')
+    await expect(textOf(b).locator('.collaboration-carets__label')).toHaveCount(0)
+  },
+)
 
-test('a waiting page cannot type, and can stop waiting', async ({ open }) => {
+test('a waiting page cannot type, and can stop waiting', onlyInAll, async ({ open }) => {
   const [a, b] = [await open(), await open()]
   await edit(a)
   await a.keyboard.type('Mine')
@@ -147,7 +150,7 @@ test('a waiting page cannot type, and can stop waiting', async ({ open }) => {
   }
 })
 
-test('the caret begins where the person has clicked', async ({ open }) => {
+test('the caret begins where the person has clicked', onlyInAll, async ({ open }) => {
   const [a, b] = [await open(), await open()]
   await edit(a)
   await a.keyboard.type('One\nTwo\nThree')
@@ -178,7 +181,7 @@ test('a holder that the last flush has missed is read-only until it has the text
   expect(await granted.evaluate(({ text }) => text)).toBe('Missed')
 })
 
-test('a destroyed editor hands its section over', async ({ open }) => {
+test('a destroyed editor hands its section over', onlyInAll, async ({ open }) => {
   const [a, b] = [await open(), await open()]
   await edit(a)
   await wait(b, 'Guest 1')
@@ -189,7 +192,7 @@ test('a destroyed editor hands its section over', async ({ open }) => {
   await expect(sectionOf(a).getByRole('alert')).toBeHidden()
 })
 
-test('a reload of the holder frees the section, and so does its closed tab', async ({ open }) => {
+test('a reload of the holder frees the section, and so does its closed tab', onlyInAll, async ({ open }) => {
   const [a, b] = [await open(), await open()]
   await edit(a)
   await a.keyboard.type('Before.')
@@ -224,33 +227,37 @@ test('a lost lock makes the section read-only, and a click asks again', async ({
   expect(await textOf(a).evaluate(written)).toBe('Kept')
 })
 
-test('a holder is read-only after the crash of the leader, and edits again after a recovery', async ({ open }) => {
-  const [a, b] = [await open(), await open()]
-  // Either page may lead by the time of the crash, so each holds a section.
-  const seats = [
-    { page: a, name: 'Agenda' },
-    { page: b, name: 'Decisions' },
-  ] as const
-  for (const { page, name } of seats) {
+test(
+  'a holder is read-only after the crash of the leader, and edits again after a recovery',
+  onlyInAll,
+  async ({ open }) => {
+    const [a, b] = [await open(), await open()]
+    // Either page may lead by the time of the crash, so each holds a section.
+    const seats = [
+      { page: a, name: 'Agenda' },
+      { page: b, name: 'Decisions' },
+    ] as const
+    for (const { page, name } of seats) {
+      await edit(page, name)
+      await page.keyboard.type('Kept')
+    }
+    const isFirstLeading = await a.evaluate(async (library) => {
+      const { join } = (await import(library)) as typeof import('../../src/index.js')
+      const room = await join(location.pathname + location.search)
+      // A read needs the leader, so this page knows it afterwards.
+      await room.store.get('leader')
+      return room.leader === room.peerId
+    }, '/comity/index.js')
+    const [leader, { page, name }] = isFirstLeading ? [a, seats[1]] : [b, seats[0]]
+    const crashed = leader.waitForEvent('crash')
+    // It never answers.
+    ;(await leader.context().newCDPSession(leader)).send('Page.crash').catch(() => {})
+    await crashed
+    await expect(statusOf(page, name)).toHaveText('Read-only until the room answers', { timeout: 60_000 })
+    await expect(textOf(page, name)).toHaveAttribute('contenteditable', 'false')
+    await press(page, 'Go on without it')
+    await expect(statusOf(page, name)).toHaveText('Free: click to edit')
     await edit(page, name)
-    await page.keyboard.type('Kept')
-  }
-  const isFirstLeading = await a.evaluate(async (library) => {
-    const { join } = (await import(library)) as typeof import('../../src/index.js')
-    const room = await join(location.pathname + location.search)
-    // A read needs the leader, so this page knows it afterwards.
-    await room.store.get('leader')
-    return room.leader === room.peerId
-  }, '/comity/index.js')
-  const [leader, { page, name }] = isFirstLeading ? [a, seats[1]] : [b, seats[0]]
-  const crashed = leader.waitForEvent('crash')
-  // It never answers.
-  ;(await leader.context().newCDPSession(leader)).send('Page.crash').catch(() => {})
-  await crashed
-  await expect(statusOf(page, name)).toHaveText('Read-only until the room answers', { timeout: 60_000 })
-  await expect(textOf(page, name)).toHaveAttribute('contenteditable', 'false')
-  await press(page, 'Go on without it')
-  await expect(statusOf(page, name)).toHaveText('Free: click to edit')
-  await edit(page, name)
-  expect(await textOf(page, name).evaluate(written)).toBe('Kept')
-})
+    expect(await textOf(page, name).evaluate(written)).toBe('Kept')
+  },
+)

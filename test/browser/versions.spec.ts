@@ -77,7 +77,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
     for (const release of releasesFrom('0.3.0'))
       test(
         `tabs of ${release} and of today share a room, also after the older one has left`,
-        unless(isDue(release) || (release === '0.3.0' && meeting === 'three browsers')),
+        unless(meeting === 'three browsers' && (isDue(release) || release === '0.3.0')),
         async ({ meet }) => {
           const meadow = await meet(meeting)
           const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]

@@ -1,5 +1,5 @@
 import type { Locator } from '@playwright/test'
-import { expect, onlyInAll, type Tab, test, unless, until } from './kit.js'
+import { expect, type Tab, test, unless, until } from './kit.js'
 
 async function openNotes({ page }: Tab, user: string, options: { persist?: boolean } = {}): Promise<void> {
   await page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
@@ -144,7 +144,7 @@ test('a document outlives a reload, goes on without its database, and forget() d
   expect([await databasesOf(tab), uncaught]).toEqual([[], []])
 })
 
-test('a damaged copy is a StorageError, and clearData() deletes it', onlyInAll, async ({ meet }) => {
+test('a damaged copy is a StorageError, and clearData() deletes it', async ({ meet }) => {
   const tab = await (await meet('one browser')).open()
   await openNotes(tab, 'Ann')
   const [database = ''] = await databasesOf(tab)
@@ -162,7 +162,7 @@ test('a damaged copy is a StorageError, and clearData() deletes it', onlyInAll, 
   expect([await textOf(tab), await databasesOf(tab)]).toEqual(['goes on', []])
 })
 
-test('a full disk is a StorageError', onlyInAll, async ({ meet }) => {
+test('a full disk is a StorageError', async ({ meet }) => {
   const tab = await (await meet('one browser')).open()
   const session = await tab.page.context().newCDPSession(tab.page)
   await openNotes(tab, 'Ann')
@@ -182,7 +182,7 @@ test('a full disk is a StorageError', onlyInAll, async ({ meet }) => {
   expect(await errorsOf(tab)).toEqual(['StorageError quota'])
 })
 
-test('nothing is stored with persist: false, or for a room in memory', onlyInAll, async ({ meet }) => {
+test('nothing is stored with persist: false, or for a room in memory', async ({ meet }) => {
   for (const storage of ['indexeddb', 'memory'] as const) {
     const tab = await (await meet('one browser', { storage })).open()
     await openNotes(tab, 'Ann', { persist: storage === 'memory' })
