@@ -7,6 +7,8 @@ import { whenCollected } from './handles.js'
 it('an owner that is collected right after its target stops no other finalizer', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
+  // The fault shows only while no other registry has work.
+  for (let i = 0; i < 5; i++) await setImmediate(collect())
   const owners = [{}, {}]
   const watch = (run: () => void): void => whenCollected(owners.at(-1) as object, {}, run)
   watch(() => {})
