@@ -5,6 +5,7 @@ import type { Raft } from '../raft/raft.js'
 import type { Instant } from '../shared/instant.js'
 import type { Lookout } from './history/lookout.js'
 import type { OnlyKeepers } from './leader/only-keepers.js'
+import type { KeeperRest } from './timing/keeper-rest.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Item } from './wire/frame.js'
 import type { Peers, Self } from './wire/peers.js'
@@ -40,6 +41,8 @@ export interface HostContext {
   readonly lookout?: Lookout | undefined
   /** Exists only in a keeper with `voters: 'keepers'` (M9). */
   readonly onlyKeepers?: OnlyKeepers | undefined
+  /** Exists only in a keeper (M6). */
+  readonly keeperRest?: KeeperRest | undefined
   emit(event: HostEvent): void
   /** Sends to a peer, or to this host itself. A property, so that it can be passed on alone. */
   readonly send: (to: PeerId, item: Item) => void

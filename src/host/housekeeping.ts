@@ -6,6 +6,7 @@ import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
 import type { Admission } from './admission.js'
 import type { Channels } from './channels/channels.js'
+import type { HostContext } from './context.js'
 import type { OwnHistory } from './history/history.js'
 import type { Leadership } from './leader/leadership.js'
 import type { Departures } from './members/departures.js'
@@ -28,6 +29,7 @@ const housekeepingEveryIdle = 1_000
 
 export interface HousekeepingParts {
   readonly options: Pick<HostOptions, 'fallback' | 'self'>
+  readonly context: Pick<HostContext, 'keeperRest'>
   readonly turns: Pick<Turns, 'now'>
   readonly admission: Pick<Admission, 'tick'>
   readonly raft: Pick<Raft, 'configuration' | 'leader'>
@@ -72,7 +74,8 @@ export class Housekeeping {
 
   get #interval(): number {
     if (!this.#parts.timing.idle.isCalm) return housekeepingEvery
-    return Math.max(housekeepingEvery, Math.min(housekeepingEveryIdle, this.#parts.lease() / asksPerLease))
+    const wanted = this.#parts.context.keeperRest?.housekeepingEvery ?? housekeepingEveryIdle
+    return Math.max(housekeepingEvery, Math.min(wanted, this.#parts.lease() / asksPerLease))
   }
 
   /** Called at the end of each turn. */

@@ -16,6 +16,7 @@ import type { LateCode } from './late-code.js'
 import type { VariablesPart } from './late-parts.js'
 import type { OnlyKeepers } from './leader/only-keepers.js'
 import type { SnapshotSizes } from './log/state-machine.js'
+import type { KeeperRest } from './timing/keeper-rest.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Peer, Self } from './wire/peers.js'
 
@@ -75,6 +76,8 @@ export interface HostOptions {
   readonly continueAfter?: number | undefined
   /** Set in a keeper with `voters: 'keepers'` (M9). `submit` sends a command in this peer's session. */
   readonly onlyKeepers?: ((context: HostContext, submit: (command: Command) => void) => OnlyKeepers) | undefined
+  /** Set in a keeper (M6). */
+  readonly KeeperRest?: typeof KeeperRest | undefined
   /** The lives whose pages have left a note of their orderly end in this browser (S11). */
   readonly noted?: () => readonly Pick<Peer, 'peerId' | 'incarnation'>[]
   /** The page's variables. They use the links of this host. */

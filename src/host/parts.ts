@@ -95,6 +95,7 @@ export class HostParts {
   readonly timing: HostTiming
   readonly #copyWatch: CopyWatch
   #lookout: Lookout | undefined
+  readonly #keeperRest: HostContext['keeperRest']
   readonly #onlyKeepers: HostContext['onlyKeepers']
 
   constructor(options: HostOptions) {
@@ -132,6 +133,8 @@ export class HostParts {
     })
 
     this.context = this.#createContext(abilities)
+    const wake = (): void => this.turns.run(() => this.timing.idle.noteActivity())
+    this.#keeperRest = options.KeeperRest && new options.KeeperRest(this.context, options.fallback, wake)
     this.#onlyKeepers = options.onlyKeepers?.(this.context, (command) => this.page.submit(command))
     this.departures = new Departures(this.context, options.noted)
     this.inherited = new InheritedLosses(options.shared ?? null)
@@ -222,6 +225,7 @@ export class HostParts {
       )
     const { admission, lastState } = this
     this.housekeeping = new Housekeeping({
+      context,
       options,
       turns,
       admission,
@@ -353,6 +357,7 @@ export class HostParts {
       finish: () => this.#finishTurn(),
       housekeepingAt: () => this.housekeeping.dueAt,
       extraSleep: () => this.housekeeping.extraSleep,
+      sleep: () => this.#keeperRest?.sleep() ?? 0,
       deadlineIn: () => (this.leadership.leading ? this.leadership.dueIn : this.timing.idle.doubtIn),
       paused: (since) => {
         if (this.leadership.leading) this.leadership.paused(since)
@@ -453,6 +458,9 @@ export class HostParts {
       continueAfter: this.options.continueAfter,
       get lookout() {
         return parts.#lookout
+      },
+      get keeperRest() {
+        return parts.#keeperRest
       },
       get onlyKeepers() {
         return parts.#onlyKeepers

@@ -40,6 +40,8 @@ export interface TurnsParts {
   housekeepingAt(): number
   /** How much longer this host sleeps between two turns than in a busy room, ms. */
   extraSleep(): number
+  /** For how long a keeper that is alone needs no turn, ms, or 0. Its next turn treats that time as a gap (C3). */
+  sleep(): number
   /** The time until the leader's next deadline, or until a follower doubts its leader (M6), ms. `null`: there is none. */
   deadlineIn(): number | null
   /** This host was away since then, for so long that a leader may have been replaced. */
@@ -60,6 +62,8 @@ export class Turns {
   #dueAt = Number.POSITIVE_INFINITY
   /** The slack of the timer that was set last, ms. */
   #slack = 0
+  /** What `sleep` has said after the last turn, ms. */
+  #sleep = 0
   /** Runs while the messages of a stall are read. */
   #readingFirst: Timer | null = null
   #isInTurn = false
@@ -151,7 +155,7 @@ export class Turns {
     const before = this.#now
     this.#now = options.clock.now()
     const gap = elapsedAtMost(before, this.#now)
-    if (gap > pauseAfter + this.#parts.extraSleep()) this.#pauses += 1
+    if (gap > pauseAfter + this.#parts.extraSleep() && !this.#sleep) this.#pauses += 1
     // If the wall clock was set back, all leases would last longer by as much. So they start again.
     const setBack = before.wall - this.#now.wall
     if (Math.max(gap, setBack) > this.#leaderGapMax()) this.#parts.paused(before)
@@ -200,7 +204,8 @@ export class Turns {
     const { raft, options } = this.#parts
     const housekeepingIn = this.#parts.housekeepingAt() - this.#now.monotonic
     const deadlineIn = this.#parts.deadlineIn() ?? Number.POSITIVE_INFINITY
-    const wait = Math.max(1, Math.min(housekeepingIn, deadlineIn, raft.ticksUntilDue()))
+    this.#sleep = this.#parts.sleep()
+    const wait = Math.max(1, this.#sleep, Math.min(housekeepingIn, deadlineIn, raft.ticksUntilDue()))
     const at = this.#now.monotonic + wait
     const slack = this.#parts.extraSleep() > 0 ? Math.max(0, Math.min(wait * slackShare, deadlineIn - wait)) : 0
     const set = this.#timer

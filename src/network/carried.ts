@@ -46,6 +46,10 @@ export type Reach = 'direct' | 'relayed' | 'routed' | 'silent' | 'none'
 export interface FallbackNetwork extends Network {
   /** Called with the host's housekeeping. */
   tick(reachOf: (peerId: string) => Reach): void
+  /** The peers that the page dials. */
+  readonly wanted: readonly string[]
+  /** Called when the page dials a further peer. */
+  onwanted?: () => void
 }
 
 /** What a page knows of the ways through its signaling servers. */

@@ -40,6 +40,7 @@ export interface ServerRelayOptions
 }
 
 export class ServerRelayNetwork implements FallbackNetwork {
+  onwanted?: () => void
   readonly #links: PeerRelayNetwork
   readonly #now: () => number
   readonly #isOnlyWay: boolean
@@ -73,6 +74,10 @@ export class ServerRelayNetwork implements FallbackNetwork {
     })
   }
 
+  get wanted(): readonly string[] {
+    return this.#known.wanted
+  }
+
   listen(listener: LinkListener): void {
     this.#links.listen(listener)
     this.#isListening = true
@@ -85,9 +90,11 @@ export class ServerRelayNetwork implements FallbackNetwork {
 
   /** A link whose route is gone is `lost`: the server's word is never a goodbye. */
   setRoutes(known: ServerRoutes): void {
+    const { wanted } = this.#known
     this.#known = known
     this.#links.routesChanged()
     this.#hurry()
+    if (this.#isListening && known.wanted.some((peerId) => !wanted.includes(peerId))) this.onwanted?.()
   }
 
   /** The next tick of an idle room may be a second away. */

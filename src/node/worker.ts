@@ -19,6 +19,7 @@ import type { VariablesNotice } from '../contract/variables.js'
 import { Host } from '../host/host.js'
 import { lateCode } from '../host/late-code.js'
 import type { HostOptions } from '../host/options.js'
+import { KeeperRest } from '../host/timing/keeper-rest.js'
 import { Variables } from '../host/variables/variables.js'
 import { foundingVersion, productAbilities } from '../host/wire/abilities.js'
 import { DataChannelNetwork } from '../network/data-channel.js'
@@ -185,6 +186,7 @@ export class NodeWorker implements PeerPort, LinksPort {
     const code = Late.of(relayCode)
     const host = new Host({
       ...wiring,
+      KeeperRest: this.#keeper && KeeperRest,
       onlyKeepers: this.#keeper?.onlyKeepers,
       late: Late.of(lateCode),
       clock: this.#tasks,

@@ -148,7 +148,9 @@ export class Candidates {
     const condition = this.#conditions.of(peerId)
     const peer = peers.peer(peerId)
     const isReachable = peers.isReachable(peerId)
-    const isHeard = isKeeperId(self.browserId) ? peers.isReachable(peerId, keeperHearsWithin) : isReachable
+    const hearsOften =
+      isKeeperId(self.browserId) && !(this.#context.isCalm && this.#context.keeperRest?.housekeepingEvery)
+    const isHeard = hearsOften ? peers.isReachable(peerId, keeperHearsWithin) : isReachable
     if (isHeard || !this.#seenAt.has(peerId)) this.#seenAt.set(peerId, now)
     const unseen = elapsedAtLeast(this.#seenAt.get(peerId) ?? now, now)
     const silence = onlyKeepers?.countedSilence(peerId, unseen) ?? unseen

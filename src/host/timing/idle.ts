@@ -197,7 +197,7 @@ export class Idle {
   timing(awake: RaftTiming, lease: number): RaftTiming {
     if (!this.isOffering) return awake
     const followers = this.#offer?.members.length ?? 0
-    const wanted = Math.max(beatEvery, followers * beatEveryPerFollower)
+    const wanted = Math.max(this.#context.keeperRest?.beat ?? beatEvery, followers * beatEveryPerFollower)
     const claimedLease = this.#offer?.claimedLease ?? Number.POSITIVE_INFINITY
     const allowed = Math.floor(Math.min(lease / beatsPerLease, claimedLease / beatsPerClaim))
     const beat = Math.max(awake.heartbeatTicks, Math.min(wanted, allowed))
@@ -210,12 +210,12 @@ export class Idle {
   }
 
   #reviewLeader(): void {
-    const { raft, now } = this.#context
+    const { raft, now, keeperRest } = this.#context
     if (raft.lastIndex !== this.#lastIndex || this.#isBusy()) {
       this.#lastIndex = raft.lastIndex
       this.noteActivity()
     }
-    if (this.#mode === 'awake' && now.monotonic - this.#activeAt < this.#options.after) return
+    if (this.#mode === 'awake' && now.monotonic - this.#activeAt < (keeperRest?.after ?? this.#options.after)) return
     const laggards = raft.laggardsWhenIdle()
     if (this.#mode === 'idle') {
       if (laggards === null || this.#misses(laggards)) this.noteActivity()
@@ -229,7 +229,9 @@ export class Idle {
    * room has become idle, answers may be late.
    */
   #misses(laggards: readonly PeerId[]): boolean {
-    const { peers, now } = this.#context
+    const { peers, now, keeperRest } = this.#context
+    // Slow heartbeats would show a laggard only after a lease.
+    if (keeperRest?.beat && this.#offer?.members.some((peerId) => !peers.isReachable(peerId))) return true
     if (this.#offer === null || now.monotonic - this.#offer.since < agreeWithin) return false
     const { members } = this.#offer
     return laggards.some((peerId) => peers.isReachable(peerId) || members.includes(peerId))

@@ -2,12 +2,14 @@ import type { ClaimRequest, WorkerMessage } from '../../contract/protocol.js'
 import { Host } from '../../host/host.js'
 import { lateCode } from '../../host/late-code.js'
 import { OnlyKeepers } from '../../host/leader/only-keepers.js'
+import { KeeperRest } from '../../host/timing/keeper-rest.js'
 import { Variables } from '../../host/variables/variables.js'
 import { type Abilities, foundingVersion, productAbilities } from '../../host/wire/abilities.js'
 import type { Self } from '../../host/wire/peers.js'
 import { PeerRelayNetwork, patienceMs, residentPatienceMs } from '../../network/peer-relay.js'
 import { relayCode } from '../../network/peer-relay-code.js'
 import type { Failure } from '../../shared/failure.js'
+import { isKeeperId } from '../../shared/keeper.js'
 import { Late } from '../../shared/late.js'
 import { lifeOf } from '../../shared/life.js'
 import { MemoryVariables } from '../../storage/memory-variables.js'
@@ -123,6 +125,7 @@ export class SimWorker {
     const { voters, startedAt } = this.#browser
     const host = new Host({
       ...wiring,
+      KeeperRest: isKeeperId(this.#browser.id) ? KeeperRest : undefined,
       onlyKeepers:
         voters === 'keepers'
           ? (context, submit) => new OnlyKeepers(context, submit, startedAt ?? context.now)
