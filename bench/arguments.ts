@@ -37,6 +37,7 @@ const coreNames = [
   'kept-documents',
   'serving',
   'served-rooms',
+  'room-cost',
   'meeting',
   'reducer',
   'download',

@@ -42,6 +42,7 @@ import { isMet, printMachine, printPart } from './report.js'
 import type { Machine, Part } from './result.js'
 import { benchReturning } from './returning.js'
 import { BenchRoom } from './room.js'
+import { benchRoomCost } from './room-cost.js'
 import { benchRooms } from './rooms.js'
 import { median, summarize } from './samples.js'
 import { benchSecret } from './secret.js'
@@ -94,6 +95,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))
     if (args.cores.includes('serving')) add(await benchServing(folder, args.rounds))
     if (args.cores.includes('served-rooms')) add(await benchServedRooms(folder, args.seconds))
+    if (args.cores.includes('room-cost')) add(await benchRoomCost(folder, args.seconds, args.beside))
     if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))

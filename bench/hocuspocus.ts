@@ -3,6 +3,7 @@ import { execSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Awareness } from 'y-protocols/awareness'
 import type { Doc } from 'yjs'
 
 export const hocuspocusVersion = '4.8.0'
@@ -21,7 +22,9 @@ export interface Hocuspocus {
     readonly address: { readonly port: number }
   }
   SQLite: new (options: { database: string }) => object
-  HocuspocusProvider: new (options: object) => { readonly document: Doc; destroy(): void }
+  HocuspocusProvider: new (
+    options: object,
+  ) => { readonly document: Doc; readonly awareness: Awareness; destroy(): void }
   Database: new (
     path: string,
   ) => { prepare(sql: string): { run(...values: unknown[]): void }; exec(sql: string): void; close(): void }

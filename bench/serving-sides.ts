@@ -1,22 +1,34 @@
-/** Comity and Hocuspocus behind one interface, for `serving.ts`. */
+/** Comity and Hocuspocus behind one interface, for `serving.ts` and `room-cost.ts`. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
 import process from 'node:process'
 import WebSocket from 'ws'
+import type { Awareness } from 'y-protocols/awareness'
 import { Doc } from 'yjs'
 import { serveGuests } from '../src/guests/index.js'
 import { createSecret, join, roomAddress, visit } from '../src/node/index.js'
 import { guestsKeyOf, keptKeyOf } from '../src/node/place.js'
+import { createNodeRooms } from '../src/node/rooms.js'
 import { Directory } from '../src/storage/lmdb/directory.js'
 import { roomKeyOf } from '../src/storage/lmdb/identities.js'
 import { ComityProvider, GuestProvider } from '../src/yjs/index.js'
 import { hocuspocusVersion, installHocuspocus, loadHocuspocus } from './hocuspocus.js'
 import { type KeeperProcess, startKeeperProcess } from './keeper-process.js'
 
+export interface Member {
+  readonly doc: Doc
+  readonly awareness: Awareness
+  /** Makes the room ready for `Side.read`. */
+  invite(): Promise<unknown>
+  leave(): Promise<void>
+}
+
 export interface Side {
   readonly name: string
   start(): Promise<KeeperProcess>
   write(url: string, room: string, text: string): Promise<void>
+  /** Opens the room's document with a socket of its own. The first member makes the room. */
+  enter(url: string, room: string): Promise<Member>
   /** Resolves when a reader has the room's text, with the function by which it leaves. */
   read(url: string, room: string): Promise<() => void>
   /** Stores one room again under these names, while the server is stopped. */
@@ -25,16 +37,38 @@ export interface Side {
 
 const whenFilled = (doc: Doc): Promise<unknown> => new Promise((resolve) => doc.getText().observe(resolve))
 
-export function comitySide(folder: string): Side {
+/** With `release` only the server is of that release. */
+export function comitySide(folder: string, voters: 'all' | 'keepers' = 'all', release = ''): Side {
   const [directory, secrets] = [joinPath(folder, 'served'), joinPath(folder, 'secrets')]
   const tickets = new Map<string, string>()
   mkdirSync(secrets, { recursive: true })
-  return {
-    name: 'Comity',
-    start: () => startKeeperProcess(directory, 'serving-server.ts', secrets),
-    async write(signaling, name, text) {
-      const secret = await createSecret(name)
+  const known = new Map<string, string>()
+  let members = 0
+  const secretOf = async (name: string): Promise<string> => {
+    const secret = known.get(name) ?? (await createSecret(name))
+    if (!known.has(name))
       writeFileSync(joinPath(secrets, await roomAddress(name, secret)), JSON.stringify({ name, secret }))
+    known.set(name, secret)
+    return secret
+  }
+  return {
+    name: voters === 'keepers' ? "voters: 'keepers'" : `Comity ${release}`.trim(),
+    start: () => startKeeperProcess(directory, 'serving-server.ts', secrets, voters, release),
+    async enter(url, name) {
+      // The peers of a process share one socket for each URL.
+      const signaling = `${url}?member=${++members}`
+      const room = await createNodeRooms().join(name, {
+        signaling,
+        secret: await secretOf(name),
+        webrtc: true,
+        iceServers: [],
+      })
+      const { doc, awareness } = new ComityProvider(room, 'text', new Doc())
+      const invite = async () => tickets.set(name, await serveGuests(room).invite())
+      return { doc, awareness, invite, leave: () => room.leave() }
+    },
+    async write(signaling, name, text) {
+      const secret = await secretOf(name)
       const room = await join(name, { signaling, secret, webrtc: false })
       const provider = new ComityProvider(room, 'text', new Doc())
       provider.doc.getText().insert(0, text)
@@ -76,6 +110,11 @@ export async function hocuspocusSide(folder: string, data: string): Promise<Side
   return {
     name: `Hocuspocus ${hocuspocusVersion}`,
     start: () => startKeeperProcess(path, 'hocuspocus-server.ts', packages),
+    async enter(url, name) {
+      const provider = open(url, name)
+      const { document: doc, awareness } = provider
+      return { doc, awareness, invite: async () => {}, leave: async () => provider.destroy() }
+    },
     async write(url, name, text) {
       const writer = open(url, name)
       writer.document.getText().insert(0, text)

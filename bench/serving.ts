@@ -132,7 +132,7 @@ async function inLanes(names: readonly string[], work: (name: string) => Promise
   await Promise.all(Array.from({ length: lanes }, lane))
 }
 
-async function allClosed(server: KeeperProcess): Promise<void> {
+export async function allClosed(server: KeeperProcess): Promise<void> {
   for (let isOpen = true; isOpen; await sleep(lookEvery)) {
     const { openRooms, openDocuments } = await server.ask('look')
     isOpen = openRooms + openDocuments > 0

@@ -1,5 +1,8 @@
 /** The side of a measured server that answers `keeper-process.ts`. */
+import { existsSync, readFileSync } from 'node:fs'
 import process from 'node:process'
+
+const counters = '/proc/self/io'
 
 export interface Usage {
   readonly url: string
@@ -11,6 +14,8 @@ export interface Usage {
   /** Bytes, after a collection of garbage if the message was `collect`. */
   readonly resident: number
   readonly heap: number
+  /** The bytes that the process has written to disks. Only Linux tells them. */
+  readonly written: number | null
 }
 
 /** Sends the usage now, and after each message. */
@@ -24,6 +29,7 @@ export function tellUsage(read: () => Pick<Usage, 'url' | 'openRooms' | 'openDoc
       at: performance.now(),
       resident: rss,
       heap: heapUsed + arrayBuffers,
+      written: existsSync(counters) ? Number(/^write_bytes: (\d+)/m.exec(readFileSync(counters, 'utf8'))?.[1]) : null,
     }
     process.send?.(usage)
   }
