@@ -69,4 +69,20 @@ export const officeMutants: readonly RoomMutant[] = [
     cites: ['W7'],
     tests: { files: ['src/keeper/keep-founding.test.ts'], title: 'already waits' },
   },
+  {
+    name: 'a restart forgets the deleted rooms',
+    file: 'keeper/keep-deletions.ts',
+    find: "records.put(['ended', hash], true)",
+    replace: 'void hash',
+    cites: ['W8'],
+    tests: { files: ['src/keeper/keep-deletions.test.ts'], title: 'ends one room' },
+  },
+  {
+    name: 'a restore ranks as any other fork',
+    file: 'host/history/restored.ts',
+    find: 'rankAsRestored(machine, wall)',
+    replace: '',
+    cites: ['N3'],
+    tests: { files: ['src/keeper/restore-directory.test.ts'], title: 'does not roll back' },
+  },
 ]
