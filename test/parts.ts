@@ -94,6 +94,12 @@ export const onlyInAllFiles: readonly string[] = [
   // The cards stand for the example games with the installed package.
   'test/package/chess.test.ts',
   'test/package/quiz.test.ts',
+  // Further runs of a demo or an example that CI runs in a browser.
+  'examples/hierarchy/hierarchy.test.ts',
+  'test/browser/offline-demo.spec.ts',
+  // The installed package in further settings: from git, and beside other versions of its optional packages.
+  'test/package/git.test.ts',
+  'test/package/peers.test.ts',
 ]
 
 /** `main` is the part of `npm test`. Null stands for all files. */

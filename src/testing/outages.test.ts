@@ -54,7 +54,7 @@ describe('[S12] a value counts for its own phase', () => {
     expect(await late).toHaveProperty('message', expect.stringContaining('phase 1 of the barrier "estimate"'))
   })
 
-  const instants = Array.from({ length: isThorough ? 40 : 8 }, (_, i) => i * (isThorough ? 20 : 100))
+  const instants = Array.from({ length: isThorough ? 40 : 4 }, (_, i) => i * (isThorough ? 20 : 200))
   it.each(instants)('never moves a vote on when the others finish %i ms after its page is back', async (ms) => {
     const { network, run, ann, ben, cy, cutCy } = await poker('race')
     const late = vote(cy, 'cy 1')

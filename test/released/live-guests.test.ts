@@ -4,7 +4,7 @@ import * as Y from 'yjs'
 import type { InviteOptions, VisitOptions } from '../../src/guests/index.js'
 import { stream } from '../../src/guests/test-stream.js'
 import { log } from '../../src/guests/test-table.js'
-import { isInHistory, releasesFrom } from './builds.js'
+import { isDue, isInHistory, releasesFrom } from './builds.js'
 import { type GuestsCode, loadGuestsCode, platformOf, soon, today } from './guests-code.js'
 
 /** A member that shares a view, a document and a game. Only the role `author` may edit and act. */
@@ -47,7 +47,7 @@ async function openRoom(ofMember: GuestsCode, ofGuest: GuestsCode) {
   return { network, errors, room, guests, provider, game, invite, visit, openDocument }
 }
 
-for (const release of releasesFrom('0.6.0'))
+for (const release of releasesFrom('0.6.0').filter(isDue))
   describe.runIf(isInHistory(release))(`release ${release} beside today's code`, () => {
     let old: GuestsCode
     beforeAll(async () => {

@@ -5,16 +5,15 @@
 import process from 'node:process'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { isThorough } from '../thorough.js'
-import { isInHistory, previousRelease, releasesFrom } from './builds.js'
+import { isDue, isInHistory, releasesFrom } from './builds.js'
 import { playMixedGame } from './mixed-game.js'
 import { loadPeerCode, type PeerCode, today } from './mixed-room.js'
 
 const print = process.env['COMITY_TRACE'] ? console.log : null
 
-for (const release of releasesFrom('0.5.0'))
+for (const release of releasesFrom('0.5.0').filter(isDue))
   describe.runIf(isInHistory(release))(`pages of ${release} and of today`, () => {
-    const sample = release === previousRelease ? 3 : 1
-    const seeds = Array.from({ length: isThorough ? 20 : sample }, (_, i) => i + 1)
+    const seeds = Array.from({ length: isThorough ? 20 : 2 }, (_, i) => i + 1)
     // It has no secret dice and no `madeAt`, and does not count a refused draw. So its pages are told to reload.
     const mayTell = release === '0.5.0'
     let older: PeerCode

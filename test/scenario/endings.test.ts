@@ -190,7 +190,7 @@ describe.each(silences)('[M3] the %s of three %s, is dropped, and returns', (rol
 
 it('[M3] a leader that is cut off at any instant of dropping the third: at most one side grants the lock', async () => {
   const sides = new Set<string>()
-  for (let after = 0; after <= 40; after += isThorough ? 1 : 4) {
+  for (let after = 0; after <= 40; after += isThorough ? 1 : 8) {
     const meeting = await Meeting.of(3, `cut ${after}`)
     const [leader, third] = [meeting.pick('leader'), meeting.pick('follower')]
     const second = meeting.here.find((tab) => tab !== leader && tab !== third) as SimTab

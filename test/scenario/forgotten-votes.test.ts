@@ -5,6 +5,7 @@ import { protocol } from '../../src/host/wire/versions.js'
 import { encode } from '../../src/shared/codec.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { abroad, accepted, allInOne, get, lineageOf, night, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -62,7 +63,7 @@ describe('[N8] the browser that left last has forgotten the room', () => {
   })
 
   it('goes on within ten seconds, also if a page reloads at any instant', async () => {
-    for (let at = 0; at <= 6_000; at += 750) {
+    for (let at = 0; at <= 6_000; at += isThorough ? 750 : 3_000) {
       const { story, ann, ben, cy } = await evening(`reload at ${at}`)
       const tabs = [ann, ben, cy].map((tab) => visit(story, {}, tab))
       await story.pass(at)

@@ -5,7 +5,7 @@ import { isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 /** Runs of each scenario, each with another seed. Split votes show in few of them. */
-const runs = isThorough ? 15 : 5
+const runs = isThorough ? 15 : 3
 
 interface Handover {
   readonly took: number

@@ -8,7 +8,7 @@ import { metricsOf, Story } from './story.js'
 
 const { lease } = defaultTiming
 /** Runs of each scenario, each with other delays and at another moment between two heartbeats. */
-const runs = isThorough ? 8 : 2
+const runs = isThorough ? 8 : 1
 /** A room is idle this long after its last request, ms. */
 const settling = 7_000
 

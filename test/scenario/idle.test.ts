@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { defaultTiming } from '../../src/machine/settings.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { metricsOf, Story, withLease } from './story.js'
 
 /** Runs of each scenario, each with other delays. */
-const runs = isThorough ? 5 : 2
+const runs = isThorough ? 5 : 1
 
 function termOf(story: Story): number {
   return story.sim.leader?.host.status.term ?? 0
@@ -126,7 +126,7 @@ describe('[M6] an idle room', () => {
   })
 
   it("notices the death when one follower's channel to the leader closes, though the other followers hear nothing and there is no request", async () => {
-    for (let run = 0; run < 3; run++) {
+    for (let run = 0; run < (isThorough ? 3 : 1); run++) {
       const { story, leader, others } = await idleRoom(`one knows ${run}`, 1, 1, 1, 1, 1)
       const knows = others[run]
       if (!knows) throw new Error('five tabs')
@@ -201,14 +201,17 @@ describe('[M6] an idle room', () => {
     expect(tabs.filter((tab) => tab !== frozen).every((tab) => tab.page.room.status === 'ready')).toBe(true)
   })
 
-  it.each([600, 1_000, 2_000, 3_000])('keeps sessions with a lease of %i ms, as does an awake room', async (lease) => {
-    const story = new Story('short lease', { registrar: true, ...withLease(lease) })
-    const tabs = await story.open(1, 1)
-    const sessions = tabs.map((tab) => metricsOf(tab).session)
-    for (const tab of tabs) {
-      await story.settle(tab.page.room.store.set(tab.name, 1))
-      await story.pass(15_000)
-    }
-    expect(tabs.map((tab) => metricsOf(tab).session)).toEqual(sessions)
-  })
+  it.each(everyNth([600, 1_000, 2_000, 3_000], 3))(
+    'keeps sessions with a lease of %i ms, as does an awake room',
+    async (lease) => {
+      const story = new Story('short lease', { registrar: true, ...withLease(lease) })
+      const tabs = await story.open(1, 1)
+      const sessions = tabs.map((tab) => metricsOf(tab).session)
+      for (const tab of tabs) {
+        await story.settle(tab.page.room.store.set(tab.name, 1))
+        await story.pass(15_000)
+      }
+      expect(tabs.map((tab) => metricsOf(tab).session)).toEqual(sessions)
+    },
+  )
 })

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 3_000
@@ -53,7 +54,7 @@ describe('[M7] a keeper', () => {
     expect(marks).toContainEqual({ self: true, keeper: undefined, role: 'voter' })
   })
 
-  it.each([1, 2, 3, 5])('moves into a room of %i browsers, and leads it', async (count) => {
+  it.each(everyNth([1, 2, 3, 5], 2))('moves into a room of %i browsers, and leads it', async (count) => {
     const story = new KeptRoom(`moves in ${count}`)
     story.keeper.crash()
     await story.open(...Array.from({ length: count }, () => 1))

@@ -4,6 +4,7 @@ import { protocol } from '../../src/host/wire/versions.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { describeGoodbye, type Goodbye, goesOn, instantsOf, latencies } from '../simulation/goodbyes.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 async function gather(seed: string, browsers: number[], options: Partial<SimulationOptions> = {}) {
@@ -31,7 +32,11 @@ it.each(stories.map((goodbye) => [describeGoodbye(goodbye), goodbye] as const))(
   '[M2, M8] %s: the room goes on',
   async (_name, goodbye) => {
     const stuck = []
-    for (const at of instantsOf(latency).filter((_, i) => i % 11 === 1))
+    for (const at of everyNth(
+      instantsOf(latency).filter((_, i) => i % 11 === 1),
+      3,
+      stories.indexOf(goodbye),
+    ))
       if (!(await goesOn({ ...goodbye, latency }, at))) stuck.push(at)
     expect(stuck).toEqual([])
   },
@@ -42,7 +47,7 @@ describe('[M8] leave()', () => {
   it.each([2_000, 3_000, 4_000, 6_000])(
     'stays through the elections after a crash, while the disk of the third voter stands still for %i ms',
     async (stallMs) => {
-      for (let seed = 0; seed < 4; seed++) {
+      for (let seed = 0; seed < (isThorough ? 4 : 1); seed++) {
         const { story, leader, others } = await gather(`long election ${seed}`, [1, 1, 1])
         const disks = [...others[1].browser.disks.values()]
         for (const { condition } of disks) condition.stallMs = stallMs

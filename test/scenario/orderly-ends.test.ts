@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../src/client/queue.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 async function take(story: Story, tab: SimTab): Promise<Task> {
@@ -124,12 +124,15 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
     return { story, tabs, tab }
   }
 
-  it.each(seats)('when no goodbye arrives and tab $holder of $room loads again', async ({ room, holder }) => {
-    const { story, tab } = await begin('unheard', room, holder, 1)
-    tab[how]()
-    tab.reload()
-    expect((await take(story, tab)).tries).toBe(tries)
-  })
+  it.each(everyNth(seats, 2))(
+    'when no goodbye arrives and tab $holder of $room loads again',
+    async ({ room, holder }) => {
+      const { story, tab } = await begin('unheard', room, holder, 1)
+      tab[how]()
+      tab.reload()
+      expect((await take(story, tab)).tries).toBe(tries)
+    },
+  )
 
   it.each(seats.filter(({ room }) => room.length === 1 && room[0] !== 1))(
     'when no goodbye of tab $holder of $room arrives, and another tab goes on',
@@ -140,20 +143,23 @@ describe.each(hows)('[S11] after a $how of the holder the next try is number $tr
     },
   )
 
-  it.each(seats)('when all of $room end at once, tab $holder too, and come back', async ({ room, holder }) => {
-    const { story, tabs, tab } = await begin('all', room, holder, 0)
-    tab[how]()
-    for (const other of tabs) if (other !== tab) other.close()
-    await story.pass(60_000)
-    // One tab for each browser, which carries on the logs of the others.
-    const [next] = [...new Set(tabs.map(({ browser }) => browser))].map((browser) => story.sim.openTab(browser))
-    expect((await take(story, next as SimTab)).tries).toBe(tries)
-  })
+  it.each(everyNth(seats, 2, 1))(
+    'when all of $room end at once, tab $holder too, and come back',
+    async ({ room, holder }) => {
+      const { story, tabs, tab } = await begin('all', room, holder, 0)
+      tab[how]()
+      for (const other of tabs) if (other !== tab) other.close()
+      await story.pass(60_000)
+      // One tab for each browser, which carries on the logs of the others.
+      const [next] = [...new Set(tabs.map(({ browser }) => browser))].map((browser) => story.sim.openTab(browser))
+      expect((await take(story, next as SimTab)).tries).toBe(tries)
+    },
+  )
 
   it.each([[[1]], [[3]], [[1, 1, 1]]])(
     'when the next page in %j is reloaded at any instant of its start',
     async (room) => {
-      for (let after = 0; after <= 300; after += isThorough ? 10 : 30) {
+      for (let after = 0; after <= 300; after += isThorough ? 10 : 90) {
         const { story, tab } = await begin(`twice ${after}`, room, room.length - 1, 0)
         tab[how]()
         tab.reload()

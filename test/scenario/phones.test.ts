@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
+import { everyNth } from '../thorough.js'
 import { allInOne, lineageOf, lineagesOf, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -48,27 +49,32 @@ const events = [
 const instants = [0, 130, 5_020, 5_200, 12_700]
 
 describe.each(events)('[N6] continueAfter: %s', (name, size, asleep) => {
-  it.each(instants)('sleep %i ms after a write: one fork goes on, and the sleepers follow it', async (instant) => {
-    const { story, tabs } = await party(`${name} ${instant}`, size)
-    const { sleepers, awake } = split(tabs, asleep)
-    await story.pass(instant)
-    const stoppedAt = story.now
-    for (const tab of sleepers) tab.freeze(away)
-    await story.settle(Promise.all(awake.map(write)), goesOnWithin)
-    expect(story.now - stoppedAt).toBeGreaterThan(hurried.continueAfter)
-    const fork = lineagesOf(awake)
-    expect([fork.size, lineageOf(awake[0] as SimTab)?.epoch]).toEqual([1, 1])
-    // Each sleeper writes in the moment in which it wakes up, as an overdue timer does.
-    const written = sleepers.map(
-      (tab) => new Promise((resolve) => tab.page.thread.post(0, 'overdue', () => resolve(insist(tab, tab.name)))),
-    )
-    await story.pass(stoppedAt + away - story.now)
-    await story.settle(Promise.all(written), 2_000)
-    await allInOne(story, tabs)
-    expect(lineagesOf(tabs)).toEqual(fork)
-    expect(Object.keys(await storeOf(story, tabs[0])).sort()).toEqual(['before', ...tabs.map((t) => t.name)].sort())
-    expect(tabs.flatMap(({ page }) => [...page.room.unmerged.current, ...page.warnings])).toEqual([])
-  })
+  const turn = events.findIndex(([other]) => other === name)
+
+  it.each(everyNth(instants, 5, turn))(
+    'sleep %i ms after a write: one fork goes on, and the sleepers follow it',
+    async (instant) => {
+      const { story, tabs } = await party(`${name} ${instant}`, size)
+      const { sleepers, awake } = split(tabs, asleep)
+      await story.pass(instant)
+      const stoppedAt = story.now
+      for (const tab of sleepers) tab.freeze(away)
+      await story.settle(Promise.all(awake.map(write)), goesOnWithin)
+      expect(story.now - stoppedAt).toBeGreaterThan(hurried.continueAfter)
+      const fork = lineagesOf(awake)
+      expect([fork.size, lineageOf(awake[0] as SimTab)?.epoch]).toEqual([1, 1])
+      // Each sleeper writes in the moment in which it wakes up, as an overdue timer does.
+      const written = sleepers.map(
+        (tab) => new Promise((resolve) => tab.page.thread.post(0, 'overdue', () => resolve(insist(tab, tab.name)))),
+      )
+      await story.pass(stoppedAt + away - story.now)
+      await story.settle(Promise.all(written), 2_000)
+      await allInOne(story, tabs)
+      expect(lineagesOf(tabs)).toEqual(fork)
+      expect(Object.keys(await storeOf(story, tabs[0])).sort()).toEqual(['before', ...tabs.map((t) => t.name)].sort())
+      expect(tabs.flatMap(({ page }) => [...page.room.unmerged.current, ...page.warnings])).toEqual([])
+    },
+  )
 
   it('are killed, and restart together: the others go on with no call waiting, and their fork stays', async () => {
     const { story, tabs } = await party(`${name} killed`, size)
@@ -90,33 +96,38 @@ function write(tab: SimTab): Promise<unknown> {
 }
 
 describe('[N6] continueAfter', () => {
-  it.each(Array.from({ length: 16 }, (_, i) => i * 200))(
-    'lets a newcomer in that comes %i ms after the stop',
-    async (delay) => {
-      const { story, tabs } = await party(`newcomer ${delay}`, 5)
-      const { sleepers, awake } = split(tabs, [0, 1, 2])
-      for (const tab of sleepers) tab.freeze(away)
-      await story.pass(delay)
-      const all = [...awake, visit(story, hurried)]
-      await story.settle(Promise.all(all.map((tab) => insist(tab, tab.name))), 5_000 - delay)
-      expect(lineagesOf(all).size).toBe(1)
-    },
-  )
+  it.each(
+    everyNth(
+      Array.from({ length: 16 }, (_, i) => i * 200),
+      5,
+    ),
+  )('lets a newcomer in that comes %i ms after the stop', async (delay) => {
+    const { story, tabs } = await party(`newcomer ${delay}`, 5)
+    const { sleepers, awake } = split(tabs, [0, 1, 2])
+    for (const tab of sleepers) tab.freeze(away)
+    await story.pass(delay)
+    const all = [...awake, visit(story, hurried)]
+    await story.settle(Promise.all(all.map((tab) => insist(tab, tab.name))), 5_000 - delay)
+    expect(lineagesOf(all).size).toBe(1)
+  })
 
-  it.each(Array.from({ length: 16 }, (_, i) => 1_000 + i * 150))(
-    'loses no write if the sleep ends after %i ms',
-    async (ms) => {
-      const { story, tabs } = await party(`nap ${ms}`, 5)
-      for (const tab of split(tabs, [0, 1, 2]).sleepers) tab.freeze(ms)
-      const written = tabs.map(
-        (tab) => new Promise((resolve) => tab.page.thread.post(0, 'write', () => resolve(insist(tab, tab.name)))),
-      )
-      await story.settle(Promise.all(written), ms + 4_000)
-      await allInOne(story, tabs)
-      if (ms < hurried.continueAfter) expect(lineageOf(tabs[0])?.epoch).toBe(0)
-      expect(Object.keys(await storeOf(story, tabs[0])).sort()).toEqual(['before', ...tabs.map((t) => t.name)].sort())
-    },
-  )
+  it.each(
+    everyNth(
+      Array.from({ length: 16 }, (_, i) => 1_000 + i * 150),
+      3,
+      1,
+    ),
+  )('loses no write if the sleep ends after %i ms', async (ms) => {
+    const { story, tabs } = await party(`nap ${ms}`, 5)
+    for (const tab of split(tabs, [0, 1, 2]).sleepers) tab.freeze(ms)
+    const written = tabs.map(
+      (tab) => new Promise((resolve) => tab.page.thread.post(0, 'write', () => resolve(insist(tab, tab.name)))),
+    )
+    await story.settle(Promise.all(written), ms + 4_000)
+    await allInOne(story, tabs)
+    if (ms < hurried.continueAfter) expect(lineageOf(tabs[0])?.epoch).toBe(0)
+    expect(Object.keys(await storeOf(story, tabs[0])).sort()).toEqual(['before', ...tabs.map((t) => t.name)].sort())
+  })
 
   it.each([8_000, 30_000])('waits for %i ms if it is told so', async (continueAfter) => {
     const { story, tabs } = await party('patient', 2, { ...hurried, continueAfter })

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
+/** The time between two instants of a sweep, ms. CI takes a few of them. */
+const step = isThorough ? 10 : 130
 const hour = 3_600_000
 
 async function room(seed: string, browsers: number): Promise<{ story: Story; tabs: SimTab[] }> {
@@ -49,27 +52,30 @@ describe('[M4] two players and three spectators', () => {
     expect(tabs.slice(0, 2).map(({ page }) => page.room.status)).toEqual(['no-quorum', 'no-quorum'])
   })
 
-  it.each(pairs)('peers %i and %i play on while the others sleep, and a spectator takes a seat', async (a, b) => {
-    const { story, tabs } = await room(`players ${a} ${b}`, 5)
-    const players = tabs.filter((_, i) => i === a || i === b)
-    const spectators = tabs.filter((tab) => !players.includes(tab))
-    await watchAndSleep(story, spectators)
-    await expectToGoOn(story, players)
-    await story.pass(60_000)
-    await expectToGoOn(story, players)
-    expect(votersOf(story)).toEqual(idsOf(players))
+  it.each(everyNth(pairs, 5))(
+    'peers %i and %i play on while the others sleep, and a spectator takes a seat',
+    async (a, b) => {
+      const { story, tabs } = await room(`players ${a} ${b}`, 5)
+      const players = tabs.filter((_, i) => i === a || i === b)
+      const spectators = tabs.filter((tab) => !players.includes(tab))
+      await watchAndSleep(story, spectators)
+      await expectToGoOn(story, players)
+      await story.pass(60_000)
+      await expectToGoOn(story, players)
+      expect(votersOf(story)).toEqual(idsOf(players))
 
-    for (const tab of spectators) tab.wake()
-    await story.until(() => tabs.every(({ page }) => page.room.status === 'ready' && page.members.length === 5))
-    await story.pass(10_000)
-    expect(votersOf(story)).toEqual(idsOf(players))
-    const seated = spectators.slice(0, 1)
-    expect(await setRoles(story, seated, 'voter')).toEqual(['voter'])
-    expect(votersOf(story)).toEqual(idsOf([...players, ...seated]))
-  })
+      for (const tab of spectators) tab.wake()
+      await story.until(() => tabs.every(({ page }) => page.room.status === 'ready' && page.members.length === 5))
+      await story.pass(10_000)
+      expect(votersOf(story)).toEqual(idsOf(players))
+      const seated = spectators.slice(0, 1)
+      expect(await setRoles(story, seated, 'voter')).toEqual(['voter'])
+      expect(votersOf(story)).toEqual(idsOf([...players, ...seated]))
+    },
+  )
 
-  it('the call may come at each 10 ms of the join of another browser', async () => {
-    for (let at = 0; at <= 400; at += 10) {
+  it('the call may come at each instant of the join of another browser', async () => {
+    for (let at = 0; at <= 400; at += step) {
       const { story, tabs } = await room(`join of another ${at}`, 5)
       const newcomer = story.sim.openTab(story.sim.createBrowser())
       await story.pass(at)
@@ -78,8 +84,8 @@ describe('[M4] two players and three spectators', () => {
     }
   })
 
-  it.each([1, 2])('the call may come at each 10 ms of the own join to %i players', async (count) => {
-    for (let at = 0; at <= 600; at += 10) {
+  it.each([1, 2])('the call may come at each instant of the own join to %i players', async (count) => {
+    for (let at = 0; at <= 600; at += step) {
       const { story, tabs } = await room(`own join ${count} ${at}`, count)
       const spectators = [0, 1, 2].map(() => story.sim.openTab(story.sim.createBrowser()))
       await story.pass(at)
@@ -90,8 +96,8 @@ describe('[M4] two players and three spectators', () => {
     }
   })
 
-  it('the call may come at each 10 ms after the leader has closed', async () => {
-    for (let at = 0; at <= 300; at += 10) {
+  it('the call may come at each instant after the leader has closed', async () => {
+    for (let at = 0; at <= 300; at += step) {
       const { story, tabs } = await room(`election ${at}`, 5)
       const leader = story.leaderOf(tabs)
       const others = tabs.filter((tab) => tab !== leader)
@@ -163,8 +169,8 @@ describe('[M4] setRole', () => {
     expect(votersOf(story)).not.toContain(handle.peerId)
   })
 
-  it.each([0, 1])('holds after the back/forward cache, with the call at each 10 ms of life %i', async (life) => {
-    for (let at = 0; at <= 200; at += 10) {
+  it.each([0, 1])('holds after the back/forward cache, with the call at each instant of life %i', async (life) => {
+    for (let at = 0; at <= 200; at += step) {
       const { story, tabs } = await room(`lives ${life} ${at}`, 3)
       const spectator = tabs[2] as SimTab
       const ask = async (): Promise<void> => {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { defaultTiming } from '../../src/machine/settings.js'
 import { fairWeather } from '../../src/simulation/doubles/network.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story } from './story.js'
 
 const minute = 60_000
@@ -61,7 +62,7 @@ describe('[M5] time-outs follow the measured round trips', () => {
     expect(story.sim.leader?.host.status.configuration.voters).toHaveLength(3)
   })
 
-  it.each([1, 2, 3, 4, 5])('over links of 400 ms still replace a dead leader soon (%i)', async (seed) => {
+  it.each(everyNth([1, 2, 3, 4, 5], 5))('over links of 400 ms still replace a dead leader soon (%i)', async (seed) => {
     const { story, tabs } = await room(`mobile failover ${seed}`, 1)
     slowDown(story, tabs, 200)
     await story.pass(10_000)
@@ -83,19 +84,22 @@ describe('[M5] time-outs follow the measured round trips', () => {
     expect(termOf(story)).toBe(term)
   })
 
-  it.each([1, 2, 3, 4, 5, 6])('cause one election at most when links get slow at once (%i)', async (seed) => {
-    const { story, tabs, leader } = await room(`at once ${seed}`)
-    await work(story, leader, 3_000 + seed * 97)
-    const elections = story.sim.raft.elections
-    slowDown(story, tabs, 200)
-    await story.pass(8_000)
-    await work(story, leader, minute)
-    expect(story.sim.raft.elections - elections).toBeLessThanOrEqual(1)
-  })
+  it.each(everyNth([1, 2, 3, 4, 5, 6], 6))(
+    'cause one election at most when links get slow at once (%i)',
+    async (seed) => {
+      const { story, tabs, leader } = await room(`at once ${seed}`)
+      await work(story, leader, 3_000 + seed * 97)
+      const elections = story.sim.raft.elections
+      slowDown(story, tabs, 200)
+      await story.pass(8_000)
+      await work(story, leader, minute)
+      expect(story.sim.raft.elections - elections).toBeLessThanOrEqual(1)
+    },
+  )
 
   it('get short again when the links do', async () => {
     const took: number[] = []
-    for (let run = 0; run < 7; run++) {
+    for (let run = 0; run < (isThorough ? 7 : 3); run++) {
       const { story, tabs, leader } = await room(`quick again, run ${run}`)
       slowDown(story, tabs, 200)
       await work(story, leader, 20_000)
@@ -104,7 +108,7 @@ describe('[M5] time-outs follow the measured round trips', () => {
       took.push(await failover(story, tabs, 5_000))
     }
     // Votes may split in one of the runs.
-    expect(took.sort((x, y) => x - y)[3]).toBeLessThan(1_000)
+    expect(took.sort((x, y) => x - y)[(took.length - 1) / 2]).toBeLessThan(1_000)
   })
 
   it('a slow minority slows no commit down, and causes no election', async () => {
@@ -130,7 +134,7 @@ describe('[M5] time-outs follow the measured round trips', () => {
 
   it('a change of leaders over links of 400 ms does not count as the loss of the quorum', async () => {
     let losses = 0
-    for (let run = 0; run < 12; run++) {
+    for (let run = 0; run < (isThorough ? 12 : 4); run++) {
       const { story, tabs } = await room(`slow failover ${run}`, 200)
       await story.until(() => tabs.every((tab) => tab.page.room.status === 'ready'), 30_000, 'everybody')
       await story.pass(10_000)

@@ -1,6 +1,7 @@
 /** A worker that stalls hears nothing, and finds a queue of messages afterwards. */
 import { expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 async function stall(story: Story, tabs: readonly SimTab[], ms: number): Promise<void> {
@@ -94,7 +95,7 @@ it.each([
 ] as const)(
   '[C3][M3] a leader that stalls now and then still counts the silence of %s that has crashed',
   async (_title, browsers, ms) => {
-    for (let seed = 1; seed <= 8; seed++) {
+    for (let seed = 1; seed <= (isThorough ? 8 : 3); seed++) {
       const story = new Story(`a leader that stalls counts ${browsers} ${seed}`, {
         ...withLease(5_000),
         registrar: true,

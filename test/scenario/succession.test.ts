@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -79,7 +80,7 @@ describe('[S4] a leader that holds a lock, when the browser announces that it wi
     ['with an entry that no follower has acknowledged, so that an election is needed', true, 1_000],
   ])('is followed in time %s', async (_title, isWriting, within) => {
     const times: number[] = []
-    for (let seed = 1; seed <= 6; seed++) {
+    for (let seed = 1; seed <= (isThorough ? 6 : 2); seed++) {
       const { story, leader } = await room(`busy freeze ${seed}`, 1, 1, 1)
       await story.acquire(leader, 'its own')
       if (isWriting) story.watch(leader.page.room.store.set('key', 1))

@@ -48,7 +48,7 @@ function storyOver(seed: string, loss: number): Story {
 }
 
 describe.each([0, 0.2, 0.8])('[N7] browsers that found a room together, with a loss of %d', (loss) => {
-  const seeds = Array.from({ length: !isThorough ? 3 : loss > 0.5 ? 30 : 200 }, (_, i) => i)
+  const seeds = Array.from({ length: !isThorough ? 1 : loss > 0.5 ? 30 : 200 }, (_, i) => i)
 
   it.each(seeds)('end in one room with every key, seed %i', async (seed) => {
     const story = storyOver(`transport ${loss} ${seed}`, loss)

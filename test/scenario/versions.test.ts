@@ -7,7 +7,7 @@ import { baseVersion, machineVersion, versionNeeded } from '../../src/machine/ve
 import { readByte, readTime, writeByte, writeTime } from '../../src/shared/bytes.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { isBefore, type Release, releases, releasesFrom } from '../released/builds.js'
+import { isBefore, isDue, type Release, releases, releasesFrom } from '../released/builds.js'
 import { Story, withLease } from './story.js'
 
 const lease = 5_000
@@ -222,7 +222,7 @@ describe('[F1] earlier releases', () => {
     })
   })
 
-  it.each(releasesFrom('0.3.0'))(
+  it.each(releasesFrom('0.3.0').filter((release) => release === '0.3.0' || isDue(release)))(
     'peers of %s and of today share a room, also after its older founder has closed',
     async (release) => {
       const codes = new Codes()
