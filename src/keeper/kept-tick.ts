@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '../shared/instant.js'
 
 /** The time from the first waiting write to the tick, ms. With a slow commit an edit is still on the disk within 3 s. */
-const tickAfter = 2_000
+const tickAfter = 2_500
 
 /** The rooms of a process have one clock. */
 const waitingOf = new WeakMap<Clock, Set<() => void>>()
