@@ -10,6 +10,13 @@ export function damaged(path: string, what: string): StorageFault {
   return new StorageFault('failed', `the directory ${JSON.stringify(path)} is damaged (${what}): ${advice}`)
 }
 
+/** A record is whole, but this runtime cannot read its format. Bun has its own, and V8 reads none of a later V8. */
+export function ofOtherRuntime(path: string, cause: unknown): StorageFault {
+  const advice = 'open it with the Node, Bun or Deno that wrote it, and move its rooms by export and import'
+  const message = `the directory ${JSON.stringify(path)} was written by another runtime: ${advice}`
+  return new StorageFault('failed', message, { cause })
+}
+
 export function full(path: string): StorageFault {
   const advice = 'free some space on its disk, and start again'
   return new StorageFault('quota', `the directory ${JSON.stringify(path)} is full: ${advice}`)

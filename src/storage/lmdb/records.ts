@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import type { RootDatabase } from 'lmdb'
-import { damaged } from './faults.js'
+import { damaged, ofOtherRuntime } from './faults.js'
 
 /** Its texts are ASCII. `keyPartOf` makes one of any other text. */
 export type Key = (string | number)[]
@@ -69,8 +69,12 @@ export class Records {
   #decode<T>(bytes: Uint8Array): T {
     const body = bytes.subarray(checkBytes)
     if (!checkOf(body).equals(bytes.subarray(0, checkBytes))) throw damaged(this.#path, 'a record has a wrong checksum')
-    // The arrays of a deserialized value are views of its input, which LMDB may use again.
-    return deserialize(new Uint8Array(body)) as T
+    try {
+      // The arrays of a deserialized value are views of its input, which LMDB may use again.
+      return deserialize(new Uint8Array(body)) as T
+    } catch (cause) {
+      throw ofOtherRuntime(this.#path, cause)
+    }
   }
 }
 
