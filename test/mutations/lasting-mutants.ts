@@ -155,8 +155,8 @@ const data: readonly RoomMutant[] = [
   {
     name: 'restore leaves out all rooms but the first',
     file: 'keeper/restore-directory.ts',
-    find: 'of rooms)',
-    replace: 'of rooms.slice(0, 1))',
+    find: 'of rooms) await',
+    replace: 'of rooms.slice(0, 1)) await',
     cites: ['N3'],
     tests: { files: ['src/keeper/restored-rooms.test.ts'] },
   },

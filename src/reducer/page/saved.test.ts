@@ -1,5 +1,6 @@
 /** Saved actions of several users, rooms, games, versions and kinds of value in one browser. */
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { SimTextStorage } from '../../simulation/doubles/text-storage.js'
 import { type ReplicateOptions, replicate } from '../index.js'
 import { list, Table } from '../test-pages.js'
 
@@ -99,6 +100,11 @@ it('[G2] each kind of value is the same after a reload', async () => {
 })
 
 it('[G2] each saved action goes to its own room and game', async () => {
+  // The simulator gives each room a storage of its own, and a browser has one for all.
+  const shared = new SimTextStorage()
+  const of = shared.of.bind(shared)
+  const spy = vi.spyOn(SimTextStorage.prototype, 'of').mockImplementation(of)
+  onTestFinished(() => spy.mockRestore())
   const table = new Table()
   async function openAll() {
     const page = table.network.page('cy')
