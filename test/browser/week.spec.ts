@@ -277,7 +277,7 @@ test('forget is refused under an open tab, then deletes this room alone, and an 
   await save(other, 'p1', 'of another room')
   await tab.join(name)
   const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*/, '')
-  await tab.page.evaluate(`(async ({ room, secret, comity: { forget } }) => {${recipe}})(kit)`)
+  await tab.page.evaluate(`(async ({ room, secret, comity: { forget } }) => {${recipe}\n})(kit)`)
   expect(await forget()).toMatchObject({ ok: true })
   const remains = await tab.page.evaluate(async () => [
     ...(await indexedDB.databases()).map((database) => String(database.name)),
