@@ -1,5 +1,5 @@
 import type { Verdict } from '../../src/index.js'
-import { expect, type Tab, test, until } from './kit.js'
+import { expect, onlyInAll, type Tab, test, until } from './kit.js'
 
 declare global {
   interface Window {
@@ -80,23 +80,27 @@ test('three tabs decide on a value, and each voter learns the verdict', async ({
   }
 })
 
-test('a voter that throws abstains, and one that never answers is silent at the time-out', async ({ share }) => {
-  const [a, b, c] = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
-  await respond(a, 'bad/', 10)
-  await b.page.evaluate(async () => {
-    await window.kit.room.ballots.respond('bad/', () => {
-      throw new Error('no opinion')
+test(
+  'a voter that throws abstains, and one that never answers is silent at the time-out',
+  onlyInAll,
+  async ({ share }) => {
+    const [a, b, c] = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
+    await respond(a, 'bad/', 10)
+    await b.page.evaluate(async () => {
+      await window.kit.room.ballots.respond('bad/', () => {
+        throw new Error('no opinion')
+      })
     })
-  })
-  await respond(c, 'bad/', 10, true)
-  const reported = b.page.waitForEvent('pageerror')
-  const wrong = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { accept: 0 }).catch(String))
-  expect(wrong).toBe('RangeError: options.accept: expected a share above 0.5 and at most 1, got 0')
-  const verdict = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { timeout: 2_000 }))
-  expect(verdict).toMatchObject({ outcome: 'undecided', silent: [c.peerId] })
-  expect(verdict.votes).toContainEqual({ peerId: b.peerId, user: expect.any(String), vote: 'abstain' })
-  expect((await reported).message).toBe('no opinion')
-})
+    await respond(c, 'bad/', 10, true)
+    const reported = b.page.waitForEvent('pageerror')
+    const wrong = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { accept: 0 }).catch(String))
+    expect(wrong).toBe('RangeError: options.accept: expected a share above 0.5 and at most 1, got 0')
+    const verdict = await a.page.evaluate(() => window.kit.room.ballots.propose('bad/1', 3, { timeout: 2_000 }))
+    expect(verdict).toMatchObject({ outcome: 'undecided', silent: [c.peerId] })
+    expect(verdict.votes).toContainEqual({ peerId: b.peerId, user: expect.any(String), vote: 'abstain' })
+    expect((await reported).message).toBe('no opinion')
+  },
+)
 
 test('a voter that reloads is asked again, and a proposer that closes withdraws its ballot', async ({ share }) => {
   const meadow = await share('one browser')

@@ -1,5 +1,5 @@
 import type { Party, Passed } from '../../src/index.js'
-import { expect, type Meeting, type Tab, test, unless, until } from './kit.js'
+import { expect, type Meeting, onlyInAll, type Tab, test, unless, until } from './kit.js'
 
 declare global {
   interface Window {
@@ -91,51 +91,59 @@ for (const meeting of ['one browser', 'three browsers'] satisfies Meeting[]) {
   )
 }
 
-test('a phase breaks at its time-out for those that were there, and the missing one comes late', async ({ share }) => {
-  const meadow = await share('one browser')
-  const tabs = await meadow.openAll(3)
-  const [a, b, missing] = tabs as [Tab, Tab, Tab]
-  for (const tab of tabs) await join(tab, { name: 'slow', parties: 3, timeout: 500 })
-  for (const tab of [a, b]) await arrive(tab)
-  for (const tab of [a, b]) await until('it broke', async () => (await outcome(tab)) === 'BarrierBrokenError')
-  for (const tab of tabs) await arrive(tab)
-  await allPass(tabs, 1)
-  for (const tab of tabs) await tab.page.evaluate(() => window.party.release())
+test(
+  'a phase breaks at its time-out for those that were there, and the missing one comes late',
+  onlyInAll,
+  async ({ share }) => {
+    const meadow = await share('one browser')
+    const tabs = await meadow.openAll(3)
+    const [a, b, missing] = tabs as [Tab, Tab, Tab]
+    for (const tab of tabs) await join(tab, { name: 'slow', parties: 3, timeout: 500 })
+    for (const tab of [a, b]) await arrive(tab)
+    for (const tab of [a, b]) await until('it broke', async () => (await outcome(tab)) === 'BarrierBrokenError')
+    for (const tab of tabs) await arrive(tab)
+    await allPass(tabs, 1)
+    for (const tab of tabs) await tab.page.evaluate(() => window.party.release())
 
-  for (const tab of tabs) await join(tab, { name: 'patient', parties: 2, timeout: 500 })
-  for (const tab of [a, b]) await arrive(tab)
-  await allPass([a, b], 1)
-  const written = await missing.page.evaluate(() =>
-    window.kit.outcome(() => window.kit.room.store.set('turn/1', 'late', { fence: window.party })),
-  )
-  expect(written).toMatchObject({ ok: false, name: 'StaleFenceError' })
-  await arrive(missing)
-  await until('it hears that it is late', async () => (await outcome(missing)) !== null)
-  expect(await outcome(missing)).toMatchObject({ phase: 1, late: true })
-  for (const tab of tabs) await arrive(tab)
-  await allPass(tabs, 2)
-})
+    for (const tab of tabs) await join(tab, { name: 'patient', parties: 2, timeout: 500 })
+    for (const tab of [a, b]) await arrive(tab)
+    await allPass([a, b], 1)
+    const written = await missing.page.evaluate(() =>
+      window.kit.outcome(() => window.kit.room.store.set('turn/1', 'late', { fence: window.party })),
+    )
+    expect(written).toMatchObject({ ok: false, name: 'StaleFenceError' })
+    await arrive(missing)
+    await until('it hears that it is late', async () => (await outcome(missing)) !== null)
+    expect(await outcome(missing)).toMatchObject({ phase: 1, late: true })
+    for (const tab of tabs) await arrive(tab)
+    await allPass(tabs, 2)
+  },
+)
 
-test('wait() resolves in all tabs when the last one is there; stages have their names', async ({ share }) => {
-  const meadow = await share('one browser')
-  const tabs = await meadow.openAll(3)
-  const waits = tabs.map(({ page }) =>
-    page.evaluate(async () => (await window.kit.room.barrier('start', { parties: 3 }).wait()).arrived.length),
-  )
-  expect(await Promise.all(waits)).toEqual([3, 3, 3])
-  const stages = tabs.map(({ page }) =>
-    page.evaluate(async () => {
-      const party = await window.kit.room.pipeline('epoch', ['train', 'average'], { parties: 3 }).join()
-      const seen = []
-      for (let i = 0; i < 4; i += 1) {
-        seen.push(party.stage)
-        await party.arrive()
-      }
-      return seen.join()
-    }),
-  )
-  expect(await Promise.all(stages)).toEqual(stages.map(() => 'train,average,train,average'))
-})
+test(
+  'wait() resolves in all tabs when the last one is there; stages have their names',
+  onlyInAll,
+  async ({ share }) => {
+    const meadow = await share('one browser')
+    const tabs = await meadow.openAll(3)
+    const waits = tabs.map(({ page }) =>
+      page.evaluate(async () => (await window.kit.room.barrier('start', { parties: 3 }).wait()).arrived.length),
+    )
+    expect(await Promise.all(waits)).toEqual([3, 3, 3])
+    const stages = tabs.map(({ page }) =>
+      page.evaluate(async () => {
+        const party = await window.kit.room.pipeline('epoch', ['train', 'average'], { parties: 3 }).join()
+        const seen = []
+        for (let i = 0; i < 4; i += 1) {
+          seen.push(party.stage)
+          await party.arrive()
+        }
+        return seen.join()
+      }),
+    )
+    expect(await Promise.all(stages)).toEqual(stages.map(() => 'train,average,train,average'))
+  },
+)
 
 test('errors in a tab: what the platform throws, and what the room refuses', unless(true), async ({ share }) => {
   const meadow = await share('one browser')

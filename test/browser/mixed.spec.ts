@@ -155,12 +155,16 @@ test('three tabs of one Firefox need no server: a lock goes around, and either m
   await meadow.split(others)
 })
 
-test('in Firefox the worker takes its second script while it holds a lock', async ({ meet, openFirefox }) => {
-  const tab = await openFirefox(await meet('one browser'))
-  expect((await tab.acquire('paragraph')).ok).toBe(true)
-  await tab.evaluate(async () => void (await window.kit.room.variable('title').set('saved')))
-  expect(await tab.lockState('paragraph')).toBe('held')
-})
+test(
+  'in Firefox the worker takes its second script while it holds a lock',
+  onlyInAll,
+  async ({ meet, openFirefox }) => {
+    const tab = await openFirefox(await meet('one browser'))
+    expect((await tab.acquire('paragraph')).ok).toBe(true)
+    await tab.evaluate(async () => void (await window.kit.room.variable('title').set('saved')))
+    expect(await tab.lockState('paragraph')).toBe('held')
+  },
+)
 
 test('in Firefox each chunk that has failed to load is loaded once the server is back', async ({ baseURL }) => {
   launched ??= launchFirefox(firefox?.path ?? '')
@@ -177,10 +181,11 @@ test('[K1] [K6] a Chromium and a Firefox share a private room', async ({ meet, o
   await handAround(tabs)
 })
 
-test('in Firefox a room outlives its neighbour in the worker, and comes back after the death of the worker', async ({
-  meet,
-  openFirefox,
-}) => {
-  const fox = await openFirefox(await meet('one browser'))
-  expect(await fox.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
-})
+test(
+  'in Firefox a room outlives its neighbour in the worker, and comes back after the death of the worker',
+  onlyInAll,
+  async ({ meet, openFirefox }) => {
+    const fox = await openFirefox(await meet('one browser'))
+    expect(await fox.evaluate(leaveAndCrash)).toEqual(asItShouldBe)
+  },
+)

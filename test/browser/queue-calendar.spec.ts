@@ -34,7 +34,7 @@ test('tabs that book the same slots at once fill a calendar exactly to its capac
   }
 })
 
-test('a task goes to the tab with the fewest, although another has waited longer', async ({ share }) => {
+test('a task goes to the tab with the fewest, although another has waited longer', onlyInAll, async ({ share }) => {
   const tabs = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
   for (const tab of tabs) {
     await tab.page.evaluate(() => {
@@ -56,7 +56,7 @@ test('a task goes to the tab with the fewest, although another has waited longer
     .toEqual({ waiting: 0, delayed: 0, taken: expect.arrayContaining(taken), resting: [] })
 })
 
-test('a task that fails in each tab rests after five tries, and the queue goes on', async ({ share }) => {
+test('a task that fails in each tab rests after five tries, and the queue goes on', onlyInAll, async ({ share }) => {
   const tabs = (await (await share('one browser')).openAll(3)) as [Tab, Tab, Tab]
   const [a] = tabs
   const key = await push(a, 'jobs/', 'not JSON')

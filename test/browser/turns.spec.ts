@@ -1,5 +1,5 @@
 import type { Revealed } from '../../src/index.js'
-import { expect, type Meadow, type Tab, test } from './kit.js'
+import { expect, type Meadow, onlyInAll, type Tab, test } from './kit.js'
 
 declare global {
   interface Window {
@@ -75,7 +75,7 @@ test('two tabs of one browser are one user, and carry no ballot of two', async (
   expect(refusal).toBe('1 users vote on the key "undo", and the ballot needs 2')
 })
 
-test("a player can think for longer than the room's time-out of barriers", async ({ meet }) => {
+test("a player can think for longer than the room's time-out of barriers", onlyInAll, async ({ meet }) => {
   const meadow = await meet('one browser', { timing: { barrier: 500 } })
   const [ada, bob] = [await sit(meadow, 'ada', 'rock'), await sit(meadow, 'bob', 'paper')]
   await buttonOf(ada).click()

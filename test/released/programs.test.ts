@@ -1,5 +1,5 @@
 /**
- * The recipes and examples of earlier releases, with their own tests, against today's sources. `npm run test:more`
+ * The recipes and examples of earlier releases, with their own tests, against today's sources. By itself this file
  * runs the recipes of the previous release. For all of it: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
  */
 import { execFile } from 'node:child_process'
