@@ -11,7 +11,7 @@ const rooms = Array.from({ length: 20 }, (_, n) => `room ${n}`)
 const firstText = 'x'.repeat(1_000)
 const keysPerSecond = 5
 /** The wait before a room is watched, ms: the 5 s after which it rests, and the time for its direct links. */
-const restsAfter = 7_000
+const restsAfter = 6_000
 /** Typing is watched from this long after its first key, ms, when both servers have begun to write. */
 const warmAfter = 2_000
 /** A member that lacks the other's text for this long has lost it, ms. A busy machine needs a few seconds. */
@@ -80,8 +80,6 @@ async function measureMembers({ side, server, costs }: Run, seconds: number): Pr
   }
   costs.joining = ((await server.ask('look')).cpu - empty.cpu) / rooms.length
   await sleep(restsAfter)
-  costs.idle = (await watch(server, seconds)).cpu
-
   const typed = type(
     pairs.map(([author]) => author),
     seconds + warmAfter / 1_000,
@@ -91,6 +89,9 @@ async function measureMembers({ side, server, costs }: Run, seconds: number): Pr
   costs.typing = cpu
   costs.written = written / keysPerSecond / 1_000
   await typed
+  // A page pings its server more often for 20 s after it has used the relay, as for joining. So rest comes after typing.
+  await sleep(restsAfter)
+  costs.idle = (await watch(server, seconds)).cpu
   await Promise.all(
     pairs.map(async ([author, other]) => {
       await whenEqual(author, other)

@@ -5,7 +5,7 @@
 import type { PagePeer } from './page/peer.js'
 
 type Options = 'joining' | 'localName' | 'storage' | 'hasDatabases' | 'hasSecret' | 'hasSignaling'
-type Shared = 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged'
+type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged'
 type ToWorker = 'status' | 'attached' | 'ended' | 'listen' | 'call' | 'watch' | 'watches'
 
 /** The page's peer in a room. All results of `join` for that room have the same one. */

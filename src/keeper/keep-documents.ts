@@ -28,6 +28,8 @@ export interface DocumentMetrics {
 export interface PeerDocuments {
   /** As `ServedRoom.document`. */
   open(name: string): Promise<KeptProvider>
+  /** As `KeptDocuments.endPace`. */
+  endPace(): void
   /** Ends the keeping. Resolves after the last writes. */
   close(): Promise<void>
 }
@@ -52,18 +54,20 @@ export class KeeperDocuments {
     return { keptDocuments: this.#stored, keptOpenDocuments: open, keptRefusedDocuments: this.#refused }
   }
 
-  /** Keeps the documents of the peer's room. `defersCursors` is that of `KeptProviderOptions`. */
-  serve({ connection, localName }: PagePeer, log: (text: string) => void, defersCursors = false): PeerDocuments {
+  /** Keeps the documents of the peer's room. With `isPaced` it gets keys together and no cursors, until a guest comes. */
+  serve({ connection, localName }: PagePeer, log: (text: string) => void, isPaced = false): PeerDocuments {
     const room = new KeptDocuments({
       ...this.#options,
       channels: connection.channels,
       clock: connection.clock,
       storage: new LmdbDocuments(this.#directory, localName, () => this.#stored++),
+      isPaced,
       loadYjs: () => (this.#yjs ??= this.#loadYjs()),
       log,
       onRefused: () => this.#refused++,
     })
     this.#rooms.add(room)
+    const endPace = (): void => room.endPace()
     const providers = new WeakMap<HeldDocument, KeptProvider>()
     const open = async (name: string): Promise<KeptProvider> => {
       checkText(name, 'name', 'documentName', nameMax)
@@ -77,11 +81,12 @@ export class KeeperDocuments {
       const { channels, clock } = connection
       const fail = ({ message }: Error): void => log(`reports: ${message}`)
       const provider =
-        providers.get(held) ?? new KeptProvider(held, { name, protocol, channels, clock, fail, defersCursors })
+        providers.get(held) ??
+        new KeptProvider(held, { name, protocol, channels, clock, fail, defersCursors: isPaced, onFollowed: endPace })
       providers.set(held, provider)
       return provider
     }
-    return { open, close: () => room.close().finally(() => this.#rooms.delete(room)) }
+    return { open, endPace, close: () => room.close().finally(() => this.#rooms.delete(room)) }
   }
 
   /** Runs when a page first opens a document, so that other apps need no `yjs` and hear nothing of it. */

@@ -145,6 +145,7 @@ export class KeptRoom {
     clearTimeout(this.#restart)
     if (this.#founding) this.#stopReading()
     await this.#starting
+    this.#documents?.endPace()
     if (isDeleted && this.#room && !this.#room.error)
       this.#peer?.connection.fail({ code: 'room-left', message: 'the room is deleted' })
     else if (this.#room && this.hasCompany) await this.#outwait(this.#room)

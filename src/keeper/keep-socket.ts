@@ -56,6 +56,7 @@ export class ServerEnd extends EventEmitter {
 /** The keeper's end. Frames pass in order, each in a task of its own. */
 export class LocalSocket extends EventEmitter implements WebSocketLike {
   readonly serverEnd: ServerEnd = new ServerEnd(this)
+  readonly isLocal = true
   #isClosed = false
 
   constructor() {

@@ -29,6 +29,8 @@ import { KeptReaders, pagesAmong } from './kept-readers.js'
 export interface KeptDocumentsOptions extends Omit<KeptDocumentOptions, 'yjs' | 'gaps'> {
   readonly channels: PageChannels
   readonly clock: Clock
+  /** True if pages may send their keystrokes together, until `endPace`. */
+  readonly isPaced?: boolean
   /** Resolves with null if `yjs` is not installed. */
   loadYjs(): Promise<KeeperYjs | null>
   /** Called each time that the keeper begins to refuse a document. */
@@ -45,6 +47,8 @@ interface Entry {
   /** Set if the last try has met a limit: the fingerprint of the pages at its start, and the room's free bytes at its end. */
   overflow: { readonly fingerprint: string; readonly free: number } | null
   readonly readers: KeptReaders
+  /** That of the open document. */
+  sync?: DocumentSync | undefined
   /** What the app has last been given. */
   held?: HeldDocument
   /** Drops the copy that the app has of a refused document. */
@@ -76,9 +80,11 @@ export class KeptDocuments {
   /** Null until the first document opens. */
   #yjs: KeeperYjs | null = null
   #openCount = 0
+  #isPaced: boolean
 
   constructor(options: KeptDocumentsOptions) {
     this.#options = options
+    this.#isPaced = options.isPaced === true
     this.#gaps = new KeptGaps(options.storage, options.clock)
     const { channels } = options
     const watch = (channel: string): void => {
@@ -92,6 +98,12 @@ export class KeptDocuments {
   /** The documents in memory. */
   get openCount(): number {
     return this.#openCount
+  }
+
+  /** From now on pages send each key at once: a guest reads along, or the keeper is about to stop. */
+  endPace(): void {
+    this.#isPaced = false
+    for (const { sync } of this.#entries.values()) sync?.setPaced(false)
   }
 
   /** The document for the app's code (W1). Resolves with null without `yjs`, and after `close`. */
@@ -263,10 +275,17 @@ export class KeptDocuments {
     const { signal } = end
     const fail = ({ message }: Error): void => log(`reports: ${message}`)
     const context = { name, clock, signal, yjs, content: document.content, fail }
+    /** True from a page's end until the others have given its last keys. */
+    let isCollecting = false
     sync = new DocumentSync(context, new PeerChannel(channels, documentPrefix + name, signal), {
-      changed: () => {},
-      // That page cannot send its edits again after a crash.
-      ended: () => document.hurry(),
+      changed: () => {
+        // That page cannot send its edits again after a crash.
+        if (isCollecting) document.hurry()
+        isCollecting &&= sync?.isAsking === true
+      },
+      ended: () => {
+        isCollecting = true
+      },
       asked: (peerId, stateVector) => {
         const notice = document.noticeFor(stateVector)
         if (notice) readers.warn(notice, peerId)
@@ -282,6 +301,8 @@ export class KeptDocuments {
           then()
         }),
     })
+    entry.sync = sync
+    sync.setPaced(this.#isPaced)
   }
 
   /** `fingerprint` is that of the pages, or null if it has changed since the document was opened. */
@@ -310,6 +331,7 @@ export class KeptDocuments {
     open.end.abort()
     await open.document.close()
     entry.open = null
+    entry.sync = undefined
     this.#openCount -= 1
   }
 

@@ -27,6 +27,8 @@ export interface KeptProviderOptions extends Omit<Context, 'signal'> {
   readonly protocol: typeof protocol
   /** As in `YjsForGuests`. */
   readonly defersCursors: boolean
+  /** Called at the first use of `awareness`, which shows that a guest or the app follows the typing. */
+  onFollowed(): void
 }
 
 export class KeptProvider {
@@ -63,6 +65,7 @@ export class KeptProvider {
     const { signal } = this
     if (signal.aborted) throw this.#dropped()
     const { protocol, channels, name } = this.#options
+    this.#options.onFollowed()
     const awareness = new protocol.Awareness(this.doc)
     this.#guard(awareness, 'the awareness of the Yjs document')
     // Editors would show the keeper as a person without a name.

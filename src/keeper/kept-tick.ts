@@ -1,8 +1,8 @@
 /** The tick on which a keeper writes the keystrokes of all its rooms, so that they share one commit of the disk. */
 import type { Clock, Timer } from '../shared/instant.js'
 
-/** The time from the first waiting write to the tick, ms. With a slow commit an edit is still on the disk within 3 s. */
-const tickAfter = 2_500
+/** The time from the first waiting write to the tick, ms. A key that has waited in its page is still on the disk within 3 s. */
+const tickAfter = 2_200
 
 /** The rooms of a process have one clock. */
 const waitingOf = new WeakMap<Clock, Set<() => void>>()

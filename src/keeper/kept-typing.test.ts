@@ -1,9 +1,26 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import type * as Y from 'yjs'
 import { peerOf } from '../client/entry-peer.js'
 import { awarenessPrefix } from '../yjs/awareness-sync.js'
 import { startOffice, until } from './test-serving.js'
 import { storedText } from './test-stored.js'
+
+it('[W1] a stop fetches the keys that wait in a page', { timeout: 120_000 }, async () => {
+  const office = await startOffice({ voters: 'keepers' })
+  const { address } = await office.found()
+  const [ann, bob] = [await office.edit(address), await office.edit(address)]
+  await Promise.all([ann.shows('board'), bob.shows('board')])
+  await ann.provider.flush()
+  for (const key of 'room') {
+    // Only keys at a person's pace wait.
+    await sleep(100)
+    ann.text.insert(ann.text.length, key)
+  }
+  await office.restart()
+  expect(await storedText(office, address)).toBe('boardroom')
+  ann.provider.disconnect()
+})
 
 it.each(['all', 'keepers'] as const)(
   '[W1] with voters: %s a guest sees cursors and keys, and a stop writes the keys that wait',

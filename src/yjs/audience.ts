@@ -4,6 +4,7 @@ import type { EntryPeer } from '../client/entry-peer.js'
 import type { ChannelError, ComityError } from '../client/errors.js'
 import { type KeeperRequest, keeperChannel } from '../shared/documents.js'
 import type { Timer } from '../shared/instant.js'
+import { isKeeperId } from '../shared/keeper.js'
 import type { Content } from './content.js'
 import type { DocumentContext } from './context.js'
 import { type DocumentStream, DocumentSync } from './document-sync.js'
@@ -62,6 +63,11 @@ export class Audience {
       changed: () => this.#sync && this.#changed(),
       ended: ({ peerId, signal }) => {
         if ((signal.reason as ChannelError).reason === 'lost') this.#lostAt.set(peerId, context.clock.now().monotonic)
+      },
+      isOtherBrowser: (peerId) => {
+        const browserOf = (id: string) => peer.members.find((member) => member.peerId === id)?.browserId
+        const [theirs, own] = [browserOf(peerId), browserOf(peer.peerId)]
+        return Boolean(theirs && own) && theirs !== own && !isKeeperId(theirs)
       },
       answered: (peerId) => this.#gotCopy(peerId),
       notice: (message, from) => this.#notice(message, from),

@@ -12,6 +12,7 @@ import { messageBytesMax } from '../shared/channel.js'
 import type { Content } from './content.js'
 import type { DocumentContext } from './context.js'
 import { HashRounds } from './hash-rounds.js'
+import { KeyPace } from './key-pace.js'
 import { checkMessage, type Message } from './message.js'
 import { Outbox, type Settled } from './outbox.js'
 import type { PeerChannel } from './peer-channel.js'
@@ -31,6 +32,8 @@ export interface SyncListener {
   ended?(peer: ChannelPeer): void
   /** That peer has given this page all that it lacked. */
   answered?(peerId: string): void
+  /** For a page: true if that peer is a page which does not close together with this one. */
+  isOtherBrowser?(peerId: string): boolean
   /** A keeper's message about its copy. */
   notice?(message: Message, from: string): void
   /** For a keeper: a peer with this state vector is about to get an answer. The result hears what becomes of it. */
@@ -60,18 +63,27 @@ export class DocumentSync {
   /** The peer whose update is being applied. */
   #from: string | null = null
   #isFrozen = false
+  readonly #pace: KeyPace
+  /** The keepers that take keystrokes together. */
+  readonly #paced = new Set<string>()
+  /** True in such a keeper. */
+  #isPaced = false
 
   /** Throws `LimitExceededError` if the page listens to too many channels. */
   constructor(context: DocumentContext, channel: PeerChannel<Message>, listener: SyncListener) {
     this.#context = context
     this.#listener = listener
     this.#rounds = new HashRounds(context.clock, (peerIds) => this.#sendHash(peerIds))
+    this.#pace = new KeyPace(context.clock, () => {
+      for (const peerId of this.#paced) this.#streams.get(peerId)?.outbox.release()
+    })
     context.signal.addEventListener('abort', () => {
       this.#rounds.stop()
       for (const { outbox, flush } of this.#streams.values()) {
         outbox.close()
         flush.end()
       }
+      this.#pace.release()
     })
     const isShared = channel.hasListener
     channel.listen((value, from) => this.#receive(value, from))
@@ -80,6 +92,7 @@ export class DocumentSync {
         const outbox = new Outbox(context, channel, peer.peerId)
         this.#streams.set(peer.peerId, { ...peer, outbox, flush: new StreamFlush(context, outbox) })
         this.#rounds.doubt()
+        if (this.#isPaced) this.#tellPace(outbox)
         this.#unanswered.add(peer.peerId)
         this.#toAsk.add(peer.peerId)
         this.#askNext()
@@ -90,7 +103,10 @@ export class DocumentSync {
         this.#rounds.doubt()
         this.#streams.get(peerId)?.outbox.end()
         this.#streams.get(peerId)?.flush.end()
-        for (const peers of [this.#streams, this.#unanswered, this.#toAsk]) peers.delete(peerId)
+        for (const peers of [this.#streams, this.#unanswered, this.#toAsk, this.#paced]) peers.delete(peerId)
+        this.#pace.release()
+        // The other pages have the keys that waited in that one.
+        if (this.#isPaced) for (const other of this.#streams.keys()) this.#toAsk.add(other)
         if (this.#asked?.peerId === peerId) this.#asked = null
         this.#askNext()
       },
@@ -128,9 +144,28 @@ export class DocumentSync {
   /** The document has changed. `own`: the update, if this page has to send it. */
   changed(own: Uint8Array | null): void {
     this.#hash = null
-    if (own) for (const { outbox } of this.#streams.values()) outbox.addUpdate(own)
-    else if (this.#from === null) this.#rounds.doubt()
-    this.#rounds.changed(this.#from ?? 'self')
+    if (own) this.#sendUpdate(own)
+    else if (this.#from === null && !this.#isPaced) this.#rounds.doubt()
+    this.#rounds.changed(own ? 'self' : this.#from)
+  }
+
+  /** For a keeper: whether pages may send their keystrokes together. */
+  setPaced(isPaced: boolean): void {
+    if (isPaced === this.#isPaced) return
+    this.#isPaced = isPaced
+    for (const { outbox } of this.#streams.values()) this.#tellPace(outbox)
+  }
+
+  #tellPace(outbox: Outbox): void {
+    outbox.add({ type: 'pace', data: Uint8Array.of(Number(this.#isPaced)), question: 0 })
+  }
+
+  #sendUpdate(update: Uint8Array): void {
+    const streams = [...this.#streams.values()]
+    const isWitness = ({ peerId, outbox }: DocumentStream) =>
+      outbox.isSettled && this.#listener.isOtherBrowser?.(peerId)
+    const holds = this.#paced.size > 0 && this.#pace.holds(update, streams.some(isWitness))
+    for (const { peerId, outbox } of streams) outbox.addUpdate(update, holds && this.#paced.has(peerId))
   }
 
   /** From now on the page only gives this content to others, and wants nothing of theirs. */
@@ -179,11 +214,16 @@ export class DocumentSync {
       if (!this.#attempt(from, () => this.#context.yjs.decodeStateVector(data))) return
       stream.flush.hear(message)
       if (type === 'have') return
-      this.#rounds.askers.add(from)
+      // Keys that wait for a keeper make the hashes differ, although no stream is missing.
+      const isAhead = this.#isPaced && stream.flush.covers(data, this.#context.content.stateVector())
+      if (!isAhead && !this.#paced.has(from)) this.#rounds.askers.add(from)
       stream.outbox.answer(message, this.#listener.asked?.(from, data))
     } else if (type === 'flush') {
       this.#flushes.push({ outbox: stream.outbox, question })
       this.#answerFlushes()
+    } else if (type === 'pace') {
+      this.#pace.release()
+      this.#paced[data[0] === 1 ? 'add' : 'delete'](from)
     } else if (type === 'hash') {
       if (this.#isFrozen || equalFlat(data, this.hash)) return
       this.#toAsk.add(from)

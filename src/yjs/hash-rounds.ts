@@ -28,9 +28,9 @@ export class HashRounds {
     this.#send = send
   }
 
-  /** The document has changed by an update of this peer. */
-  changed(author: string): void {
-    this.#authors.add(author)
+  /** The document has changed by an update of this peer. Null adds no author to the round. */
+  changed(author: string | null): void {
+    if (author) this.#authors.add(author)
     if (this.#timer) return
     if (this.#clock.now().monotonic - this.#endedAt > hashAfter) this.#lastAuthors = ''
     this.#begin()
@@ -48,7 +48,7 @@ export class HashRounds {
   #begin(): void {
     this.#timer = this.#clock.after(hashAfter, () => {
       const authors = [...this.#authors].sort().join()
-      const skips = authors === this.#lastAuthors && this.#skipped < skippedMax
+      const skips = authors !== '' && authors === this.#lastAuthors && this.#skipped < skippedMax
       this.#timer = null
       this.#endedAt = this.#clock.now().monotonic
       this.#lastAuthors = authors

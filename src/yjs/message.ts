@@ -14,6 +14,7 @@ export interface Message {
    * - `flush`: asks for `have`, the state vector of what the receiver has applied and, if it is a keeper, stored.
    * - `refused`: a keeper does not store the document. `damaged`: its copy lacks a part, and it goes on.
    * - `full`: as `refused`, and the page can request the keeper's stored copy. `served` follows the `update` with that copy.
+   * - `pace`: a keeper takes keystrokes together if the first byte is 1, and else wants each at once.
    */
   readonly type:
     | 'update'
@@ -27,6 +28,7 @@ export interface Message {
     | 'damaged'
     | 'full'
     | 'served'
+    | 'pace'
   readonly data: Uint8Array
   /** The same in a question and its answer, since all providers of a page hear each answer. Else 0. */
   readonly question: number

@@ -31,6 +31,7 @@ export class Outbox {
   readonly #waiting: Waiting[] = []
   #unsettled = 0
   #isPaused = false
+  #isHolding = false
   #isEnded = false
 
   constructor(context: DocumentContext, channel: PeerChannel<Message>, peerId: string) {
@@ -39,7 +40,19 @@ export class Outbox {
     this.#peerId = peerId
   }
 
-  addUpdate(update: Uint8Array): void {
+  /** True if the other page has confirmed all that it was given. */
+  get isSettled(): boolean {
+    return this.#unsettled === 0 && !this.#isPaused
+  }
+
+  release(): void {
+    this.#isHolding = false
+    this.#sendWaiting()
+  }
+
+  /** With `holds` the updates wait for `release`, or for the next message. */
+  addUpdate(update: Uint8Array, holds = false): void {
+    this.#isHolding = holds
     if (this.#updates.push(update) >= updatesMax) this.#updates = [this.#context.yjs.mergeUpdates(this.#updates)]
     this.#sendWaiting()
   }
@@ -74,6 +87,7 @@ export class Outbox {
 
   #sendWaiting(): void {
     while (!this.#isEnded && !this.#isPaused && this.#unsettled < unsettledMax) {
+      if (this.#isHolding && this.#waiting.length === 0) return
       // Updates go first, so that a hash does not overtake what it covers.
       if (this.#updates.length > 0) this.#sendUpdates()
       else {

@@ -33,7 +33,7 @@ export class StreamFlush {
     const own = this.#context.content.stateVector()
     const theirs = await this.#exchange()
     if (!theirs) return false
-    if (this.#hasSentAll && (this.#isOld || this.#covers(theirs, own))) return true
+    if (this.#hasSentAll && (this.#isOld || this.covers(theirs, own))) return true
     const isDone = (await this.#exchange(theirs)) !== null
     this.#hasSentAll = true
     return isDone
@@ -82,7 +82,8 @@ export class StreamFlush {
     if (this.#isOld) for (const question of this.#delivered) this.#waits.get(question)?.(this.#asked)
   }
 
-  #covers(theirs: Uint8Array, own: Uint8Array): boolean {
+  /** True if the first state vector has all of the second. */
+  covers(theirs: Uint8Array, own: Uint8Array): boolean {
     const { decodeStateVector } = this.#context.yjs
     const clocks = decodeStateVector(theirs)
     return [...decodeStateVector(own)].every(([client, clock]) => (clocks.get(client) ?? 0) >= clock)

@@ -122,6 +122,7 @@ export class Keeper {
       channels,
       clock,
       storage: this.disk,
+      isPaced: this.tab.browser.voters === 'keepers',
       limits: this.limits,
       reachedLimit: () => this.reachedLimit,
       loadYjs: async () => this.yjs,

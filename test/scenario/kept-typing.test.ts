@@ -6,14 +6,14 @@ import { ComityProvider } from '../../src/yjs/index.js'
 import { isInHistory } from '../released/builds.js'
 import { isThorough } from '../thorough.js'
 import { Editor, Keeper, peerOf } from './editors.js'
-import { Office } from './office.js'
+import { night, Office } from './office.js'
 import { Story } from './story.js'
 
 const today = { ComityProvider, KeptDocuments }
 /** The time between two keys, ms. A key has passed two simulated links by then. */
 const keyEvery = 200
 /** The keys before a fault: each instant of a tick and of the next write. */
-const instants = isThorough ? Array.from({ length: 22 }, (_, n) => n + 1) : [1, 10, 13]
+const instants = isThorough ? Array.from({ length: 22 }, (_, n) => n + 1) : [1, 4, 12]
 
 /** Types so many keys, and checks after each that the readers have it. */
 async function type(story: Story, author: Editor, keys: number, ...readers: { toString(): string }[]): Promise<string> {
@@ -47,11 +47,23 @@ const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
     ann.tab.close()
     return story.pass(keyEvery)
   },
-  'a crash of both pages': ({ story, ann, bob }) => {
-    for (const { tab } of [ann, bob]) tab.crash()
-    return story.pass(3_000 - keyEvery)
+  'two closed tabs': async ({ story, ann, bob }) => {
+    for (const { tab } of [bob, ann]) {
+      tab.close()
+      await story.pass(keyEvery)
+    }
   },
-  'a stop of the keeper': ({ story, keeper }) => story.settle(keeper.documents.close(), keyEvery),
+  'a crash of both pages in a pause': async ({ story, ann, bob }) => {
+    await story.pass(2 * keyEvery)
+    for (const { tab } of [ann, bob]) tab.crash()
+    return story.pass(3_000 - 3 * keyEvery)
+  },
+  'a stop of the keeper': async ({ story, keeper }) => {
+    // A keeper of 0.7.0 has no pace.
+    keeper.documents.endPace?.()
+    await story.pass(keyEvery / 2)
+    await story.settle(keeper.documents.close(), keyEvery)
+  },
   'a crash of the keeper and the author': ({ story, keeper, ann }) => {
     for (const { tab } of [ann, keeper]) tab.crash()
     keeper.restart()
@@ -82,23 +94,40 @@ describe.each(isInHistory('0.7.0') ? ['no peer', 'pages', 'a keeper'] : ['no pee
     const eve = new Editor(story.sim.openTab(browser), { Provider: code.ComityProvider })
     const held = await story.settle(keeper.documents.hold('notes'))
     await story.until(() => eve.provider.synced)
-    await type(story, ann, 60, eve.text, held?.doc.getText('text') ?? '')
+    await type(story, ann, 22, eve.text)
+    keeper.documents.endPace?.()
+    await type(story, ann, 40, eve.text, held?.doc.getText('text') ?? '')
   })
 })
 
-it('writes 20 s of typing in ten commits, each key within 3 s, and sends few hashes', async () => {
+it('writes 20 s of typing in ten commits, each key within 3 s, and in few messages', async () => {
   const { story, keeper, ann, stored } = await meeting('commits')
   const writes = [vi.spyOn(keeper.disk, 'append'), vi.spyOn(keeper.disk, 'replace')]
-  const sent = vi.spyOn(peerOf(keeper.tab).connection.channels, 'send')
+  const heard = vi.spyOn(peerOf(keeper.tab).connection.channels, 'hear')
   const texts = [stored()]
   for (let key = 0; key < 100; key++) {
     texts.push(await type(story, ann, 1))
     expect(texts.slice(-3_000 / keyEvery)).toContain(stored())
   }
   expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThanOrEqual(10)
-  // A hash in each round would be 20 messages.
-  expect(sent.mock.calls.length).toBeLessThan(16)
+  // Each message in either direction is heard once. Without a pace there are more than 100.
+  expect(heard.mock.calls.length).toBeLessThan(60)
 })
+
+it.each(['has gone', 'sleeps', 'is a tab of the same browser'])(
+  'holds no key back if the other page %s',
+  async (other) => {
+    const { story, keeper, ann, bob } = await meeting(other)
+    const held = await story.settle(keeper.documents.hold('notes'))
+    if (other === 'sleeps') bob.tab.freeze(night)
+    else bob.tab.close()
+    if (other === 'is a tab of the same browser') {
+      const { provider } = new Editor(story.sim.openTab(ann.tab.browser))
+      await story.until(() => provider.synced)
+    }
+    await type(story, ann, 10, held?.doc.getText('text') ?? '')
+  },
+)
 
 it('passes typing on every 2 s to a page that has no stream to the author', async () => {
   const story = new Story('no stream', { registrar: true })

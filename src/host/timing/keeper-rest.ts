@@ -20,6 +20,8 @@ const sleepsFor = 60_000
 export class KeeperRest {
   readonly #context: HostContext
   readonly #fallback: FallbackNetwork | undefined
+  /** `#isUnused` at that index of the machine. Each turn asks several times. */
+  #use = { index: -1, isUnused: false }
   #hadCompanyAt = Number.NEGATIVE_INFINITY
 
   /** `wake` ends the room's rest. Housekeeping opens the link to a visitor, which must not wait for a slow one. */
@@ -63,6 +65,8 @@ export class KeeperRest {
   /** True if nothing is held, waited for or due. */
   get #isUnused(): boolean {
     const { machine } = this.#context
-    return !isUsed(machine) && nextDeadline(machine) === null
+    const index = machine.appliedIndex
+    if (index !== this.#use.index) this.#use = { index, isUnused: !isUsed(machine) && nextDeadline(machine) === null }
+    return this.#use.isUnused
   }
 }

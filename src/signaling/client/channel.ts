@@ -459,7 +459,7 @@ export class Channel {
 
   #expectSilence(): void {
     this.#pongDueAt = null
-    if (this.#relay?.isInUse) this.#arm(relaySilenceMs, () => this.probe())
+    if (this.#relay?.isInUse && !this.#socket?.isLocal) this.#arm(relaySilenceMs, () => this.probe())
     else this.#arm(pingMs, () => this.#ping(pongMs))
   }
 

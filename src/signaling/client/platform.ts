@@ -3,6 +3,8 @@
 /** The used part of a WebSocket. The browser's and the one of the `ws` package both fit. */
 export interface WebSocketLike {
   binaryType?: string
+  /** True if the server is in this process, so that the socket cannot break unnoticed. */
+  readonly isLocal?: boolean
   /** Only a stream of a shared socket calls it: a frame for another room has shown that the server is alive. */
   onalive?: () => void
   send(data: string | Uint8Array<ArrayBuffer>): void
