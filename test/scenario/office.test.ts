@@ -15,7 +15,11 @@ describe("[M9] with voters: 'keepers'", () => {
     expect(office.voters).toEqual([office.peerOf(office.keeper)])
   })
 
-  it.each(['deploy', 'crash'] as const)('a holder that dials late has its lock again after a %s', async (how) => {
+  it.each([
+    ['deploy', 11_000],
+    ['crash', 13_000],
+    ['crash', 22_000],
+  ] as const)('a holder that dials late has its lock again after a %s and %i ms', async (how, late) => {
     const office = new Office(`holder ${how}`)
     const [ann, bob] = await office.gather(2)
     const lock = await office.acquire(ann, 'summary')
@@ -26,7 +30,7 @@ describe("[M9] with voters: 'keepers'", () => {
     expect([lock.state, saved.at, office.sim.leader]).toEqual(['unsure', null, null])
     office.cutOff(ann, [office.keeper, bob])
     office.startServer()
-    await office.pass(lease + 5_000)
+    await office.pass(late)
     expect(bob.page.room.members.current).toHaveLength(3)
     office.heal()
     await office.until(() => saved.at !== null && lock.state !== 'unsure')

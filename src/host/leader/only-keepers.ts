@@ -18,8 +18,8 @@ export class OnlyKeepers {
   readonly #context: HostContext
   readonly #submit: (command: Command) => void
   readonly #startedAt: Instant
-  /** The peers that have had a link to this keeper within `pagesReturnWithin` of its start. */
-  readonly #returned = new Set<PeerId>()
+  /** When each peer first had a link to this keeper, ms after its start. Only times below `pagesReturnWithin`. */
+  readonly #returnedAfter = new Map<PeerId, number>()
   /** For each other history, the last index of the log when this history was first to end for it. */
   readonly #challengedAt = new Map<string, number>()
 
@@ -39,9 +39,10 @@ export class OnlyKeepers {
   /** The part of a member's silence that counts, ms. A page may not know yet that the keeper is back. */
   countedSilence(peerId: PeerId, silence: number): number {
     const { peers, now } = this.#context
-    const overdue = elapsedAtLeast(this.#startedAt, now) - pagesReturnWithin
-    if (overdue < 0 && peers.peer(peerId)) this.#returned.add(peerId)
-    return this.#returned.has(peerId) ? silence : Math.min(silence, Math.max(0, overdue))
+    const uptime = elapsedAtLeast(this.#startedAt, now)
+    const overdue = uptime - (this.#returnedAfter.get(peerId) ?? pagesReturnWithin)
+    if (overdue < 0 && peers.peer(peerId)) this.#returnedAfter.set(peerId, uptime)
+    return Math.min(silence, Math.max(0, overdue))
   }
 
   /** True if the keeper is the only voter. If it has no majority, it only waits for its own disk. */
