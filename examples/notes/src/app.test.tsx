@@ -13,6 +13,7 @@ configure({ reactStrictMode: true, asyncUtilTimeout: 30_000 })
 // CodeMirror measures text, and jsdom has no layout.
 Range.prototype.getClientRects = () => [] as unknown as DOMRectList
 
+declare const jsdom: { window: Window }
 let network: TestNetwork
 let annsPage: TestPage
 
@@ -20,6 +21,8 @@ beforeEach(() => {
   network = createNetwork()
   annsPage = network.page('ann')
   annsPage.install()
+  // From Node 25 on, Node's own localStorage hides that of jsdom.
+  vi.stubGlobal('localStorage', jsdom.window.localStorage)
   localStorage.setItem('name', 'Ann')
   vi.spyOn(window, 'confirm').mockReturnValue(true)
 })
