@@ -1,6 +1,6 @@
 /**
  * `npm run test:tools`: the package in the tools that people have, each in a project of its own. Prints a line for each:
- * ok, or what failed, and how long it took. `npm run test:tools -- vite5 parcel` runs these two.
+ * ok, what failed or why it was skipped, and how long it took. `npm run test:tools -- vite5 parcel` runs these two.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,6 +11,7 @@ import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
 import { commitWorkingTree } from './git.js'
 import { shareLock } from './main-job.js'
 import { build, pack } from './pack.js'
+import { Skipped } from './platforms/conda.js'
 import { Project } from './project.js'
 import { type Tool, tools } from './table.js'
 
@@ -36,22 +37,28 @@ async function main(names: readonly string[]): Promise<void> {
   const browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
   const chosen = Object.entries<Tool>(tools).filter(([name]) => names.length === 0 || names.includes(name))
   let failed = 0
+  let skipped = 0
   for (const [name, tool] of chosen) {
     const started = performance.now()
     const failure = await failureOf(tool, { browser, folder, tarball })
+    if (failure instanceof Skipped) {
+      skipped++
+      console.log(`${name.padEnd(16)}skipped: ${failure.message}`)
+      continue
+    }
     const seconds = ((performance.now() - started) / 1000).toFixed(1)
     console.log(`${name.padEnd(16)}${failure === null ? 'ok    ' : 'failed'}${seconds.padStart(7)} s`)
     if (failure === null) continue
     failed++
     console.log(failure.trimEnd().replace(/^/gm, '    '))
   }
-  console.log(`${chosen.length - failed} passed, ${failed} failed`)
+  console.log(`${chosen.length - failed - skipped} passed, ${failed} failed, ${skipped} skipped`)
   process.exitCode = failed === 0 ? 0 : 1
   await browser.close()
 }
 
 /** Null when all is well. */
-async function failureOf(tool: Tool, { browser, folder, tarball }: Bench): Promise<string | null> {
+async function failureOf(tool: Tool, { browser, folder, tarball }: Bench): Promise<string | Skipped | null> {
   const project = new Project(folder)
   try {
     const comity = tool.fromGit ? await commitWorkingTree(folder) : tarball
@@ -60,6 +67,7 @@ async function failureOf(tool: Tool, { browser, folder, tarball }: Bench): Promi
     await tool.check(project, (url) => shareLock(browser, url))
     return null
   } catch (error) {
+    if (error instanceof Skipped) return error
     return error instanceof Error ? error.message : String(error)
   } finally {
     await project.remove()

@@ -2,6 +2,9 @@
 
 import { nextGuide, svelteKitGuide } from './frameworks.js'
 import { notes } from './notes.js'
+import { firefoxes } from './platforms/firefox.js'
+import { installers } from './platforms/installers.js'
+import { runtime } from './platforms/runtimes.js'
 import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
@@ -144,4 +147,9 @@ export const tools = {
   'typescript5.9': typescript('5.9.3', 'nodenext', 'bundler', 'node10'),
   typescript6: typescript('6.0.3', 'nodenext', 'bundler'),
   typescript7: typescript('7.1.2', 'nodenext', 'bundler'),
+  node26: runtime('nodejs=26', 'node'),
+  bun: runtime('bun=1.3', 'bun'),
+  deno: runtime('deno=2.8', 'deno', 'run', '--allow-all'),
+  ...firefoxes,
+  ...installers,
 } satisfies Readonly<Record<string, Tool>>
