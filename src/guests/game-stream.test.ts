@@ -75,7 +75,7 @@ const faults = ['the only member reloads', 'its member closes', 'its member cras
 
 it.each(faults)('[U10] each action of a stream gets its result if %s', { timeout: 600_000 }, async (fault) => {
   const words = ['a', 'no', 'b', 'forbidden', 'forbidden', 'c', 'no', 'd', 'forbidden', 'e']
-  for (let at = 5; at < 200; at += isThorough ? 5 : 100) {
+  for (let at = 5; at < 200; at += isThorough ? 5 : fault === faults[0] ? 45 : 100) {
     const { network, dealer, laptop, ann, clock, play } = await seat(fault === faults[0] ? 1 : 3, 10, `at ${at}`)
     const played = play(words, 10)
     await new Promise<void>((resolve) => clock.setTimer(resolve, at))
