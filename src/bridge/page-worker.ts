@@ -1,6 +1,7 @@
 /** A running worker, as its page sees it: the lives of the page's rooms in it, and its end. */
 
 import type { Envelope, LateScript, PageMessage, WorkerMessage, WorkerNews } from '../contract/protocol.js'
+import type { LossListener } from '../shared/data-loss.js'
 import type { Failure } from '../shared/failure.js'
 import { completeWorkers, whenLateSource } from './late-script.js'
 import { LifeEndpoint } from './life-endpoint.js'
@@ -34,7 +35,7 @@ export class PageWorker {
   #browserId: string | undefined
 
   /** `locks` are the browser's own Web Locks. `onRetired` is called when the worker takes no more lives. */
-  constructor(worker: Worker, locks: LockManager, onRetired: () => void, onDataLoss?: (cause: string) => void) {
+  constructor(worker: Worker, locks: LockManager, onRetired: () => void, onDataLoss?: LossListener) {
     this.#worker = worker
     this.#onRetired = onRetired
     const receive = ({ data }: MessageEvent<Envelope | WorkerNews | null>): void => {
@@ -42,7 +43,7 @@ export class PageWorker {
       if ('life' in data) this.#lives.get(data.life)?.deliver(data.message)
       else if (data.comity === 'running') this.#watch(locks, data.lock)
       else if (data.comity === 'late') void completeWorkers()
-      else if (data.comity === 'data-loss') onDataLoss?.(data.cause)
+      else if (data.comity === 'data-loss') onDataLoss?.(data.cause, data.database)
     }
     worker.addEventListener('message', receive)
     this.#retired.signal.addEventListener('abort', () => worker.removeEventListener('message', receive))

@@ -2,6 +2,7 @@
 
 import type { Reply } from '../contract/messages.js'
 import { bridgeVersion, type WorkerNews } from '../contract/protocol.js'
+import type { LossListener } from '../shared/data-loss.js'
 import { lateSource, loadLateSource } from './late-script.js'
 import { PageWorker } from './page-worker.js'
 import type { WorkerPort } from './port.js'
@@ -27,14 +28,10 @@ const workers = new Map<Origin, Promise<Reply<PageWorker>>>()
 
 /**
  * Begins a life in the worker of that origin, which starts unless it runs. `locks` are the browser's
- * own Web Locks. A failure names the cause and how to fix it. `onDataLoss` hears if the browser tells a new
- * worker that it has deleted the site's databases. It is passed in, since this chunk may share no module with the entry.
+ * own Web Locks. A failure names the cause and how to fix it. `onDataLoss` hears if a new
+ * worker finds a database lost. It is passed in, since this chunk may share no module with the entry.
  */
-export async function start(
-  from: Origin,
-  locks: LockManager,
-  onDataLoss?: (cause: string) => void,
-): Promise<Reply<WorkerPort>> {
+export async function start(from: Origin, locks: LockManager, onDataLoss?: LossListener): Promise<Reply<WorkerPort>> {
   let starting = workers.get(from)
   if (!starting) {
     const drop = (): void => void (workers.get(from) === starting && workers.delete(from))

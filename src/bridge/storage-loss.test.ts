@@ -20,6 +20,6 @@ it.each([
   vi.spyOn(console, 'warn').mockImplementation(() => {})
   vi.spyOn(Date, 'now').mockReturnValue(7)
   expect(storageLostAt()).toBe(before)
-  noteStorageLoss('checksum mismatch')
+  noteStorageLoss('checksum mismatch', 'comity')
   expect(storageLostAt()).toBe(7)
 })

@@ -38,7 +38,7 @@ function giveUp(error: unknown): void {
   self.close()
 }
 
-whenDataLost((cause) => tell({ comity: 'data-loss', cause }))
+whenDataLost((cause, database) => tell({ comity: 'data-loss', cause, database }))
 self.addEventListener('message', ({ data }: MessageEvent<Partial<Envelope & LateScript> | null>) => {
   if (typeof data?.lateSource === 'string') runScript(data.lateSource).catch(giveUp)
   if (typeof data?.life !== 'number') return

@@ -80,9 +80,9 @@ export interface Settings {
    */
   readonly persisted: boolean
   /**
-   * When the browser last reported that it had deleted this site's damaged databases, in ms since
-   * 1970, or null. This browser lost its copies of all rooms then. Only Chromium reports that. The
-   * value is known when `join` resolves, and stays for later pages.
+   * When a page of this site last found that the browser had lost a database of any room, in ms since 1970, or null.
+   * A lost log is known when `join` resolves, and lost variables and Yjs documents when they have loaded. The value
+   * stays for later pages.
    */
   readonly storageLostAt: number | null
   /** True in a private room, which this page has joined with a `secret`. */

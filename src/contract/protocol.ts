@@ -35,8 +35,8 @@ export type WorkerNews =
   | { readonly comity: 'late' }
   /** The worker holds the Web Lock of this name for as long as it runs. */
   | { readonly comity: 'running'; readonly lock: string }
-  /** The browser has told the worker that it has deleted the site's databases. `cause` has its words. */
-  | { readonly comity: 'data-loss'; readonly cause: string }
+  /** The browser has lost that database. With a `cause` of null, the worker has only created it. */
+  | { readonly comity: 'data-loss'; readonly cause: string | null; readonly database: string }
 
 /** The text of the second script, for a worker that has started without it. */
 export interface LateScript {

@@ -8,9 +8,10 @@ import type { Incarnation } from '../raft/entry.js'
 import { variablesName, yjsPrefix } from '../shared/life.js'
 import { registryName } from '../shared/registry-name.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
+import { findLogs } from './found-logs.js'
 import { databaseName, IndexedDbStorage } from './indexeddb.js'
 import { hashOf, randomText } from './new-identity.js'
-import { deleteDatabase, openDatabase, refuseIfAborted, watchConnection } from './open.js'
+import { deleteDatabase, openDatabase, refuseIfAborted, tellDataLoss, watchConnection } from './open.js'
 import { IndexedDbRecord } from './shared-record.js'
 import type { LogEnd, SharedRecord, Storage, Tombstone } from './storage.js'
 import { logEndOf, withTombstones } from './tombstones.js'
@@ -40,6 +41,8 @@ export interface StoredIdentity {
   readonly archivedWith?: number
   /** Set if the archive's store was saved for a carry (N4). Those of older releases may be the only copy. */
   readonly isSaved?: true
+  /** True until its first life, and again once the loss of its log is noted. Any other identity has a database. */
+  readonly hasNoLog?: boolean
 }
 
 const schemaVersion = 1
@@ -49,6 +52,7 @@ const archivesMax = 8
 const tombstonesKey = ['tombstones']
 
 export class Identities {
+  onburied?: () => void
   readonly #database: IDBPDatabase<Schema>
   readonly #room: string
   readonly #signal: AbortSignal | undefined
@@ -91,12 +95,22 @@ export class Identities {
 
   /** `proposed` becomes the id of a browser that has none. */
   async browserId(proposed: string = randomText()): Promise<string> {
-    const transaction = this.#database.transaction('browser', 'readwrite')
-    const found = await transaction.store.get('id')
-    const id = found ?? proposed
-    if (found === undefined) await transaction.store.put(id, 'id')
-    await transaction.done
-    return id
+    return (await this.#database.get('browser', 'id')) ?? this.#begin(proposed)
+  }
+
+  /** Fills a new registry. If the browser has lost an earlier one, the logs of all rooms are listed again. */
+  async #begin(proposed: string): Promise<string> {
+    const logs = await findLogs()
+    const transaction = this.#database.transaction(['browser', 'identities', 'rooms'], 'readwrite')
+    const found = await transaction.objectStore('browser').get('id')
+    if (found) return found
+    const writes = logs.flatMap(({ room, peerId, roomId }) => [
+      transaction.objectStore('identities').put({ peerId, lastUsed: Date.now() }, [room, peerId]),
+      transaction.objectStore('rooms').put(roomId, room),
+    ])
+    await Promise.all([...writes, transaction.objectStore('browser').put(proposed, 'id'), transaction.done])
+    if (logs.length > 0) tellDataLoss('it is missing', registryName)
+    return proposed
   }
 
   /** Each room of a copied profile calls this, and only the first call changes the id (N10). */
@@ -158,6 +172,8 @@ export class Identities {
 
   /** Deletes all of the room, its id last, and leaves tombstones (N8). A call that was interrupted can be repeated. False if the room had no identity. */
   async forgetRoom(): Promise<boolean> {
+    // Finds the logs if the registry was lost.
+    await this.browserId().catch(() => {})
     const ends = new Map<string, LogEnd | null>()
     const merges = (await this.#database.get('rooms', this.#mergesKey)) as { archived?: string[] } | undefined
     for (const peerId of merges?.archived ?? []) ends.set(peerId, null)
@@ -171,11 +187,7 @@ export class Identities {
       await deleteDatabase(name)
     }
     // After the logs, so that a tombstone is always true. Before the list, so that a repeated call finds the ids.
-    const room = await this.#hash()
-    const more = [...ends].map(([peerId, end]) => ({ room, peerId, end }))
-    await this.#record<Tombstone[]>(tombstonesKey)
-      .update((stored) => withTombstones(stored, more))
-      .catch(() => {})
+    await this.#bury([...ends])
     for (const { peerId } of all) await this.remove(peerId)
     await deleteDatabase(variablesName(this.#room))
     for (const { name } of await indexedDB.databases())
@@ -185,7 +197,27 @@ export class Identities {
     return ends.size > 0
   }
 
-  /** The identities of the room that `forgetRoom` has deleted, the latest last. */
+  async #bury(ends: readonly (readonly [peerId: string, end: LogEnd | null])[]): Promise<void> {
+    const room = await this.#hash()
+    const more = ends.map(([peerId, end]) => ({ room, peerId, end }))
+    await this.#record<Tombstone[]>(tombstonesKey)
+      .update((stored) => withTombstones(stored, more))
+      .catch(() => {})
+  }
+
+  /** If that identity has had a log, its vote is gone (N8). A browser without another log finds or founds the room anew. */
+  async #noteLostLog(peerId: string): Promise<void> {
+    const withLog = (await this.list()).filter(({ hasNoLog }) => !hasNoLog)
+    if (!withLog.some((one) => one.peerId === peerId)) return
+    tellDataLoss('it is missing', databaseName(this.#room, peerId))
+    await this.#bury([[peerId, null]])
+    const left = await Promise.all(withLog.map((one) => this.remains(one.peerId)))
+    if (left.every(({ lastIndex }) => lastIndex === 0)) await this.#database.delete('rooms', this.#room)
+    await this.#change(peerId, { hasNoLog: true })
+    this.onburied?.()
+  }
+
+  /** The identities of the room whose logs are forgotten or lost, the latest last. */
   async tombstones(): Promise<readonly Tombstone[]> {
     const hash = await this.#hash()
     const stored = (await this.#database.get('rooms', tombstonesKey)) as Tombstone[] | undefined
@@ -201,7 +233,7 @@ export class Identities {
   }
 
   async create(peerId: string = randomText()): Promise<StoredIdentity> {
-    const identity = { peerId, lastUsed: Date.now() }
+    const identity = { peerId, lastUsed: Date.now(), hasNoLog: true }
     try {
       await this.#database.put('identities', identity, [this.#room, identity.peerId])
     } catch (error) {
@@ -212,10 +244,14 @@ export class Identities {
   }
 
   /** Marks the identity as the last used one. */
-  async touch(peerId: string): Promise<void> {
+  touch(peerId: string): Promise<void> {
+    return this.#change(peerId, { lastUsed: Date.now() })
+  }
+
+  async #change(peerId: string, change: Partial<StoredIdentity>): Promise<void> {
     const transaction = this.#database.transaction('identities', 'readwrite')
     const found = await transaction.store.get([this.#room, peerId])
-    if (found) await transaction.store.put({ ...found, lastUsed: Date.now() }, [this.#room, peerId])
+    if (found) await transaction.store.put({ ...found, ...change }, [this.#room, peerId])
     await transaction.done
   }
 
@@ -230,7 +266,9 @@ export class Identities {
   /** The last life that used the identity's database. Call this only under its identity lock. */
   async lastIncarnation(peerId: string): Promise<Incarnation | null> {
     refuseIfAborted(this.#signal)
-    return IndexedDbStorage.lastIncarnation(databaseName(this.#room, peerId))
+    const last = await IndexedDbStorage.lastIncarnation(databaseName(this.#room, peerId))
+    if (!last) await this.#noteLostLog(peerId)
+    return last
   }
 
   /** What is left in the identity's database. Call this only under its identity lock. */
@@ -246,6 +284,8 @@ export class Identities {
    */
   async remove(peerId: string): Promise<void> {
     refuseIfAborted(this.#signal)
+    // An interrupted removal must not pass for a loss, since the original of a copy may still vote (N10).
+    await this.#change(peerId, { hasNoLog: true }).catch(() => {})
     await deleteDatabase(databaseName(this.#room, peerId))
     await this.#database.delete('identities', [this.#room, peerId])
   }
@@ -254,8 +294,12 @@ export class Identities {
    * Opens the identity's database for a new life (F2), and marks the identity as the last used one.
    */
   async open(peerId: string): Promise<Storage> {
-    await this.touch(peerId)
-    return IndexedDbStorage.open(databaseName(this.#room, peerId), randomText(), this.#signal)
+    const storage = await IndexedDbStorage.open(databaseName(this.#room, peerId), randomText(), this.#signal)
+    await this.#change(peerId, { lastUsed: Date.now(), hasNoLog: false }).catch((error: unknown) => {
+      storage.close()
+      throw error
+    })
+    return storage
   }
 
   close(): void {

@@ -96,6 +96,8 @@ export class IndexedDbStorage implements Storage {
   static async open(name: string, nonce: string, signal?: AbortSignal): Promise<IndexedDbStorage> {
     const database = await openPeer(name, signal)
     try {
+      // F2: the empty database that stands in for an unusable one lacks this identity's votes.
+      if (database.name !== name) throw new StorageFault('failed', `the database ${name} does not open`)
       const transaction = database.transaction(stores, 'readwrite', { durability: 'strict' })
       const meta = transaction.objectStore('meta')
       const read = await Promise.all([meta.get('incarnation'), meta.get('earlierLives')])

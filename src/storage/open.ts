@@ -3,7 +3,7 @@
  * ever, above all a frozen one.
  */
 import { type DBSchema, deleteDB, type IDBPDatabase, type OpenDBCallbacks, openDB } from 'idb'
-import { checkDataLoss } from '../shared/data-loss.js'
+import { checkDataLoss, isUnusable, type LossListener } from '../shared/data-loss.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 
 /**
@@ -17,16 +17,20 @@ const blockedFor = 5_000
  */
 const slowFor = 20_000
 
-let tellDataLoss: (cause: string) => void = () => {}
+/** Ends the name of a database that stands in for an unusable one. No other name of Comity ends with it. */
+const spareSuffix = '~'
 
-/** Sets the one listener that hears if the browser reports, as a database opens, that it has deleted the site's databases. */
-export function whenDataLost(listener: (cause: string) => void): void {
+export let tellDataLoss: LossListener = () => {}
+
+/** Sets the one listener that hears of lost databases. */
+export function whenDataLost(listener: LossListener): void {
   tellDataLoss = listener
 }
 
 /**
  * Rejects with a `StorageFault`: `blocked`, `slow`, `newer-schema`, `quota`, or `unavailable` for
  * any other error of the browser. The connection closes when `signal` is aborted.
+ * A file that the browser cannot open is replaced by an empty database.
  */
 export async function openDatabase<S extends DBSchema>(
   name: string,
@@ -65,6 +69,13 @@ export async function openDatabase<S extends DBSchema>(
     signal?.addEventListener('abort', () => database.close())
     return database
   } catch (error) {
+    if (isUnusable(error) && !name.endsWith(spareSuffix)) {
+      const create: typeof upgrade = (...given) => {
+        tellDataLoss(String(error), name)
+        return upgrade(...given)
+      }
+      return openDatabase(name + spareSuffix, version, create, signal)
+    }
     // If the database opens later, it would block other tabs.
     opening.then((database) => database.close()).catch(() => {})
     throw storageFaultOf(error, 'unavailable')
@@ -91,6 +102,7 @@ export async function deleteDatabase(name: string): Promise<void> {
   try {
     await Promise.race([deleteDB(name), late])
   } catch (error) {
+    if (isUnusable(error) && !name.endsWith(spareSuffix)) return deleteDatabase(name + spareSuffix)
     throw storageFaultOf(error, 'unavailable')
   } finally {
     clearTimeout(timer)

@@ -22,6 +22,8 @@ export interface TabStorage {
     /** Marks the identity as the last used one. */
     touch(peerId: string): Promise<void>
     whenLost(tell: (fault: StorageFault) => void): void
+    /** Called when an identity turns out to have lost its log, and has got a tombstone (N8). */
+    onburied?: () => void
     close(): void
   }
   readonly browserId: string

@@ -253,6 +253,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     identities.whenLost((fault) =>
       host.fail(storageFailure(fault, "this browser's list of identities cannot be reached")),
     )
+    // A host reads the tombstones at its start.
+    identities.onburied = () => this.#isReady || this.lose()
     host.start()
     this.#lookLater(false)
     if (followsTab) void this.#startAgainIfDeserted(host).catch(() => {})

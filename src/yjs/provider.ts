@@ -224,6 +224,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#copy?.close()
     this.#peer.documents.imported.delete(this.#name)
     if (this.#peer.hasDatabases) await deleteCopy(this.#database)
+    this.#peer.documents.copyDeleted(this.#name)
   }
 
   get #database(): string {
@@ -240,6 +241,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   }
 
   #openCopy(): StoredCopy {
+    this.#peer.documents.checkCopy(this.#name)
     return new StoredCopy(this.#database, this.doc, ({ message, reason }) => {
       const text = `the Yjs document ${JSON.stringify(this.#name)} goes on in memory only: ${message}`
       this.#fail(new StorageError(text, reason))

@@ -37,7 +37,7 @@ const firstUses: Record<string, (tab: Tab, signaling: string) => Promise<unknown
 for (const [name, use] of Object.entries(firstUses)) {
   const title = `each page learns that the browser has deleted its databases, if ${name} comes first`
   test(title, unless(name === 'join'), async ({ profile, server }) => {
-    const ann = profile()
+    const ann = profile('--disable-features=IdbSqliteBackingStore,IdbSqliteOnDiskRollout')
     await damage(ann)
     const before = Date.now()
     const tab = await ann.open()
@@ -48,7 +48,7 @@ for (const [name, use] of Object.entries(firstUses)) {
     const at = await lostAt(tab)
     expect(await tab.page.evaluate(() => window.kit.room.store.get('title'))).toBeUndefined()
     expect(at).toBeGreaterThanOrEqual(before)
-    expect(warnings.filter((text) => /has deleted all databases.*corrupt/.test(text))).toHaveLength(1)
+    expect(warnings.filter((text) => /has lost the database.*corrupt/.test(text))).toHaveLength(1)
 
     await ann.quit()
     const later = await ann.open()

@@ -14,11 +14,11 @@ export interface Profile {
   quit(): Promise<void>
 }
 
-export const test = base.extend<{ profile: () => Profile; server: SignalingServer }>({
+export const test = base.extend<{ profile: (...args: string[]) => Profile; server: SignalingServer }>({
   profile: async ({ playwright, launchOptions, baseURL }, use) => {
     const folder = mkdtempSync(join(tmpdir(), 'comity-profiles-'))
     const profiles: Profile[] = []
-    await use(() => {
+    await use((...args) => {
       const path = join(folder, String(profiles.length))
       let context: BrowserContext | null = null
       const profile = {
@@ -26,6 +26,7 @@ export const test = base.extend<{ profile: () => Profile; server: SignalingServe
         async open() {
           context ??= await playwright.chromium.launchPersistentContext(path, {
             ...launchOptions,
+            args: [...(launchOptions.args ?? []), ...args],
             ...(baseURL && { baseURL }),
           })
           return openTab(context)

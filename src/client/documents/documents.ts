@@ -21,6 +21,8 @@ export interface DocumentCopies {
   names(): Promise<readonly string[]>
   read(name: string): Promise<Updates>
   add(name: string, updates: Updates): Promise<void>
+  /** The copy was deleted on purpose, so its absence is no loss. */
+  deleted?(name: string): void
 }
 
 export class PageDocuments {
@@ -37,6 +39,17 @@ export class PageDocuments {
   constructor(copies: () => DocumentCopies | null, keepers: DocumentKeepers) {
     this.keepers = keepers
     this.#copies = copies
+  }
+
+  /** Opens the stored copy ahead of `y-indexeddb`, which would not notice a lost one. The provider reports other faults. */
+  checkCopy(name: string): void {
+    this.#copies()
+      ?.add(name, [])
+      .catch(() => {})
+  }
+
+  copyDeleted(name: string): void {
+    this.#copies()?.deleted?.(name)
   }
 
   /** All documents that this page has open or this browser has stored, and unless `isLocal` those of keepers, sorted by name. */

@@ -1,5 +1,5 @@
 /** Reads and adds to the databases in which `y-indexeddb` keeps the documents of a room, without loading that library. */
-import { noteStorageLoss } from '../../bridge/storage-loss.js'
+import { noteDeleted, noteStorageLoss } from '../../bridge/storage-loss.js'
 import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
@@ -20,6 +20,7 @@ export function storedCopies(room: string): DocumentCopies {
     async read(name) {
       return (await transact(databaseOf(name), 'readonly', (store) => store.getAll()).catch(refuse)).result
     },
+    deleted: (name) => noteDeleted(databaseOf(name)),
     async add(name, updates) {
       await transact(databaseOf(name), 'readwrite', (store) => updates.map((one) => store.add(one))).catch(refuse)
     },

@@ -2,7 +2,7 @@
 
 import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
-import { storageLostAt } from '../../bridge/storage-loss.js'
+import { noteRoomDeleted, storageLostAt, whenStorageLost } from '../../bridge/storage-loss.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
@@ -129,11 +129,13 @@ export const browserPlatform: PagePlatform = {
       { visibilitychange: reconnect, freeze: freezeAll, resume: () => peer.resume() },
     )
     const unfollow = followCondition(peer.connection, () => isLoneVoter(peer.members))
+    const unwatch = whenStorageLost(peer.localName, (failure) => peer.report(failure))
     peers.add(peer)
     return () => {
       peers.delete(peer)
       unlisten()
       unfollow()
+      unwatch()
     }
   },
 }
@@ -148,6 +150,7 @@ export async function forgetRoom(joining: Joining): Promise<boolean> {
   if (!forgotten.ok) throw errorOf(forgotten.failure)
   forgetIdentity(room)
   forgetBaton(room)
+  noteRoomDeleted(room)
   for (const notes of [storedNotes(room), storedNotes(room, 'actions')]) notes.watch(notes.remove)()
   const leftovers = new Leftovers(room)
   await leftovers.opened

@@ -417,16 +417,19 @@ export class PagePeer implements SharedRoom {
   #startLinks(life: PageLife, { claimed, openLinks }: StartedLife, waitsForServers: boolean): void {
     if (!openLinks) return
     life.links = openLinks(this.#joining, claimed, this.connection, {
-      failed: (failure) => {
-        if (life.earlyFailures) life.earlyFailures.push(failure)
-        else this.#tellFailure(life, failure)
-      },
+      failed: (failure) => this.report(failure, life),
       forgotten: () => this.#startAgain(life),
     })
     const { registrar } = life.links
     life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))
     const within = this.#joining.transports.length > 0 ? lookUpWithinTransport : lookUpWithin
     if (registrar && !waitsForServers) this.platform.clock.after(within, () => life.registrar?.skipLookUp())
+  }
+
+  /** Tells the handles of a failure that the room outlives. */
+  report(failure: Failure, life: PageLife | null = this.#life): void {
+    if (life?.earlyFailures) life.earlyFailures.push(failure)
+    else if (life) this.#tellFailure(life, failure)
   }
 
   #tellFailure(life: PageLife, failure: Failure): void {

@@ -1,0 +1,136 @@
+/** With SQLite, Chromium has a file for each database, so one can be lost alone. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { blockOf } from '../recipes/blocks.js'
+import { expect, onlyInAll, type Tab, unless } from './kit.js'
+import { type Profile, test } from './profiles.js'
+
+const sqlite = '--enable-features=IdbSqliteBackingStore'
+/** The size of a page in Chromium's SQLite files, bytes. The first page has the list of tables. */
+const pageBytes = 4_096
+/** The text that each database but the registry holds. */
+const saved = 'Monday'
+
+const damages: Record<string, (path: string, bytes: Buffer) => void> = {
+  'is missing': (path) => rmSync(path),
+  'is emptied by the browser': (path, bytes) => writeFileSync(path, bytes.fill(7, pageBytes)),
+  'does not open': (path, bytes) => writeFileSync(path, bytes.fill(7)),
+}
+
+/** For each database: the name of a store that only it has, the words for it, and what is lost with it. */
+const databases = {
+  log: ['journal', "a room's log", { key: undefined }],
+  variables: ['versions', "a room's variables", { variable: undefined }],
+  registry: ['identities', 'list of rooms', {}],
+  document: ['updates', 'the Yjs document "notes"', { text: '' }],
+} as const
+
+function fileWith(profile: Profile, text: string): string {
+  const entries = readdirSync(join(profile.path, 'Default/IndexedDB'), { recursive: true, withFileTypes: true })
+  const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name))
+  const found = paths.filter((path) => readFileSync(path).includes(Buffer.from(text, 'utf16le')))
+  expect(found).toHaveLength(1)
+  return String(found[0])
+}
+
+/** Opens the room and its document. `errors` are the messages of the room's `error` events. */
+async function visit(profile: Profile) {
+  const tab = await profile.open()
+  await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
+  const errors = await tab.page.evaluateHandle(async () => {
+    const heard: string[] = []
+    const joined = await window.kit.join('minutes', {})
+    if (!joined.ok) throw new Error(joined.message)
+    window.kit.room.addEventListener('error', ({ detail }) => heard.push(detail.message))
+    await window.openNotes('Ann')
+    return heard
+  })
+  return { tab, errors: () => errors.jsonValue() }
+}
+
+const write = ({ page }: Pick<Tab, 'page'>) =>
+  page.evaluate(async (text) => {
+    const { room } = window.kit
+    if (!window.notes.stored) window.notes.doc.getText('text').insert(0, text)
+    await room.variable('title').set(text)
+    await room.locks.request('title', () => room.store.set('title', text))
+  }, saved)
+
+const read = ({ page }: Pick<Tab, 'page'>) =>
+  page.evaluate(async () => {
+    const { room } = window.kit
+    const title = room.variable('title')
+    await title.loaded
+    const key = (await room.store.get('title'))?.value
+    return { key, variable: title.current, text: window.notes.stored, isLost: room.settings.storageLostAt !== null }
+  })
+
+for (const [database, [store, words, lost]] of Object.entries(databases)) {
+  for (const [how, damage] of Object.entries(damages)) {
+    const title = `the room opens with the rest, and tells the cause, if the file of the ${database} ${how}`
+    test(title, unless(database === 'registry' && how === 'is missing'), async ({ profile }) => {
+      const ann = profile(sqlite)
+      await write((await visit(ann)).tab)
+      await ann.quit()
+      const path = fileWith(ann, store)
+      damage(path, readFileSync(path))
+
+      const { tab, errors } = await visit(ann)
+
+      const whole = { key: saved, variable: saved, text: saved }
+      expect(await read(tab)).toMatchObject({ ...whole, ...lost })
+      if (database === 'document' && how === 'does not open') {
+        await expect.poll(() => tab.page.evaluate(() => window.notes.errors.join())).toMatch(/^StorageError/)
+        return
+      }
+      await expect.poll(errors).toEqual([expect.stringContaining(words)])
+      await write(tab)
+      await tab.close()
+      const later = await visit(ann)
+      expect([await read(later.tab), await later.errors()]).toEqual([{ ...whole, isLost: true }, []])
+    })
+  }
+}
+
+test('[N8] the room goes on after its only voter has lost its log', onlyInAll, async ({ profile, server }) => {
+  const [ann, bob] = [profile(sqlite), profile(sqlite)]
+  const options = { signaling: server.url, iceServers: [], linger: 0 }
+  const [a, b] = [await ann.open(), await bob.open()]
+  for (const tab of [a, b]) await tab.join('minutes', options)
+  await b.set('title', saved)
+  for (const tab of [b, a]) await tab.page.evaluate(() => window.kit.room.leave())
+  await ann.quit()
+  rmSync(fileWith(ann, 'journal'))
+
+  await b.join('minutes', { ...options, until: 'local' })
+  const back = await ann.open()
+  await back.join('minutes', options)
+
+  await expect.poll(() => back.get('title')).toBe(saved)
+  expect((await b.acquire('title')).ok).toBe(true)
+})
+
+test("the manual's logout deletes a private room, and neither that nor clearData() counts as a loss", async ({
+  page,
+}) => {
+  const warnings: string[] = []
+  page.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()))
+  await page.goto('/test/browser/pages/room.html')
+  await page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
+  const secret = await page.evaluate(() => window.kit.comity.createSecret('minutes'))
+  const open = async () => {
+    await page.evaluate((secret) => window.kit.join('minutes', { secret }), secret)
+    await page.evaluate(() => window.openNotes('Ann'))
+  }
+  await open()
+  await page.evaluate(() => window.notes.provider.clearData().then(() => window.openNotes('Ann')))
+  await write({ page })
+  await page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
+
+  const recipe = blockOf('docs/guide/backups.md', 'await forget(').text.replace(/^import .*/, '')
+  await page.evaluate(`(async ({ room, comity: { forget } }, secret) => {${recipe}\n})(kit, '${secret}')`)
+
+  await open()
+  expect(await read({ page })).toEqual({ text: '', isLost: false })
+  expect(warnings).toEqual([expect.stringContaining('pass its secret')])
+})
