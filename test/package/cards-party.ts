@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { type BrowserContext, chromium, expect as eager, type Locator, type Page } from '@playwright/test'
 import { onTestFailed, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { type Stoppable, stoppable } from '../browser/stoppable.js'
+import { testChromium } from '../chromium.js'
 
 /** Bound for one step, ms: several times the longest wait on a busy machine. */
 const timeout = 60_000
@@ -84,7 +85,7 @@ export class Device {
 
   /** Starts the browser. Its first tab stays empty, so that the browser outlives the game's tab. */
   async start(): Promise<this> {
-    const options = { executablePath: ensureChromium().path, args: [...chromiumArgs], ignoreHTTPSErrors: true }
+    const options = { executablePath: testChromium(), args: [...chromiumArgs], ignoreHTTPSErrors: true }
     const context = await chromium.launchPersistentContext(this.#profile, { ...options, ...screens[this.#screen] })
     this.#context = context
     this.processes = await stoppable(context)

@@ -51,7 +51,7 @@ afterAll(async () => {
   await project.remove()
 })
 
-it('passes its own tests', async () => {
+it.runIf(isThorough)('passes its own tests', async () => {
   await project.run('npm', 'test')
 })
 

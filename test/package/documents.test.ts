@@ -8,9 +8,10 @@ import process from 'node:process'
 import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { newSecret } from '../../src/shared/secret.js'
-import { isThorough } from '../thorough.js'
+import { testChromium } from '../chromium.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
 
@@ -68,7 +69,7 @@ beforeAll(async () => {
   await build({ stdin, bundle: true, splitting: true, format: 'esm', outdir: join(project.folder, 'site') })
   project.write('site/index.html', '<textarea disabled></textarea><script type="module" src="stdin.js"></script>')
   site = await project.serve('site')
-  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
 }, busy)
 
 afterEach(() => Promise.all([...running].map((child) => stop(child, 'SIGKILL'))))
@@ -100,7 +101,7 @@ function startKeeper(directory: string, { cwd = project.folder, port = '0', flag
   return start(cwd, 'node_modules/comity/dist/command/bin.js', 'signal', ...where, '--keep', directory, ...flags)
 }
 
-it.each(['open', 'private'])(
+it.each(everyNth(['open', 'private'], 2, 1))(
   'a new browser has the text that two others wrote before a restart of the server, in a room that is %s',
   async (kind) => {
     const secret = await newSecret('minutes')

@@ -8,9 +8,10 @@ import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { chromium, expect as eager, type Page } from '@playwright/test'
 import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { newSecret } from '../../src/shared/secret.js'
+import { testChromium } from '../chromium.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { compile, resolutions } from '../tools/types.js'
@@ -137,7 +138,7 @@ it(
     const where = ['--host', '127.0.0.1', '--port', '0', '--state', 'state.json']
     const signaling = await start(project, project.own('comity'), 'signal', ...where)
     const secret = await newSecret('minutes')
-    const browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+    const browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
     onTestFinished(() => browser.close())
     const thrown: Error[] = []
     const open = async (given: Record<string, string>): Promise<Page> => {

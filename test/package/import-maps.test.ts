@@ -2,8 +2,9 @@
 import { type Browser, chromium } from '@playwright/test'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
+import { testChromium } from '../chromium.js'
 import { isInHistory, releasesFrom } from '../released/builds.js'
 import { type Imports, importMapsOf } from '../released/import-maps.js'
 import { pack } from '../tools/pack.js'
@@ -55,7 +56,7 @@ beforeAll(async () => {
   project = new Project()
   await project.install((await pack(project.folder)).tarball)
   url = await project.serve('.')
-  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
 })
 
 afterAll(async () => {

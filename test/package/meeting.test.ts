@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
 import { chromium, expect as eager } from '@playwright/test'
 import { it, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
+import { testChromium } from '../chromium.js'
 import { blockOf } from '../recipes/blocks.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
@@ -31,7 +32,7 @@ const app = `
   })`
 
 async function openDevice(user: string, profile: string, url: string) {
-  const options = { executablePath: ensureChromium().path, args: [...chromiumArgs] }
+  const options = { executablePath: testChromium(), args: [...chromiumArgs] }
   const context = await chromium.launchPersistentContext(profile, options)
   const thrown: Error[] = []
   onTestFinished(async () => {

@@ -8,9 +8,11 @@ import { build } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { root } from '../../scripts/tree.js'
 import { outliveOutage } from '../browser/outage.js'
+import { testChromium } from '../chromium.js'
+import { isThorough } from '../thorough.js'
 import { shareLock } from '../tools/main-job.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
@@ -34,7 +36,7 @@ beforeAll(async () => {
   files = packed.files
   consumer = new Project()
   await consumer.install(tarball, ...tools.vite5.packages)
-  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
 }, busy)
 
 afterAll(async () => {
@@ -201,11 +203,15 @@ process.stdout.write(first + late)`,
 })
 
 describe('in a browser, without any configuration', () => {
-  it('two browsers share a lock in Vite 5: development server and build', { timeout: busy }, async () => {
-    await shareLock(browser, await consumer.viteDev(consumer.own('vite')))
-    await consumer.run(consumer.own('vite'), 'build')
-    await shareLock(browser, await consumer.serve('dist'))
-  })
+  it.runIf(isThorough)(
+    'two browsers share a lock in Vite 5: development server and build',
+    { timeout: busy },
+    async () => {
+      await shareLock(browser, await consumer.viteDev(consumer.own('vite')))
+      await consumer.run(consumer.own('vite'), 'build')
+      await shareLock(browser, await consumer.serve('dist'))
+    },
+  )
 
   it('takes a lock in an esbuild bundle with splitting', async () => {
     const options = ['--bundle', '--splitting', '--format=esm', '--minify', '--outdir=esbuild']

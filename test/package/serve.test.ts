@@ -10,9 +10,10 @@ import { pipeline } from 'node:stream'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { type Browser, chromium, expect as expectPage, type Page } from '@playwright/test'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
+import { testChromium } from '../chromium.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 
@@ -23,7 +24,7 @@ const patience = { timeout: 60_000 }
 const project = new Project()
 let browser: Browser
 beforeAll(async () => {
-  browser = await chromium.launch({ executablePath: ensureChromium().path, args: [...chromiumArgs] })
+  browser = await chromium.launch({ executablePath: testChromium(), args: [...chromiumArgs] })
 }, busy)
 afterAll(async () => {
   await browser?.close()
