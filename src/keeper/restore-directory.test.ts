@@ -1,7 +1,9 @@
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { buildRelease, isInHistory } from '../../test/released/builds.js'
 import { isThorough } from '../../test/thorough.js'
 import { join, type Room } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
@@ -11,7 +13,7 @@ const patiently = { timeout: 60_000 }
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
 /** A server that keeps its rooms, and members with disks of their own. */
-async function createSite() {
+async function createSite(voters: 'all' | 'keepers' = 'all', joinAsMember = join) {
   const folder = mkdtempSync(joinPath(tmpdir(), 'comity-restore-'))
   const [directory, copy] = [joinPath(folder, 'rooms'), joinPath(folder, 'copy')]
   const start = (port: number) =>
@@ -19,7 +21,7 @@ async function createSite() {
       port,
       host: '127.0.0.1',
       stateFile: joinPath(folder, 'state'),
-      keep: { directory, log: () => {} },
+      keep: { directory, voters, log: () => {} },
     })
   let server = await start(0)
   const { url } = server
@@ -41,12 +43,13 @@ async function createSite() {
     const own = { directory: joinPath(folder, member), signal: ended.signal, onWaiting: () => {} }
     // One room is restored from a snapshot, and the other from its first entry on.
     const limits = name === 'agenda' ? { snapshotEvery: 10 } : {}
-    const room = await join(name, { signaling: url, webrtc, iceServers: [], limits, ...own })
+    const room = await joinAsMember(name, { signaling: url, webrtc, iceServers: [], limits, ...own })
     rooms.push(room)
     return room
   }
   return {
     open,
+    folder,
     async write(member: string, key: string): Promise<void> {
       const room = await open(member)
       await room.store.set(key, member)
@@ -98,36 +101,68 @@ it('each room works without the members that voted at the backup, and tokens ris
   expect(await bob.locks.request('pen', (lock) => lock.token)).toBeGreaterThan(token)
 })
 
-it('[N3, T1] the only voter of the time before a restore does not roll back the work since, also after a second restore', async () => {
+async function joinOf070(): Promise<typeof join> {
+  const entry = pathToFileURL(joinPath(await buildRelease('0.7.0'), 'node/index.js')).href
+  const old: { join: typeof join } = await import(/* @vite-ignore */ entry)
+  return old.join
+}
+
+const kinds = ['all vote', 'keepers vote', ...(isInHistory('0.7.0') ? ['pages of 0.7.0'] : [])]
+
+it.each(isThorough ? kinds : ['all vote'])(
+  '[N3, T1] a page from before a restore does not roll back the work since, also after a second restore: %s',
+  async (kind) => {
+    const site = await createSite(
+      kind === 'keepers vote' ? 'keepers' : 'all',
+      kind === 'pages of 0.7.0' ? await joinOf070() : join,
+    )
+    await site.write('ann', 'summary')
+    await site.backUp()
+    let lastToken = 0
+    for (const name of ['bob', 'cy']) {
+      const away = await site.open(name)
+      await away.store.set('summary', name)
+      await away.store.set(name, 'carried')
+      // By default the stopping keeper leaves the room to this page.
+      await site.restore(1, () => away.leave())
+      const ann = await site.open(`ann beside ${name}`)
+      await ann.store.set('summary', 'restored')
+      await ann.counter('invoices').add(20)
+      const lock = await ann.locks.acquire('pen')
+      expect.soft(lock.token).toBeGreaterThan(lastToken)
+
+      const back = await site.open(name)
+
+      await expectKeys([ann, back], { [name]: 'carried' })
+      expect(await back.counter('invoices').add(1)).toBe(21)
+      expect((await back.store.get('summary'))?.value).toBe('restored')
+      expect(back.unmerged.current).toContainEqual(expect.objectContaining({ key: 'summary', value: name }))
+      expect(await back.locks.request('pen', { ifAvailable: true }, (held) => held)).toBeNull()
+      expect(lock.signal.aborted).toBe(false)
+      await lock.release()
+      lastToken = await back.locks.request('pen', ({ token }) => token)
+      await back.leave()
+      await ann.leave()
+    }
+  },
+)
+
+it('[N2] an unused restore does not end for a room that a newcomer has founded meanwhile', async () => {
   const site = await createSite()
-  await site.write('ann', 'summary')
+  const ann = await site.open('ann')
+  await ann.counter('invoices').add(20)
+  await ann.leave()
   await site.backUp()
-  let lastToken = 0
-  for (const name of ['bob', 'cy']) {
-    const away = await site.open(name)
-    await away.store.set('summary', name)
-    await away.store.set(name, 'carried')
-    // The stopping keeper leaves the room to this page.
-    await site.restore(1, () => away.leave())
-    const ann = await site.open(`ann beside ${name}`)
-    await ann.store.set('summary', 'restored')
-    await ann.counter('invoices').add(20)
-    const lock = await ann.locks.acquire('pen')
-    expect.soft(lock.token).toBeGreaterThan(lastToken)
+  const offline = await join('minutes', { directory: joinPath(site.folder, 'bob') })
+  await offline.store.set('offline', 'bob')
+  await offline.leave()
+  await site.restore()
 
-    const back = await site.open(name)
+  const bob = await site.open('bob')
 
-    await expectKeys([ann, back], { [name]: 'carried' })
-    expect(await back.counter('invoices').add(1)).toBe(21)
-    expect((await back.store.get('summary'))?.value).toBe('restored')
-    expect(back.unmerged.current).toContainEqual(expect.objectContaining({ key: 'summary', value: name }))
-    expect(await back.locks.request('pen', { ifAvailable: true }, (held) => held)).toBeNull()
-    expect(lock.signal.aborted).toBe(false)
-    await lock.release()
-    lastToken = await back.locks.request('pen', ({ token }) => token)
-    await back.leave()
-    await ann.leave()
-  }
+  await vi.waitFor(() => expect(bob.members.current.some(({ keeper }) => keeper)).toBe(true), patiently)
+  await expectKeys([bob], { offline: 'bob' })
+  expect(await bob.counter('invoices').get()).toBe(20)
 })
 
 it('[T1] tokens rise with each restore of one fresh backup', async () => {
