@@ -11,13 +11,8 @@ import {
 import { checkJoin } from '../client/options.js'
 import { keysOf } from '../client/secret.js'
 import { addressOf, membersKeyOf } from '../guests/ticket.js'
-import {
-  deletedMessage,
-  type KeepLimits,
-  type KeepMetrics,
-  type KeepOptions,
-  type RoomKeeper,
-} from '../signaling/server/keeping.js'
+import { deletedMessage } from '../shared/keeper.js'
+import type { KeepLimits, KeepMetrics, KeepOptions, RoomKeeper } from '../signaling/server/keeping.js'
 import type { ServedRoom, WithRoomOptions } from '../signaling/server/served-room.js'
 import { roomKeyOf } from '../storage/lmdb/identities.js'
 import { KeptApp, serveWithin } from './keep-app.js'

@@ -14,3 +14,6 @@ export function keeperIdOf(diskId: string): string {
 export function isKeeperId(browserId: string | null | undefined): boolean {
   return browserId?.startsWith(keeperPrefix) === true
 }
+
+/** What a client of a deleted room is told. */
+export const deletedMessage = 'the server has deleted this room'

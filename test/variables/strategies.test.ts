@@ -64,7 +64,7 @@ it('two pairs resolve apart, and one device of each meets the other', async () =
   await meet([0, 1])
   await meet([2, 3])
   await meet([1, 2])
-  for (const list of lists.slice(1, 3)) expect(list.current.toSorted()).toEqual(added)
+  for (const list of lists.slice(1, 3)) expect(list.current.slice().sort()).toEqual(added)
 })
 
 describe.each(Array.from({ length: isThorough ? 200 : 12 }, (_, seed) => seed))('seed %i', (seed) => {
@@ -76,7 +76,7 @@ describe.each(Array.from({ length: isThorough ? 200 : 12 }, (_, seed) => seed))(
   ])('%s with a union gives each device all items', async (_, strategy) => {
     const { lists, added, mingle } = await open(strategy)
     await mingle(true)
-    expect(lists[0]?.current.toSorted()).toEqual(added.toSorted())
+    expect(lists[0]?.current.slice().sort()).toEqual(added.slice().sort())
     for (const list of lists) expect(list.current).toEqual(lists[0]?.current)
   })
 

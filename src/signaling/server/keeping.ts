@@ -61,9 +61,6 @@ export interface KeepMetrics {
   readonly keptRefusedDocuments: number
 }
 
-/** What a client of a deleted room is told. */
-export const deletedMessage = 'the server has deleted this room'
-
 export interface RoomKeeper {
   /** Resolves with null when the page may be answered, or with the reason why it has to be refused. */
   enter(page: object, room: string): Promise<string | null>

@@ -3,7 +3,7 @@
  * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
 import type { WebSocket } from 'ws'
-import { isKeeperId } from '../../shared/keeper.js'
+import { deletedMessage, isKeeperId } from '../../shared/keeper.js'
 import type { Packet } from '../packet.js'
 import {
   closeCodes,
@@ -21,7 +21,7 @@ import { foundAgainAfter } from '../rooms/kept-names.js'
 import { KeeperStun } from '../stun/stun-keeper.js'
 import { AddressUsage } from './address-usage.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
-import { deletedMessage, type RoomKeeper } from './keeping.js'
+import type { RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
 import { RelayQuotas } from './relay-quotas.js'
 import { SharedSocket } from './shared-socket.js'

@@ -18,7 +18,7 @@ declare global {
 }
 
 function Title(): null {
-  useVariable('title')
+  useVariable('title', { initial: '' })
   return null
 }
 
