@@ -82,7 +82,9 @@ export class AwarenessSync {
     const { name, origin, fail } = this.#context
     const { applyAwarenessUpdate, modifyAwarenessUpdate } = this.#context.protocol
     try {
-      if (update.length === 0 && ArrayBuffer.isView(update)) this.#repeat()
+      // The decoder would read any object up to its `length`, and a huge one would block this thread for good.
+      if (!ArrayBuffer.isView(update)) throw new TypeError('expected bytes')
+      if (update.length === 0) this.#repeat()
       // Reads all of it, so that nothing of a damaged update is applied.
       else modifyAwarenessUpdate(update, (state) => state)
     } catch (cause) {
