@@ -146,7 +146,9 @@ it('[W3] damaged messages and odd values of a member leave the keeper serving, a
   const whole = fc.oneof(values, cut(fc.constant(Y.encodeStateAsUpdate(other)))).map((value) => encodeValue(value))
   const draws = fc.tuple(values, fc.oneof(whole, changed(whole), cut(whole)))
   const channels = ['chat', 'yjs/keeper', 'yjs/document/text', 'yjs/awareness/text', 'comity:guests']
-  const known = [Uint8Array.of(0xff), encodeValue({ length: 2 ** 52 })].map((bytes) => [null, bytes] as const)
+  const endless = { length: 2 ** 52 }
+  const request = { type: 'import', answerTo: 'answers', document: { name: 'text', updates: [endless] } }
+  const known = [Uint8Array.of(0xff), encodeValue(endless), encodeValue(request)].map((bytes) => [null, bytes] as const)
 
   for (const [value, bytes] of [...known, ...fc.sample(draws, isThorough ? 300 : 25)]) {
     await Promise.all(channels.map((name) => sendBytes(room, name, bytes)))

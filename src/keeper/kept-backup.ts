@@ -46,7 +46,8 @@ function isName(name: unknown): name is string {
 
 async function merge(document: unknown, context: BackupContext): Promise<Refusal | null> {
   const { name, updates } = (document ?? {}) as Record<string, unknown>
-  if (isName(name) && Array.isArray(updates)) return context.merge(name, updates)
+  if (isName(name) && Array.isArray(updates) && updates.every((update) => update instanceof Uint8Array))
+    return context.merge(name, updates)
   return { code: 'invalid-export', message: 'the export has a Yjs document with a wrong name or content' }
 }
 
