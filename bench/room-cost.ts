@@ -92,19 +92,18 @@ async function measureMembers({ side, server, costs }: Run, seconds: number): Pr
   // A page pings its server more often for 20 s after it has used the relay, as for joining. So rest comes after typing.
   await sleep(restsAfter)
   costs.idle = (await watch(server, seconds)).cpu
-  await Promise.all(
-    pairs.map(async ([author, other]) => {
-      await whenEqual(author, other)
-      await other.leave()
-      await author.invite()
-      await author.leave()
-    }),
-  )
+  for (const [author, other] of pairs) {
+    await whenEqual(author, other)
+    await other.leave()
+    await author.invite()
+    await author.leave()
+  }
 }
 
 async function measureReaders({ side, server, costs }: Run, seconds: number): Promise<void> {
   await allClosed(server)
-  const readers = await Promise.all(rooms.map((room) => side.read(server.url, room)))
+  const readers: (() => void)[] = []
+  for (const room of rooms) readers.push(await side.read(server.url, room))
   await sleep(restsAfter)
   costs.reader = (await watch(server, seconds)).cpu
   for (const leave of readers) leave()
