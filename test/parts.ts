@@ -102,8 +102,6 @@ export const onlyInAllFiles: readonly string[] = [
   // The installed package in further settings: from git, and beside other versions of its optional packages.
   'test/package/git.test.ts',
   'test/package/peers.test.ts',
-  // The recipes once more, as earlier releases have printed them.
-  'test/released/programs.test.ts',
   // Larger rooms than those of `crowd.test.ts`.
   'test/scenario/growth.test.ts',
 ]
