@@ -199,7 +199,7 @@ export const layers: readonly Layer[] = [
     name: 'guests',
     files: ['guests/**'],
     may: [
-      ...['aborted', 'arguments', 'disposal', 'errors', 'observable', 'options', 'secret'].map(
+      ...['aborted', 'arguments', 'disposal', 'errors', 'guard', 'observable', 'options', 'secret'].map(
         (name) => `client/${name}.ts`,
       ),
       entryPeer,

@@ -15,3 +15,9 @@ export let guard: Guard | undefined
 export function setGuard(next: Guard | undefined): void {
   guard = next
 }
+
+/** Passes on the result of a callback that must not be async. If it is, a keeper logs its rejection. */
+export function guarded<T>(returned: T): T {
+  guard?.result(returned)
+  return returned
+}

@@ -105,6 +105,23 @@ it("[W3] a source whose getter throws on a page's value fails as a view does, al
   await until(() => expect(loud.current).toBe('MENDED'))
 })
 
+it('[W3] a view or a check of rights that is async by mistake, and rejects, is a line in the log', async () => {
+  const office = await startOffice({
+    async serve({ room, guests, document }) {
+      guests.share('title', room.variable('title'), { view: rejecting('async view') as never })
+      guests.shareDocument('text', await document('text'), { mayEdit: rejecting('async mayEdit') as never })
+      const game = replicate(room, 'game', { initial: 0, reduce: (count: number) => count })
+      guests.shareGame('game', game, { view: (count) => count, mayAct: rejecting('async mayAct') as never })
+    },
+  })
+  const { guest, shows } = await office.look((await office.found()).ticket)
+  guest.observe('title').subscribe(() => {})
+  await shows('board')
+  await expect(guest.game('game').dispatch(1)).rejects.toThrow()
+  for (const name of ['view', 'mayEdit', 'mayAct'])
+    await until(() => expect(office.lines.join()).toContain(`async ${name}`))
+})
+
 it('[W3] a log that throws ends nothing, and the text of a page makes no line of its own', async () => {
   const log = vi.fn<(line: string) => void>(throwing('the log is full'))
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})

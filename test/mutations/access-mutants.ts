@@ -86,7 +86,7 @@ const guests: readonly RoomMutant[] = [
   {
     name: 'an async mayEdit allows each edit',
     file: 'guests/member/shares/document-share.ts',
-    find: 'this.#mayEdit?.(guest) === true',
+    find: 'guarded(this.#mayEdit?.(guest)) === true',
     replace: 'Boolean(this.#mayEdit?.(guest))',
     cites: ['U8'],
     tests: { files: ['src/guests/documents.test.ts'], title: 'returns a promise' },

@@ -15,7 +15,7 @@ export const guestGameMutants: readonly RoomMutant[] = [
   {
     name: 'an async mayAct allows everything',
     file: 'guests/member/games/referee.ts',
-    find: 'mayAct?.(guest, value) === true',
+    find: 'guarded(mayAct?.(guest, value)) === true',
     replace: 'mayAct?.(guest, value)',
     cites: ['U10'],
     tests: testOf('game-guards', 'only true from mayAct'),

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../shared/instant.js'
+import { guard } from '../guard.js'
 import { report } from '../observable.js'
 import type { Resolve } from './conflict.js'
 import type { PageVariables } from './page-variables.js'
@@ -72,6 +73,7 @@ export class Question<T> {
     this.isUnasked = false
     this.#abort = new AbortController()
     const { signal } = this.#abort
+    guard?.listeners(signal)
     try {
       const value = await this.resolve({ versions, signal })
       if (signal.aborted) return

@@ -2,6 +2,7 @@
  * Takes the actions of guests into the game's log, and finds their verdicts there (U10). A guest's page is an author
  * of the reducer. So an action has one id at every member, and counts once however often it is sent.
  */
+import { guarded } from '../../../client/guard.js'
 import {
   type Action,
   type ActionKind,
@@ -189,7 +190,8 @@ export class Referee<S, A> {
     try {
       if (!isGuestAction && port.online && looksLikeOnline(port.online, value)) return refusal
       if (hasOpenDice(port)) refusal = ruling('dice')
-      else if ((!isGuestAction || isGuestAction(value) === true) && mayAct?.(guest, value) === true) return action
+      else if ((!isGuestAction || guarded(isGuestAction(value)) === true) && guarded(mayAct?.(guest, value)) === true)
+        return action
     } catch (cause) {
       refusal = { ...refusal, fault: new ShareError('view', name, { cause }) }
     }

@@ -2,8 +2,10 @@
  * One shared Yjs document with its cursors (U8). This file imports no package of Yjs. It takes the functions from the
  * provider, so that an app which shares only observables needs none.
  */
+
 import type { Awareness, applyAwarenessUpdate } from 'y-protocols/awareness'
 import type * as Y from 'yjs'
+import { guarded } from '../../../client/guard.js'
 import { cursorUpdateOf, guestOrigin } from '../../../shared/guest-documents.js'
 import { ShareError } from '../../errors.js'
 import { documentBytesMax } from '../../limits.js'
@@ -344,7 +346,7 @@ export class DocumentShare implements Share {
 
   #allows({ guest }: Seat): boolean {
     try {
-      return this.#mayEdit?.(guest) === true
+      return guarded(this.#mayEdit?.(guest)) === true
     } catch (cause) {
       if (!this.#hasToldFault) this.#context.fail(new ShareError('view', this.#context.name, { cause }))
       this.#hasToldFault = true

@@ -1,4 +1,5 @@
 /** The views of one value for many guests, each as the difference from the view that its guest has (U7). */
+import { guarded } from '../../../client/guard.js'
 import { encodeValue } from '../../../shared/value.js'
 import { ShareError } from '../../errors.js'
 import { viewBytesMax } from '../../limits.js'
@@ -78,7 +79,7 @@ export class Round<T> {
     const [name, value, recent] = [this.#name, this.#value, this.#recent]
     let copy: Copy
     try {
-      copy = copyView(this.#view ? this.#view(value, guest) : value, (before ?? recent.at(-1)?.shown)?.copy)
+      copy = copyView(this.#view ? guarded(this.#view(value, guest)) : value, (before ?? recent.at(-1)?.shown)?.copy)
     } catch (cause) {
       return new ShareError('view', name, { cause })
     }
