@@ -83,6 +83,46 @@ it('the calls that end access tell a removed guest why, and leave the other tick
   expect(guests.tickets.current).toHaveLength(1)
 })
 
+it.each([
+  { member: 'serves', early: [['Minutes']] },
+  { member: 'does not serve', early: [] },
+])('a page that visits first ends as a member, if the other member $member', async ({ member, early }) => {
+  const { room, guests, link, secret, soon, network } = await share()
+  await soon(room.variable('title').set('Minutes'))
+  if (member !== 'serves') guests.close()
+  const page = network.page()
+  const showTitle = vi.fn()
+  const deadline = new AbortController()
+  let finishDownload = () => {}
+  const download = new Promise((resolve) => {
+    finishDownload = () => resolve({ join: page.join })
+  })
+  const block = blockOf(manual, 'const preview')
+  const running = evaluate(
+    { ...block, text: block.text.replace("import('comity')", 'download') },
+    {
+      visit: page.visit,
+      ticket: link,
+      signaling: 'ws://127.0.0.1/signal',
+      secret,
+      showTitle,
+      download,
+      AbortSignal: { timeout: () => deadline.signal },
+    },
+  )
+
+  await network.advance(3_000)
+  deadline.abort()
+  expect(showTitle.mock.calls).toEqual(early)
+
+  finishDownload()
+  await soon(running)
+  await soon(room.variable('title').set('Agenda'))
+  await network.settle()
+  expect(showTitle.mock.calls).toEqual([...early, ['Minutes'], ['Agenda']])
+  expect(guests.online.current).toEqual([])
+})
+
 it('[U13] has the values of the limits', () => {
   const numbers = tableOf('docs/reference/guests.md', 'Limits and rare cases').flatMap(([, cell = '']) =>
     [...cell.matchAll(/([\d,]+)( MiB)?/g)].map(
