@@ -109,7 +109,7 @@ it('writes 20 s of typing in ten commits, each key within 3 s, and in few messag
     texts.push(await type(story, ann, 1))
     expect(texts.slice(-3_000 / keyEvery)).toContain(stored())
   }
-  expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThanOrEqual(10)
+  expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThanOrEqual(10)
   // Each message in either direction is heard once. Without a pace there are more than 100.
   expect(heard.mock.calls.length).toBeLessThan(60)
 })
