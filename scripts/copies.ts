@@ -12,7 +12,8 @@ export function writeCopies(dist: string): void {
     .filter((name) => name.endsWith('.js'))
     .map((name) => `signaling/transport/${name}`)
   // The page's entry has these too.
-  copy(dist, ['client/page/network/network.js'], ['client/page/waiting/unkept.js', 'shared/keeper.js'])
+  const network = ['network', 'early-network', 'topology'].map((name) => `client/page/network/${name}.js`)
+  copy(dist, network, ['client/page/waiting/unkept.js', 'shared/keeper.js', 'shared/registry-name.js'])
   // The network chunk has these too.
   copy(dist, ['network/signal-seal.js'], ['network/limits.js'])
   copy(dist, transport, [
