@@ -9,6 +9,20 @@ function refuse(): never {
   throw new DOMException('no space', 'QuotaExceededError')
 }
 
+it('a loss of all databases keeps its time, and a later loss of one has its own', async () => {
+  vi.resetModules()
+  const { noteStorageLoss, storageLostAt } = await import('./storage-loss.js')
+  const stored = new Map<string, string>()
+  vi.stubGlobal('localStorage', { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) })
+  vi.spyOn(console, 'warn').mockImplementation(() => {})
+  const times = [null, 'corrupt', null, null].map((cause, i) => {
+    vi.spyOn(Date, 'now').mockReturnValue(i + 1)
+    noteStorageLoss(cause, cause ? 'comity' : 'comity:minutes:variables')
+    return storageLostAt()
+  })
+  expect(times).toEqual([null, 2, 2, 4])
+})
+
 it.each([
   ['is null', null, null],
   ['is full, and has an earlier loss', { getItem: () => '5', setItem: refuse }, 5],

@@ -38,15 +38,16 @@ export function noteRoomDeleted(room: string): void {
   for (const prefix of [variablesName(room), yjsPrefix(room)]) noteDeleted(prefix)
 }
 
-/** Notes that the database was created, and returns whether that has happened before. */
-function isCreatedAgain(database: string): boolean {
+/** Notes that the database was created `now`. Returns when that has last happened, ms since 1970, or 0. */
+function noteCreated(database: string, now: number): number {
+  let before = 0
   try {
-    if (localStorage.getItem(createdPrefix + database)) return true
-    localStorage.setItem(createdPrefix + database, '1')
+    before = Number(localStorage.getItem(createdPrefix + database))
+    localStorage.setItem(createdPrefix + database, String(now))
   } catch {
     // Then a loss shows only if the browser reports it.
   }
-  return false
+  return before
 }
 
 function report(database: string, what: string, cause: string): void {
@@ -67,14 +68,18 @@ function report(database: string, what: string, cause: string): void {
 export function noteStorageLoss(cause: string | null, database: string): void {
   const [, document] = /^comity-yjs:.*?":(".*)/.exec(database) ?? []
   const content = document ? `the Yjs document ${document}` : database.endsWith(':variables') && "a room's variables"
-  if (!(content && isCreatedAgain(database)) && cause === null) return
+  const now = Date.now()
+  const createdAt = content ? noteCreated(database, now) : 0
+  if (!createdAt && cause === null) return
   const other = database.includes(':') ? "a room's log and store" : 'unsaved variables'
   report(
     database,
     database === registryName ? 'its list of rooms and unmerged writes' : content || other,
     cause ?? 'it is missing',
   )
-  unsaved = Date.now()
+  // A loss of all databases keeps its time while they are found missing one by one.
+  if (cause === null && createdAt < (storageLostAt() ?? 0)) return
+  unsaved = now
   try {
     localStorage.setItem(key, String(unsaved))
     unsaved = null

@@ -163,7 +163,7 @@ test('identities: one per claim and room, the newest first', async ({ pages }) =
   })
   expect(seen).toEqual({
     shape: true,
-    members: ['peerId', 'lastUsed'],
+    members: ['peerId', 'lastUsed', 'hasNoLog'],
     opened: ['first', 'second'],
     lives: [null, 1],
     others: 1,
