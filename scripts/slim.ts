@@ -11,13 +11,19 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly types: string; readonly default: string }>>
 }
 
+/** The beginnings of paths in `dist/` that declare no public type. Only inner classes lead there. */
+const innerPaths = ['simulation', 'network', 'client/page/connection', 'client/page/peer.d', 'client/page/platform.d']
+
 export async function slim(dist: string): Promise<void> {
   const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
   const entries = Object.values(exports).filter((entry) => typeof entry !== 'string')
   const types = entries.map((entry) => join(root, entry.types))
   const declarations = declarationsOf(types)
-  const shown = declarationsOf(types, join(dist, 'simulation'))
-  // Only the inner classes of `comity/testing` lead to the others, so no editor shows their comments.
+  const shown = declarationsOf(
+    types,
+    innerPaths.map((path) => join(dist, path)),
+  )
+  // No editor shows the comments of the others.
   for (const path of declarations) if (!shown.has(path)) writeFileSync(path, withoutComments(path))
   const kept = new Set([
     ...shortenMap(join(dist, 'worker.js.map')).map((source) => join(dist, source)),
@@ -70,11 +76,11 @@ async function modulesOf(entryPoints: string[]): Promise<string[]> {
   return Object.keys(metafile.inputs).map((input) => join(root, input))
 }
 
-/** The same for declarations, whose imports the compiler has written in a regular form. It skips the folder `except`. */
-function declarationsOf(entries: readonly string[], except?: string): Set<string> {
+/** The same for declarations, whose imports the compiler has written in a regular form. It skips the paths in `except`. */
+function declarationsOf(entries: readonly string[], except: readonly string[] = []): Set<string> {
   const reached = new Set(entries)
   for (const path of reached) {
-    if (except && path.startsWith(except)) {
+    if (except.some((start) => path.startsWith(start))) {
       reached.delete(path)
       continue
     }
