@@ -48,6 +48,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #variables: VariablesPart | null = null
   /** Rejects `begin` while there is no host yet that could report a failure of the disk. */
   #failBegin: (error: unknown) => void = () => {}
+  /** A failure of the variables' disk from before the host. It may come before `#failBegin` is set, or after its race. */
+  #earlyFailure: Failure | null = null
   #watch: DeathWatch | null = null
   readonly #notes = new Notes((note) => this.#platform.post({ comity: 'event', event: { type: 'noteUsed', note } }))
   #isReady = false
@@ -99,6 +101,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       // new one.
       const successor = request.shared?.lineage.roomId
       if (successor && (await tab.identities.roomId()) === null) await tab.identities.setRoomId(successor)
+      if (this.#earlyFailure) throw new HostFailure(this.#earlyFailure)
       const failed = new Promise<never>((_resolve, reject) => {
         this.#failBegin = reject
       })
@@ -174,8 +177,9 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
         tell: (event) => this.#platform.post({ comity: 'variables', event }),
         onFailed: (error) => {
           const failure = storageFailure(error, "the room's variables cannot be reached")
-          if (this.#host) this.#host.fail(failure)
-          else this.#failBegin(new HostFailure(failure))
+          if (this.#host) return this.#host.fail(failure)
+          this.#earlyFailure = failure
+          this.#failBegin(new HostFailure(failure))
         },
       })
     const unlessEnded = (run: () => void): void => {
@@ -258,6 +262,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     host.start()
     this.#lookLater(false)
     if (followsTab) void this.#startAgainIfDeserted(host).catch(() => {})
+    if (this.#earlyFailure) host.fail(this.#earlyFailure)
   }
 
   /** If the tabs that had the room close before this one has got it, the page begins a new life. */

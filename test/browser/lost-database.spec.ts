@@ -92,6 +92,20 @@ for (const [database, [store, words, lost]] of Object.entries(databases)) {
   }
 }
 
+test('a variable with unreadable records does not wait, and names the cause', async ({ profile }) => {
+  const ann = profile(sqlite)
+  await write((await visit(ann)).tab)
+  await ann.quit()
+  const path = fileWith(ann, 'versions')
+  const bytes = readFileSync(path)
+  const start = Math.floor(bytes.indexOf(saved) / pageBytes) * pageBytes
+  writeFileSync(path, bytes.fill(7, start, start + pageBytes))
+
+  const { page } = await ann.open()
+  const loading = page.evaluate(async () => (await window.kit.comity.join('minutes')).variable('title').loaded)
+  await expect(loading).rejects.toThrow("the room's variables cannot be reached")
+})
+
 test('[N8] the room goes on after its only voter has lost its log', onlyInAll, async ({ profile, server }) => {
   const [ann, bob] = [profile(sqlite), profile(sqlite)]
   const options = { signaling: server.url, iceServers: [], linger: 0 }
