@@ -1,5 +1,6 @@
 /** The summary's lock after a meeting, and while the server is down. */
 import { expect } from '../desk.js'
+import { linkedDirectly } from './links.js'
 import type { Office } from './office.js'
 import {
   close,
@@ -40,6 +41,7 @@ export async function endAMeeting({ start, stop, open, freeze }: Office): Promis
   await write(ed, 'Ed has arrived.')
   await shows(dee, 'Ed has arrived.')
   await shows(ed, 'Saved on the server')
+  await linkedDirectly(dee, ed)
 
   await stop('SIGKILL')
   await write(dee, 'Dee types on.')
@@ -47,6 +49,7 @@ export async function endAMeeting({ start, stop, open, freeze }: Office): Promis
   await press(ed, 'Lock and edit')
   await shows(ed, 'a colleague elsewhere may change the summary')
   await press(ed, 'Go on without the server')
+  await shows(dee, 'Ed is editing.')
   await press(dee, 'Lock and edit')
   await shows(dee, 'You are in line.')
   await saveSummary(ed, 'Ed saves without the server')

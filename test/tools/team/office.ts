@@ -11,6 +11,7 @@ import { npmCommand } from '../../../scripts/processes.js'
 import { testChromium } from '../../chromium.js'
 import { expect } from '../desk.js'
 import { plainEnvironment } from '../project.js'
+import { listConnections } from './links.js'
 import { answerDialog } from './people.js'
 
 export interface Office {
@@ -58,6 +59,7 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     const browser = await chromium.launchPersistentContext(join(folder, person), launch)
     browsers.set(person, browser)
     browser.setDefaultTimeout(120_000)
+    await browser.addInitScript(listConnections)
     const page = browser.pages()[0] ?? (await browser.newPage())
     page.on('pageerror', (error) => errors.push(error)).on('dialog', answerDialog)
     await page.goto(address)
