@@ -1,5 +1,6 @@
 /** A team's week: a crash of the server, work offline, a colleague that is removed, and a client's link at night. */
 import { expect } from '../desk.js'
+import { linkedDirectly } from './links.js'
 import type { Office } from './office.js'
 import {
   close,
@@ -42,6 +43,7 @@ export async function liveThroughAWeek({ start, stop, open }: Office): Promise<v
   await showsPhotos(bob, 19)
   await press(ann, 'Lock and edit')
   await shows(bob, 'Ann is editing.')
+  await linkedDirectly(ann, bob)
 
   // Ann holds the lock as the server dies. She saves after one click, and the lock goes on to Bob.
   await stop('SIGKILL')
