@@ -32,3 +32,17 @@ it('waits for each linked peer, asks again after 10 s, and gives up on a peer th
   pass(2_000)
   expect(told.at(-1)).toBe(true)
 })
+
+it('waits 2 s for the last link, if that breaks before the values have come', () => {
+  const clock = new TestClock()
+  let peers = ['ann']
+  const told: boolean[] = []
+  const sync = new Sync({ clock, peers: () => peers, hears: () => true, ask() {}, tell: (is) => told.push(is) })
+  sync.met('ann')
+  sync.watch()
+  peers = []
+  for (let i = 0; i < 7; i++) clock.pass(250)
+  expect(told).toEqual([false])
+  clock.pass(250)
+  expect(told).toEqual([false, true])
+})

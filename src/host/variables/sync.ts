@@ -22,11 +22,15 @@ const askAgainAfter = 10_000
  * Far above a heartbeat's patience, since a reply of megabytes can hold up all else on its link.
  */
 const silenceMax = 60_000
+/** How long a wait outlasts the last link, ms. A link that has only broken is usually back by then. */
+const relinkWithin = 2_000
 
 export class Sync {
   readonly #options: SyncOptions
   /** Neighbours whose values have not come, and when each was last asked and heard, ms of monotonic time. */
   readonly #awaited = new Map<PeerId, { askedAt: number; heardAt?: number }>()
+  /** When a linked peer was last awaited, ms of monotonic time. */
+  #awaitedAt = Number.NEGATIVE_INFINITY
   #isWatched = false
   #told: boolean | null = null
   #timer: Timer | null = null
@@ -60,7 +64,10 @@ export class Sync {
   look(): void {
     const { peers, clock, tell } = this.#options
     if (!this.#isWatched) return
-    const isSynced = peers()?.every((peerId) => !this.#awaited.has(peerId)) ?? false
+    const [linked, now] = [peers(), clock.now().monotonic]
+    if (linked?.length)
+      this.#awaitedAt = linked.some((peerId) => this.#awaited.has(peerId)) ? now : Number.NEGATIVE_INFINITY
+    const isSynced = linked !== null && now - this.#awaitedAt >= relinkWithin
     if (isSynced !== this.#told) tell(isSynced)
     this.#told = isSynced
     if (isSynced) return
