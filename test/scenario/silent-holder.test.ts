@@ -24,7 +24,7 @@ async function begin(seed: string) {
   return { story, holder, others, lock, isTaken, reloadLeader }
 }
 
-it.each([4_000, 6_000, 9_000])(
+it.each(isThorough ? [4_000, 6_000, 9_000] : [6_000])(
   "[S14] a silent holder's lock passes on while leaders reload every %i ms",
   async (ms) => {
     const { story, holder, others, lock, isTaken, reloadLeader } = await begin(`reloads ${ms}`)
@@ -36,7 +36,7 @@ it.each([4_000, 6_000, 9_000])(
   },
 )
 
-const returns = isThorough ? Array.from({ length: 41 }, (_, i) => 2_000 + i * 100) : [3_000, 6_000]
+const returns = isThorough ? Array.from({ length: 41 }, (_, i) => 2_000 + i * 100) : [6_000]
 
 it.each(returns)('[S14] a holder that is heard %i ms into a term has a whole lease again', async (ms) => {
   const { story, holder, others, lock, isTaken, reloadLeader } = await begin(`heard ${ms}`)

@@ -18,10 +18,13 @@ async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
   throw new Error(`${violation.message}\n\nreplay: npm run soak -- --seed ${seed} --trace\n\n${story}`)
 }
 
+/** The tests of the simulator itself take short runs in CI. */
+const length = isThorough ? {} : { chaosMs: 2_000 }
+
 describe('a run', () => {
   it.each(isThorough ? [3, 12, 97] : [3])('of seed %i is the same twice, to the last event', async (seed) => {
-    const first = await runSeed(seed, { users: allPrimitives })
-    const second = await runSeed(seed, { users: allPrimitives })
+    const first = await runSeed(seed, { users: allPrimitives, ...length })
+    const second = await runSeed(seed, { users: allPrimitives, ...length })
     expect(second.hash).toBe(first.hash)
     expect(second.events).toBe(first.events)
   })
@@ -43,7 +46,7 @@ describe('a run', () => {
   })
 
   it('differs from that of another seed', async () => {
-    const [first, second] = [await runSeed(3), await runSeed(5)]
+    const [first, second] = [await runSeed(3, length), await runSeed(5, length)]
     expect(first.hash).not.toBe(second.hash)
   })
 })
