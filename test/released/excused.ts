@@ -25,4 +25,8 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
     'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
       'It allows no further error class, and `RemovedError` is one.',
   },
+  '0.7.0': {
+    'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
+      'It allows no further field, and `RemovedError` has gained `reason`.',
+  },
 }
