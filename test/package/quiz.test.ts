@@ -1,7 +1,7 @@
 /**
  * examples/quiz as its README says: copied, installed with the tarball, and served by `comity serve`. A laptop and
- * phones play it while phones are locked or killed, and through deploys. The tests print the waits that docs/reference/games.md
- * has. test/scenario/phones.test.ts and src/reducer/page/online.test.ts bound them in virtual time.
+ * phones play it while phones are locked or killed, and through deploys. The tests print the waits.
+ * test/scenario/phones.test.ts and src/reducer/page/online.test.ts bound them in virtual time.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,10 +1,6 @@
-import { createHmac, randomBytes, randomUUID, timingSafeEqual } from 'node:crypto'
-import * as fs from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Doc } from 'yjs'
-import type { Guests } from '../../src/guests/index.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { isThorough } from '../thorough.js'
@@ -37,130 +33,33 @@ const badFiles = [
   ['too-large', jpeg(10_000_001)],
 ] as const
 
-describe('on a server', () => {
-  const origin = 'https://app.example.org'
+// `test/tools/team/refusals.ts` tests the routes themselves.
+it('the page lists a photo only once its server has stored it', async () => {
+  const [doc, fetch, file] = [new Doc(), vi.fn(), jpeg()]
+  const album = await evaluate<{ uploadPhoto(file: Blob): Promise<void>; photoUrl(id: string, pass?: string): string }>(
+    block('uploadPhoto'),
+    { album: 'anns', doc, pictureOf: (file: Blob) => file, fetch },
+    '{ uploadPhoto, photoUrl }',
+  )
+  fetch.mockResolvedValueOnce(Response.json({ error: 'disk-full' }, { status: 507 }))
+  await expect(album.uploadPhoto(file)).rejects.toThrow('disk-full')
+  fetch.mockResolvedValueOnce(Response.json({ id: 'first' }))
+  await album.uploadPhoto(file)
 
-  /** Ann is a member of the album `anns`, and Bob of `bobs`. Requests go to the route without a socket. */
-  async function serve() {
-    const folder = await fs.mkdtemp(join(tmpdir(), 'comity-photos-'))
-    onTestFinished(() => fs.rm(folder, { recursive: true }))
-    const clock = { Date: { now: vi.fn(() => 0) }, setInterval: vi.fn(), clearInterval: vi.fn() }
-    const passes = await evaluate<{ sharePass(guests: Guests, album: string, signal: AbortSignal): void }>(
-      block('function sharePass'),
-      { createHmac, timingSafeEqual, key: randomBytes(32), ...clock },
-      '{ sharePass, isValidPass }',
-    )
-    const disk = { writeFile: vi.fn(fs.writeFile), statfs: vi.fn(async () => ({ bavail: 1e6, bsize: 4096 })) }
-    const accounts = {
-      loginOf: async (request: Request) => request.headers.get('cookie'),
-      isMember: async (album: string, user: string) => album === `${user}s`,
-    }
-    const { mkdir, readFile, rm } = fs
-    const given = { ...(await checks()), ...passes, ...disk, ...accounts, mkdir, readFile, rm, folder, origin }
-    const route = await evaluate<(request: Request) => Promise<Response>>(block('photoRoute'), given, 'photoRoute')
-    const ask = (cookie: string, path: string, init: RequestInit = {}) =>
-      route(new Request(origin + path, { headers: { cookie, origin }, ...init }))
-    const doc = new Doc()
-    const ann = await evaluate<{ uploadPhoto(file: Blob): Promise<void>; photoUrl(id: string, pass?: string): string }>(
-      block('uploadPhoto'),
-      { album: 'anns', doc, pictureOf: (file: Blob) => file, fetch: ask.bind(null, 'ann') },
-      '{ uploadPhoto, photoUrl }',
-    )
-    const stored = () => fs.readdir(join(folder, 'anns'))
-    const refusal = async (...asked: Parameters<typeof ask>) => {
-      const response = await ask(...asked)
-      return `${response.status} ${await response.text()}`
-    }
-    return { ...ann, ...passes, ask, refusal, clock, disk, stored, ids: doc.getArray<string>('photos') }
-  }
+  expect(fetch).toHaveBeenLastCalledWith('/api/documents/anns/photos', { method: 'POST', body: file })
+  expect(doc.getArray('photos').toArray()).toEqual(['first'])
+  expect(album.photoUrl('../first')).toBe('/api/documents/anns/photos/..%2Ffirst')
+  expect(album.photoUrl('first', '1.ab')).toBe('/api/documents/anns/photos/first?pass=1.ab')
+})
 
-  it.each([
-    ['image/jpeg', jpeg(10_000_000)],
-    ['image/png', fileOf('\x89PNG\r\n\x1a\n')],
-    ['image/webp', fileOf('RIFF1234WEBP')],
-    ['image/gif', fileOf('GIF89a<script>alert(1)</script>')],
-  ])('an upload comes back whole as %s, with headers that forbid scripts', async (type, file) => {
-    const { uploadPhoto, photoUrl, ask, ids } = await serve()
-    await uploadPhoto(file)
-    const response = await ask('ann', photoUrl(ids.get(0)))
-    expect(await textOf(response)).toBe(await textOf(file))
-    expect(Object.fromEntries(response.headers)).toMatchObject({
-      'content-type': type,
-      'x-content-type-options': 'nosniff',
-      'content-security-policy': "default-src 'none'; sandbox",
-    })
-  })
-
-  it('a bad file or a full disk is refused by name, and leaves no file and no id', async () => {
-    const { uploadPhoto, refusal, disk, stored, ids } = await serve()
-    await uploadPhoto(jpeg())
-
-    for (const [reason, file] of badFiles) await expect(uploadPhoto(file)).rejects.toThrow(reason)
-    const body = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1e6)) })
-    const endless = { method: 'POST', body, duplex: 'half' }
-    expect(await refusal('ann', '/photos/anns', endless)).toBe('413 too-large')
-    disk.statfs.mockResolvedValueOnce({ bavail: 1_000, bsize: 4096 })
-    await expect(uploadPhoto(jpeg())).rejects.toThrow('disk-full')
-    disk.writeFile.mockImplementationOnce(async (file) => {
-      await fs.writeFile(file, 'half')
-      throw Object.assign(new Error('no space'), { code: 'ENOSPC' })
-    })
-    await expect(uploadPhoto(jpeg())).rejects.toThrow('disk-full')
-
-    expect(ids.length).toBe(1)
-    expect(await stored()).toEqual(ids.toArray())
-  })
-
-  it("only an album's members read and add its photos", async () => {
-    const { uploadPhoto, photoUrl, refusal, ids } = await serve()
-    await uploadPhoto(jpeg())
-    const [id, post] = [ids.get(0), { method: 'POST', body: jpeg() }]
-
-    expect(await refusal('', photoUrl(id))).toBe('401 no-login')
-    expect(await refusal('', '/photos/anns', post)).toBe('401 no-login')
-    expect(await refusal('bob', photoUrl(id))).toBe('403 no-access')
-    expect(await refusal('bob', '/photos/anns', post)).toBe('403 no-access')
-    expect(await refusal('bob', `/photos/bobs/${id}`)).toBe('404 not-found')
-    expect(await refusal('bob', `/photos/bobs/..%2Fanns%2F${id}`)).toBe('404 not-found')
-    const headers = { cookie: 'ann', origin: 'https://other.example.org' }
-    expect(await refusal('ann', '/photos/anns', { ...post, headers })).toBe('403 other-origin')
-  })
-
-  it("a guest's pass reads one album, is renewed, and runs out after the ticket has ended", async () => {
-    const { uploadPhoto, photoUrl, sharePass, ask, refusal, clock, ids } = await serve()
-    const { member, guest, soon, network } = await createParty()
-    const [{ guests }, closed] = [await member('server'), new AbortController()]
-    await uploadPhoto(jpeg())
-    sharePass(guests, 'anns', closed.signal)
-    const ticket = await soon(guests.invite())
-    let pass = ''
-    const { table } = await guest(ticket)
-    table.observe<string>('pass').subscribe((next) => {
-      pass = next ?? pass
-    })
-    await network.settle()
-    const [renew, every] = clock.setInterval.mock.calls[0] as [() => void, number]
-    async function passMinutes(minutes: number): Promise<void> {
-      for (let ms = 0; ms < minutes * 60_000; ms += every) {
-        clock.Date.now.mockReturnValue(clock.Date.now() + every)
-        renew()
-        await network.advance(200)
-      }
-    }
-
-    await passMinutes(60)
-    expect((await ask('', photoUrl(ids.get(0), pass))).status).toBe(200)
-    for (const wrong of [`9${pass}`, pass.slice(0, -1), 'ü'])
-      expect(await refusal('', photoUrl(ids.get(0), wrong))).toBe('403 ended-pass')
-    expect(await refusal('', `/photos/bobs/${ids.get(0)}?pass=${pass}`)).toBe('403 ended-pass')
-    expect(await refusal('', `/photos/anns?pass=${pass}`, { method: 'POST', body: jpeg() })).toBe('401 no-login')
-
-    await soon(guests.revoke(ticket))
-    await passMinutes(15)
-    expect(await refusal('', photoUrl(ids.get(0), pass))).toBe('403 ended-pass')
-    closed.abort()
-    expect(clock.clearInterval).toHaveBeenCalledOnce()
-  })
+it.each([
+  ['image/jpeg', '\xff\xd8\xff'],
+  ['image/png', '\x89PNG\r\n\x1a\n'],
+  ['image/webp', 'RIFF1234WEBP'],
+  ['image/gif', 'GIF89a'],
+])('the check knows %s by its first bytes', async (type, start) => {
+  const bytes = Buffer.from(start, 'latin1')
+  expect(await evaluate(block('const formats'), { bytes }, 'imageType(bytes)')).toBe(type)
 })
 
 describe('without a server', () => {
