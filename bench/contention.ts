@@ -57,7 +57,7 @@ export async function benchContention(place: Place, rounds: number): Promise<Pic
       for (const which of kinds)
         for (const load of loads) add(rates, `${which} ${load}`, [await drive(room.tabs, which, load)])
     }
-    const limit = yardstick.limit(2, 2)
+    const limit = yardstick.limit(1, 1)
     const rows: Row[] = crowds.flatMap((crowd) =>
       kinds.map((which) => ({
         id: `contended-${which}-${crowd}`,
@@ -83,7 +83,8 @@ export async function benchContention(place: Place, rounds: number): Promise<Pic
     )
     return {
       rows: [...yardstick.rows('contention'), bareRow, coldRow, ...rows],
-      tables: [rateTable(kinds, rates, limit.ms)],
+      // Eight tabs have more than three voters, so a follower waits for the leader's commit.
+      tables: [rateTable(kinds, rates, yardstick.limit(2, 1).ms)],
       notes: [
         'hand-over: the users sit in three tabs, in turns; from the end of one hold to the next grant in any tab',
         `bare: three workers pass a turn around with a lock's messages and writes and nothing else, all three at once; a hand-over with ${crowds.join(', ')} waiting takes ${overBare.map((times) => times.toFixed(1)).join(', ')} times that`,

@@ -40,8 +40,8 @@ export async function benchHolder(place: Place, rounds: number): Promise<Pick<Pa
       id: `holder-${way}`,
       label: `${labels[way]}${byLease ? `, lease of ${lease / 1_000} s` : ''}: the next has the lock`,
       samples,
-      // One trip to the leader and back, and the commit of the entry that ends the session.
-      limit: yardstick.limit(2, 1, byLease ? { name: `${lease} ms`, ms: lease } : undefined),
+      // One trip to the leader and back, and the write of the entry that ends the session.
+      limit: yardstick.limit(1, 1, byLease ? { name: `${lease} ms`, ms: lease } : undefined),
     })
   }
   rows.unshift(...yardstick.rows('hand-over by loss'))

@@ -76,21 +76,15 @@ async function measure(leader: Peer, follower: Peer, rounds: number): Promise<Sa
 }
 
 function partOf({ trip, write, leader, follower }: Samples): Part {
-  // As for the tabs of one browser, a write counts twice at a follower, since the peers share one disk.
-  const limit = (formula: string, times: number): Limit => ({ formula, ms: times * (median(trip) + median(write)) })
+  const limit: Limit = { formula: '1 trip + 1 write', ms: median(trip) + median(write) }
   return {
     id: 'node',
     title: 'comity/node: three processes with a directory each, WebRTC',
     rows: [
       { id: 'trip', label: 'machine: round trip on a data channel', samples: trip },
       { id: 'write', label: 'machine: flushed write of LMDB', samples: write },
-      { id: 'acquire-leader', label: 'acquire, leader', samples: leader, limit: limit('1 trip + 1 write', 1) },
-      {
-        id: 'acquire-follower',
-        label: 'acquire, follower',
-        samples: follower,
-        limit: limit('2 trips + 2 writes', 2),
-      },
+      { id: 'acquire-leader', label: 'acquire, leader', samples: leader, limit },
+      { id: 'acquire-follower', label: 'acquire, follower', samples: follower, limit },
     ],
     notes: ['each sample follows 8 ms of rest; the three directories share one disk'],
     problems: [],

@@ -90,7 +90,7 @@ export async function benchReducer(rounds: number): Promise<Part> {
   }
 }
 
-/** Real ms from `replicate` in a simulated browser that has played apart, until the other browser has its actions. */
+/** From the end of a partition until both pages show the `count` actions of each, ms. */
 async function timeMerge(count: number): Promise<number> {
   const network = createNetwork()
   const options = { partition: 'continue', continueAfter: 2_000, onWaiting(): void {} } as const
@@ -100,16 +100,10 @@ async function timeMerge(count: number): Promise<number> {
     await network.settle()
     network.partition(['b'])
     await network.advance(15_000)
-    for (const game of games) {
-      await burst(game, count).done
-      game.close()
-    }
-    network.heal()
-    await network.advance(8_000)
-    await network.settle()
+    for (const game of games) await burst(game, count).done
     return await timed(async () => {
-      const merging = [office, alone].map((room) => replicate(room, 'board', rules))
-      for (const game of merging) for await (const { moves } of game) if (moves === 2 * count) break
+      network.heal()
+      for (const game of games) for await (const { moves } of game) if (moves === 2 * count) break
     })
   } finally {
     await network.close()

@@ -39,7 +39,7 @@ export async function benchRejoin(place: Place, rounds: number): Promise<Pick<Pa
     }
   }
   await room?.close()
-  // The tab opens a session and requests a lock. Each takes a trip to the leader and a commit.
+  // The tab opens a session and requests a lock. Each takes a trip to the leader and a write.
   const load = { name: 'load', ms: median(script) }
   const rows = [
     ...yardstick.rows('rejoin'),
@@ -48,10 +48,10 @@ export async function benchRejoin(place: Place, rounds: number): Promise<Pick<Pa
       id: 'reload-ready',
       label: 'reload to ready',
       samples: ready,
-      limit: yardstick.limit(2, 2, load),
+      limit: yardstick.limit(1, 1, load),
       aim: { belowMs: 1_000 },
     },
-    { id: 'reload-locked', label: 'reload to first lock', samples: locked, limit: yardstick.limit(4, 3, load) },
+    { id: 'reload-locked', label: 'reload to first lock', samples: locked, limit: yardstick.limit(2, 2, load) },
   ]
   await yardstick.close()
   return {

@@ -87,21 +87,22 @@ export async function benchSteady(
       id: 'acquire-follower',
       label: 'acquire, follower',
       samples: ofFollower.acquire,
-      limit: limit(2, 2),
+      limit: limit(1, 1),
     },
-    { id: 'release-follower', label: 'release, follower', samples: ofFollower.release, limit: limit(2, 2) },
+    { id: 'release-follower', label: 'release, follower', samples: ofFollower.release, limit: limit(1, 1) },
     {
       id: 'both-follower',
       label: 'acquire + release, follower',
       samples: both(ofFollower),
-      limit: limit(4, 4),
+      limit: limit(2, 2),
     },
-    { id: 'hand-over', label: 'hand-over, release here to grant there', samples: handOver, limit: limit(2, 2) },
+    { id: 'hand-over', label: 'hand-over, release here to grant there', samples: handOver, limit: limit(1, 1) },
     {
       id: 'barrier',
       label: 'barrier, last arrival to release in all three tabs',
       samples: barrier,
-      limit: limit(2, 2),
+      // The leader's own page also waits for a follower's answer.
+      limit: limit(1.5, 1),
     },
   ]
   const clocks = Math.max(...room.tabs.map(({ offset }) => Math.abs(offset)))
