@@ -22,7 +22,7 @@ async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
 const length = isThorough ? {} : { chaosMs: 2_000 }
 
 describe('a run', () => {
-  it.each(isThorough ? [3, 12, 97] : [3])('of seed %i is the same twice, to the last event', async (seed) => {
+  it.each(isThorough ? [3, 12, 97] : [12])('of seed %i is the same twice, to the last event', async (seed) => {
     const first = await runSeed(seed, { users: allPrimitives, ...length })
     const second = await runSeed(seed, { users: allPrimitives, ...length })
     expect(second.hash).toBe(first.hash)

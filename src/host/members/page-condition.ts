@@ -129,8 +129,11 @@ export class PageConditions {
     const { monotonic } = this.#context.now
     const enteredAt = this.#enteredAt ?? monotonic
     const fitFor = isUnfit(this.#own) ? 0 : monotonic - Math.max(enteredAt, this.#fitSince)
+    const { visible, phone, frozen } = this.#own
     return {
-      ...this.#own,
+      visible,
+      phone,
+      frozen,
       learnerOnly: this.#isLeaving || this.#learnerOnly(),
       stayed: Math.max(0, monotonic - enteredAt),
       fitFor: Math.max(0, fitFor),

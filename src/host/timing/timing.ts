@@ -73,7 +73,8 @@ export class HostTiming {
     }
     this.idle.review(this.#awake.electionTicksMax)
     const learnerRounds = turnsOf(raft.configuration.learners.length)
-    this.#apply(this.idle.timing({ ...this.#awake, learnerRounds }, this.#timing.lease))
+    // The spread comes last: Node 20 is slow to add a field to a literal that begins with one.
+    this.#apply(this.idle.timing({ learnerRounds, ...this.#awake }, this.#timing.lease))
   }
 
   get #now(): number {

@@ -301,7 +301,7 @@ export function decodeFrame(
     const head = readHead(reader, version, known)
     const items = readItems(reader, dialect, head)
     assertEnd(reader)
-    return { ok: true, frame: { ...head, items } }
+    return { ok: true, frame: { items, ...head } }
   } catch {
     return { ok: false, reason: 'malformed' }
   }

@@ -91,6 +91,7 @@ export class QueueChecker {
     const { time } = step
     this.#finished = this.#finished.filter(({ until }) => until > time)
     const tasks = [...this.#tasks.values()]
+    if (!tasks.some(({ pause }) => pause)) return
     const due = tasks.flatMap((task) => (task.pause && task.pause.until <= time ? [{ task, ...task.pause }] : []))
     if (due.length === 0) return
     // First to the waiters that have not failed them.

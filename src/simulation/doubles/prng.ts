@@ -87,6 +87,6 @@ export function hashText(start: number, text: string): number {
 
 export function hashBytes(start: number, bytes: Uint8Array): number {
   let hash = start
-  for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193)
+  for (let i = 0; i < bytes.length; i++) hash = Math.imul(hash ^ (bytes[i] ?? 0), 0x01000193)
   return hash >>> 0
 }
