@@ -27,6 +27,10 @@ const helpers = [
 ]
 /** Bound for one run of tests, ms. A busy machine takes ten times as long as a quiet one. */
 const timeout = 3_600_000
+/** From Node 25 on, Node's own `localStorage` hides that of jsdom, which the examples' tests up to 0.7.0 use. */
+const noWebStorage = Number.parseInt(process.versions.node, 10) >= 25 && {
+  NODE_OPTIONS: '--no-experimental-webstorage',
+}
 
 interface Outcome {
   readonly hasFailed: boolean
@@ -50,7 +54,7 @@ async function mix(release: Release, paths: readonly string[], folder: string): 
 function run(tree: string, program: string, ...args: string[]): Promise<Outcome> {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(VITEST|COMITY_|PLAYWRIGHT_JSON)/.test(name))
   // Other test files run meanwhile. The option `--maxWorkers` would not reach Vitest's projects.
-  const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', VITEST_MAX_WORKERS: '1' }
+  const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', VITEST_MAX_WORKERS: '1', ...noWebStorage }
   const options = { cwd: tree, env, timeout, maxBuffer: 2 ** 28 }
   return new Promise((resolve) => {
     execFile(process.execPath, [join(root, 'node_modules', program), ...args], options, (error, stdout, stderr) =>
