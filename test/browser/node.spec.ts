@@ -82,19 +82,18 @@ for (const type of ['offer', 'answer'] as const) {
     const meadow = await meet('three browsers')
     const tab = await openTab(context)
     await tab.page.evaluate(spoil)
-    const options = {
-      signaling: meadow.signaling?.url ?? '',
-      secret: await createSecret('minutes'),
-      serverRelay: false,
-    }
-    await tab.join('minutes', options)
-    await tab.set('text', 'for members')
-    // The peer with the smaller id sends the offer. Each join in memory has a new id.
-    const newcomer = { ...options, until: 'local', onWaiting: () => {} } as const
-    let node = await enter('minutes', newcomer)
-    while (tab.peerId < node.peerId !== (type === 'offer')) {
+    const signaling = meadow.signaling?.url ?? ''
+    let node: Room
+    // The peer with the smaller id sends the offer. Both get a new id in a new room, so half of the rounds succeed.
+    for (let round = 1; ; round++) {
+      const room = `minutes ${round}`
+      const options = { signaling, secret: await createSecret(room), serverRelay: false }
+      await tab.join(room, { ...options, linger: 0 })
+      await tab.set('text', 'for members')
+      node = await enter(room, { ...options, until: 'local', onWaiting: () => {} })
+      if (tab.peerId < node.peerId === (type === 'offer')) break
       await node.leave()
-      node = await enter('minutes', newcomer)
+      await tab.page.evaluate(() => window.kit.room.leave())
     }
     await tab.page.evaluate(() => window.described.splice(0).length)
     // A third attempt begins only after the first two have ended.

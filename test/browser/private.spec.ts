@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { findFirefox } from '../../scripts/firefox.js'
+import { createSecret } from '../../src/client/secret.js'
 import { SignalSeal } from '../../src/network/signal-seal.js'
 import { roomKeysOf } from '../../src/shared/secret.js'
 import { readPacket, writePacket } from '../../src/signaling/packet.js'
@@ -169,7 +170,7 @@ for (const [engine, type] of [
   ['Firefox', 'offer'],
   ['Firefox', 'answer'],
 ] as const) {
-  test(`[K7] ${engine} gets no link by an ${type} with another fingerprint`, async ({ liar, browse, baseURL }) => {
+  test(`[K7] ${engine} gets no link by an ${type} with another fingerprint`, async ({ meet, browse, baseURL }) => {
     const firefox = engine === 'Firefox' ? findFirefox() : null
     test.skip(engine === 'Firefox' && !firefox, 'NO FIREFOX on this machine')
     const browser = engine === 'Firefox' ? await launchFirefox(firefox?.path ?? '') : null
@@ -179,7 +180,7 @@ for (const [engine, type] of [
         : await browse()
       const inChecker = <T>(run: () => T) =>
         checker instanceof FirefoxTab ? checker.evaluate(run) : checker.page.evaluate(run)
-      const options = { secret, signaling: liar.url, serverRelay: false }
+      const signaling = (await meet('three browsers')).signaling?.url ?? ''
       const other = await browse()
       await other.page.evaluate(() => {
         window.spoils = true
@@ -197,12 +198,17 @@ for (const [engine, type] of [
         })
       })
       await inChecker(spy)
-      await checker.join(name, options)
-      await checker.set('text', 'for members')
-      // The peer with the smaller id sends the offer. Each join in memory has a new id.
-      const newcomer = { ...options, until: 'local', storage: 'memory', linger: 0 } as const
-      while ((await other.join(name, newcomer)) < checker.peerId !== (type === 'offer'))
+      // The peer with the smaller id sends the offer. Both get a new id in a new room, so half of the rounds succeed.
+      for (let round = 1; ; round++) {
+        const room = `${name} ${round}`
+        const options = { secret: await createSecret(room), signaling, serverRelay: false, linger: 0 }
+        await checker.join(room, options)
+        await checker.set('text', 'for members')
+        await other.join(room, { ...options, until: 'local', storage: 'memory' })
+        if (other.peerId < checker.peerId === (type === 'offer')) break
         await other.page.evaluate(() => window.kit.room.leave())
+        await inChecker(() => window.kit.room.leave())
+      }
       await inChecker(() => window.described.splice(0).length)
       // A third attempt begins only after the first two have ended.
       await until('three attempts', () => inChecker(() => window.described.length >= 3), 60_000)
