@@ -54,6 +54,7 @@ const pageNetwork = [
 // An entry gets a room's peer from this file, and knows no more of it than the file declares.
 const entryPeer = 'client/entry-peer.ts'
 const clientForEntries = ['client/**', '!client/page/peer.ts', '!client/page/connection/**', '!client/room-handle.ts']
+const statusListeners = 'client/status-listeners.ts'
 const peerSymbol = { name: /['"`]comity\.peer['"`]/, files: [entryPeer, 'client/room-handle.ts'] }
 
 export const layers: readonly Layer[] = [
@@ -182,6 +183,7 @@ export const layers: readonly Layer[] = [
     files: ['reducer/**'],
     may: [
       ...['aborted', 'arguments', 'disposal', 'errors', 'observable'].map((name) => `client/${name}.ts`),
+      statusListeners,
       entryPeer,
       'shared/**',
     ],
@@ -202,6 +204,7 @@ export const layers: readonly Layer[] = [
       ...['aborted', 'arguments', 'disposal', 'errors', 'guard', 'observable', 'options', 'secret'].map(
         (name) => `client/${name}.ts`,
       ),
+      statusListeners,
       entryPeer,
       ...['client/page/network/ice-servers.ts', 'network/x25519.ts', ...pageSignaling, 'shared/**'],
       ...['reducer/game/action.ts', 'reducer/game/errors.ts', 'reducer/game/hash.ts', 'reducer/page/guest-port.ts'],
@@ -227,7 +230,7 @@ export const layers: readonly Layer[] = [
     name: 'yjs',
     files: ['yjs/**'],
     may: [
-      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', entryPeer, 'shared/**'],
+      ...['client/arguments.ts', 'client/errors.ts', 'client/observable.ts', statusListeners, entryPeer, 'shared/**'],
       ...['guests/errors.ts', 'guests/limits.ts', 'guests/guest/part.ts'],
     ],
     mayTypes: [...clientForEntries, 'guests/**'],

@@ -7,6 +7,7 @@ import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
 import type { Room } from '../client/room.js'
+import { statusListenersOf } from '../client/status-listeners.js'
 import type { YjsForGuests } from '../guests/member/shares/document-share.js'
 import { yjsKey } from '../shared/guest-documents.js'
 import { yjsPrefix } from '../shared/life.js'
@@ -58,9 +59,6 @@ const twoCopies =
 
 /** The connected providers of each peer of this page. A channel does not reach its own page. */
 const connectedOf = new WeakMap<EntryPeer, Set<ComityProvider>>()
-
-/** The providers of a room share one listener, since Node warns of more than ten. */
-const statusListeners = new WeakMap<AnyRoom, Set<() => void>>()
 
 /** Shares a Yjs document and its awareness with the pages of a room that have it open, and stores it in this browser. */
 export class ComityProvider extends ObservableV2<ProviderEvents> {
@@ -364,17 +362,6 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
       report(error)
     }
   }
-}
-
-function statusListenersOf(room: AnyRoom): Set<() => void> {
-  const known = statusListeners.get(room)
-  if (known) return known
-  const listeners = new Set<() => void>()
-  statusListeners.set(room, listeners)
-  room.addEventListener('statuschange', () => {
-    for (const listener of [...listeners]) listener()
-  })
-  return listeners
 }
 
 function checkDoc(doc: unknown): void {

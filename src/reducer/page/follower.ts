@@ -1,5 +1,6 @@
 /** Follows a reducer's keys and this browser's copies of them, and finds the game that the page has to show. */
 
+import { statusListenersOf } from '../../client/status-listeners.js'
 import type { Change } from '../../client/store/watch.js'
 import type { Played } from '../game/action.js'
 import { type Fault, isFault, ReducerError } from '../game/errors.js'
@@ -85,7 +86,7 @@ export class Follower<S, A> {
   /** Resolves when the room is left, and rejects when `stop` aborts or the room fails. */
   async follow(): Promise<void> {
     const { room, peer, stop, loading, statusChanged } = this.#port
-    room.addEventListener('statuschange', statusChanged)
+    statusListenersOf(room).add(statusChanged)
     const unfollow = peer.unmerged.follow((writes) => {
       if (this.copies.take(writes)) this.refresh()
     })
@@ -115,7 +116,7 @@ export class Follower<S, A> {
         isFirst = false
       }
     } finally {
-      room.removeEventListener('statuschange', statusChanged)
+      statusListenersOf(room).delete(statusChanged)
       unfollow()
       release()
       this.isLoaded = false

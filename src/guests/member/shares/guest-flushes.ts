@@ -1,5 +1,6 @@
 /** Runs the `flush()` of a member's provider for its guests: one at a time, for all guests that wait (U8). */
 import type { ComityError } from '../../../client/errors.js'
+import { statusListenersOf } from '../../../client/status-listeners.js'
 import type { Provider } from './document-share.js'
 import type { Seat, ShareContext } from './shares.js'
 
@@ -16,7 +17,7 @@ export class GuestFlushes {
   constructor(context: ShareContext, provider: Provider) {
     this.#context = context
     this.#provider = provider
-    context.room.addEventListener('statuschange', this.#review)
+    statusListenersOf(context.room).add(this.#review)
   }
 
   /** `done` is called after a flush that began after this call, unless a later call for this guest takes its place. */
@@ -30,7 +31,7 @@ export class GuestFlushes {
   }
 
   close(): void {
-    this.#context.room.removeEventListener('statuschange', this.#review)
+    statusListenersOf(this.#context.room).delete(this.#review)
     this.#waiting.clear()
     this.#running?.abort()
   }
