@@ -284,6 +284,10 @@ export const linkCases: readonly LinkCase[] = [
       isFor: (pair) => pair.garbage !== undefined,
       async run(pair) {
         const { a, b, ab } = await linked(pair)
+        // A link is up once its control lane is open. A frame that has arrived shows that this lane is open too.
+        ab.send(lane, frameOf(100, 0))
+        await b.until('the lane to be open', () => b.frames.length > 0)
+        b.frames.length = 0
         pair.garbage?.(lane)
         if (pair.onGarbage === 'lost') {
           await b.until('b to be down', () => b.downs.length > 0)
