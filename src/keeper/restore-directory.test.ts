@@ -5,8 +5,11 @@ import { pathToFileURL } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { buildRelease, isInHistory } from '../../test/released/builds.js'
 import { isThorough } from '../../test/thorough.js'
+import { decodeMachine } from '../machine/machine.js'
 import { join, type Room } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
+import { Directory } from '../storage/lmdb/directory.js'
+import { LmdbStorage } from '../storage/lmdb/log.js'
 import { restoreDirectory } from './restore-directory.js'
 
 const patiently = { timeout: 60_000 }
@@ -146,6 +149,29 @@ it.each(isThorough ? kinds : ['all vote'])(
     }
   },
 )
+
+/** The founding of the only room in a restored directory. Of two used histories, the one with the earlier goes on. */
+async function foundingIn(path: string): Promise<number> {
+  const directory = await Directory.open(path)
+  const [room = ''] = directory.read((records) => records.children(['room']))
+  const [peerId = ''] = directory.read((records) => records.children(['room', room, 'log']))
+  const { stored } = await LmdbStorage.open(directory, ['room', room, 'log', peerId], 'reader')
+  await directory.close()
+  return decodeMachine(stored.groups.get(0)?.snapshot?.data ?? new Uint8Array()).foundedAt
+}
+
+it('[N3] each restore of one backup outranks the one before, however soon it follows', async () => {
+  const site = await createSite()
+  await site.write('ann', 'before')
+  await site.backUp()
+  const paths = ['first', 'second', 'third'].map((name) => joinPath(site.folder, name))
+  for (const path of paths) cpSync(joinPath(site.folder, 'copy'), path, { recursive: true })
+
+  for (const path of paths) await restoreDirectory(path)
+
+  const foundings = await Promise.all(paths.map(foundingIn))
+  expect(foundings).toEqual([...new Set(foundings)].sort((a, b) => b - a))
+})
 
 it('[N2] an unused restore does not end for a room that a newcomer has founded meanwhile', async () => {
   const site = await createSite()

@@ -1,8 +1,9 @@
 /** Makes a copy of a directory safe to start from: each room gets a new peer id and a new history. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { errorOf } from '../client/error-of.js'
-import { forkOf } from '../host/history/restored.js'
+import { forkOf, untilNextRank } from '../host/history/restored.js'
 import { StorageFault, storageFailure } from '../shared/storage-fault.js'
 import { Directory } from '../storage/lmdb/directory.js'
 import { LmdbStorage } from '../storage/lmdb/log.js'
@@ -25,6 +26,8 @@ export async function restoreDirectory(path: string, { isStrict = false } = {}):
     // Reading a record compares its checksum.
     if (isStrict) for (const room of rooms) directory.read((records) => records.list(['room', room]))
     for (const room of rooms) await restoreRoom(directory, ['room', room])
+    // A next restore of this backup must not get the same rank, or a returning browser could roll it back.
+    await setTimeout(untilNextRank(Date.now()))
     return rooms.length
   } catch (error) {
     throw errorOf(storageFailure(error, 'the rooms are not restored'))

@@ -12,6 +12,15 @@ import type { StoredGroup, StoredState, WriteBatch } from '../../storage/storage
  */
 const tokensAhead = 2 * tokensMargin
 
+/** The rank of a restore changes once in this time, seconds. A founding is a whole second, so a finer one would not fit. */
+const rankEvery = 2
+
+/** The time from `wall` until a restore outranks all restores up to `wall`, ms. */
+export function untilNextRank(wall: number): number {
+  const step = rankEvery * 1_000
+  return Math.ceil(wall / step) * step + 1 - wall
+}
+
 /** The peer that goes on with the log. */
 export interface Heir {
   readonly peerId: PeerId
@@ -76,6 +85,6 @@ function rankAsRestored(machine: MachineState, wall: number): void {
   // An older machine derives the dots of its keys from the last command (N4).
   if (machine.version >= originsSince) machine.lastCommand = noEntry
   // A time before 2010, and so before each real founding. A later restore gets an earlier one.
-  const mirrored = Math.floor((tokenBaseMax - baseAt(wall)) / tokensPerSecond / 2)
+  const mirrored = Math.floor((tokenBaseMax - baseAt(wall)) / tokensPerSecond / rankEvery)
   machine.foundedAt = Math.max(0, Math.min(machine.foundedAt - 1, mirrored))
 }
