@@ -34,6 +34,8 @@ class Pump {
   readonly #port: MessagePort
   /** Bytes that the worker has sent and the channel has accepted. */
   #accepted = 0
+  /** The worker may answer a message that came before `open`, while the channel would still throw. */
+  readonly #unsent: ArrayBuffer[] = []
   #wasOpened = false
   #isClosed = false
 
@@ -42,7 +44,10 @@ class Pump {
     this.#port = port
     channel.binaryType = 'arraybuffer'
     channel.bufferedAmountLowThreshold = bufferedLow
-    channel.onopen = () => this.#open()
+    channel.onopen = () => {
+      this.#open()
+      this.#sendUnsent()
+    }
     channel.onmessage = (event: MessageEvent) => this.#fromChannel(event.data)
     channel.onbufferedamountlow = () => this.#tellTaken()
     channel.onerror = ({ error }) => {
@@ -70,8 +75,13 @@ class Pump {
       this.#end()
       this.#port.close()
     } else if (data instanceof ArrayBuffer && !this.#isClosed) {
-      this.#send(data)
+      this.#unsent.push(data)
+      if (this.#channel.readyState !== 'connecting') this.#sendUnsent()
     }
+  }
+
+  #sendUnsent(): void {
+    for (const bytes of this.#unsent.splice(0)) this.#send(bytes)
   }
 
   #send(bytes: ArrayBuffer): void {

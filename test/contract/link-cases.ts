@@ -284,7 +284,7 @@ export const linkCases: readonly LinkCase[] = [
       isFor: (pair) => pair.garbage !== undefined,
       async run(pair) {
         const { a, b, ab } = await linked(pair)
-        // A link is up once its control lane is open. A frame that has arrived shows that this lane is open too.
+        // A link is up once either lane is open. A frame that has arrived shows that this lane is open too.
         ab.send(lane, frameOf(100, 0))
         await b.until('the lane to be open', () => b.frames.length > 0)
         b.frames.length = 0
