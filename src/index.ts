@@ -64,6 +64,7 @@ export type {
   Entry,
   Expectation,
   Fence,
+  MergeOptions,
   ReadOptions,
   Revised,
   SetOptions,

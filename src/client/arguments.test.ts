@@ -110,6 +110,7 @@ describe('join', () => {
     expect(checkJoin('r', undefined)).toEqual({
       room: 'r',
       keys: null,
+      merge: 'store',
       urls: [],
       transports: [],
       admission: 'any',

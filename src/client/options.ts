@@ -129,6 +129,12 @@ export interface JoinOptions<P = Value> {
    */
   continueAfter?: number | undefined
   /**
+   * The default of the option `merge` of `store.update`, `store.compareAndSet` and `store.transact`
+   * through this handle. It does not reach calendars, queues, ballots, reducers or tickets. Default:
+   * `store`.
+   */
+  merge?: 'store' | 'keys'
+  /**
    * How long the peer stays after the page has left the room through its last handle, ms. Default:
    * 1,000.
    */
@@ -188,6 +194,7 @@ export interface Joining {
   readonly create: boolean
   readonly partition: 'pause' | 'continue'
   readonly continueAfter: number | undefined
+  readonly merge: 'store' | 'keys'
   readonly linger: number
   readonly worker: (() => Worker) | null
   readonly signal: AbortSignal | null
@@ -227,6 +234,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   durability: true,
   partition: true,
   continueAfter: true,
+  merge: true,
   timing: true,
   limits: true,
 }
@@ -272,6 +280,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     create: oneOf(given, 'create', [true, false]),
     partition: oneOf(given, 'partition', ['pause', 'continue']),
     continueAfter,
+    merge: oneOf(given, 'merge', ['store', 'keys']),
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
     worker: functionOf(given, 'worker') as Joining['worker'],
     signal: checkSignal(given['signal'], 'options.signal') ?? null,

@@ -75,7 +75,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
       joining.signal?.throwIfAborted()
     }
     const { peer, opened } = shareWith(joining, options)
-    const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting)
+    const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting, joining.merge)
     peer.hold(handle as unknown as RoomHandle<Value>)
     try {
       await withAbort(joining.until === 'local' ? opened : opened.then(() => untilReady(peer, handle)), joining.signal)

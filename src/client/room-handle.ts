@@ -87,7 +87,12 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   #left: Promise<void> | null = null
   #shown: { status: RoomStatus; missing: readonly string[]; leader: string | null; term: number; peerId: string }
 
-  constructor(shared: SharedRoom, whenNoQuorum: 'wait' | 'reject', onWaiting: ((why: Waiting) => void) | null = null) {
+  constructor(
+    shared: SharedRoom,
+    whenNoQuorum: 'wait' | 'reject',
+    onWaiting: ((why: Waiting) => void) | null = null,
+    merge?: 'store' | 'keys',
+  ) {
     super()
     this.#shared = shared
     this.#members = new ObservableValue(this.#list(shared.members, shared.peerId))
@@ -95,7 +100,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming }
     this.#scope = new Scope(shared.connection, defaults)
     this.#locks = new RoomLocks(this.#scope)
-    this.#store = new RoomStore(this.#scope)
+    this.#store = new RoomStore(this.#scope, merge)
     this.#presence = new RoomPresence(this.#scope, shared)
     this.#intents = new RoomIntents(this.#scope, shared)
     this.#ballots = new RoomBallots(this.#scope, shared)

@@ -51,6 +51,15 @@ export function checkConsistency(consistency: unknown): 'linearizable' | 'local'
   throw new TypeError(`options.consistency: expected 'linearizable' or 'local', got ${String(consistency)}`)
 }
 
+/** The field that `merge` adds to a transaction. The default adds none, so that older members can apply it. */
+export type MergeRule = { readonly merge: 'keys' } | null
+
+export function checkMerge(merge: unknown = 'store'): MergeRule {
+  if (merge === 'keys') return { merge }
+  if (merge === 'store') return null
+  throw new TypeError(`options.merge: expected 'store' or 'keys', got ${String(merge)}`)
+}
+
 export function checkFence(fence: unknown, at = 'fence'): FenceCheck | null {
   if (fence === undefined) return null
   // `ifAvailable` returns null for a taken lock. A write with null must not pass as one without a

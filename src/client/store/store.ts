@@ -4,7 +4,15 @@ import { checkSignal, checkWhenNoQuorum, typeOf } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
-import { checkConsistency, checkExpected, checkFence, checkKey, checkOptions, checkValue } from './arguments.js'
+import {
+  checkConsistency,
+  checkExpected,
+  checkFence,
+  checkKey,
+  checkMerge,
+  checkOptions,
+  checkValue,
+} from './arguments.js'
 import { observeKey, observePrefix } from './observe.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
 import { type Update, Updates } from './update.js'
@@ -37,7 +45,21 @@ export interface SetOptions extends WriteOptions {
   ephemeral?: boolean
 }
 
-export interface UpdateOptions extends SetOptions {
+export interface MergeOptions {
+  /**
+   * What the write relies on, if two groups of the room work apart and then merge. Default: the
+   * option given to `join`.
+   *
+   * - `store`: any key. It ends in `room.unmerged` if the other group has changed anything.
+   * - `keys`: only the keys that it writes. It ends there if the other group has changed one of
+   *   them, even to the same value. A write with a fence, or one that compares a key and leaves it
+   *   as it is, still relies on any key. Rejects with `IncompatiblePeerError` while a member runs
+   *   release 0.8.0 or an earlier one.
+   */
+  merge?: 'store' | 'keys'
+}
+
+export interface UpdateOptions extends SetOptions, MergeOptions {
   /**
    * Ends the update. The call rejects with the reason of the signal if nothing was written, and with
    * `OutcomeUnknownError` if a write is under way.
@@ -124,7 +146,7 @@ export interface Store {
   delete(key: string, options?: WriteOptions): Promise<boolean>
   /**
    * Writes `next` only if the key is as expected at that moment, in one step. Resolves with whether
-   * it was written. Takes the options of `set`, and rejects with `StaleFenceError` for a lost `fence`.
+   * it was written. Takes `merge` and the options of `set`, and rejects with `StaleFenceError` for a lost `fence`.
    *
    * - `{ revision }`: the last write of the key had this revision; 0 if the key does not exist.
    * - `{ value }`: the key exists, and its value has the same encoding. Objects are compared by
@@ -136,13 +158,13 @@ export interface Store {
    * anything is sent. Also rejects with `LimitExceededError` if the store is full, and with
    * `OutcomeUnknownError` as `set` does: then read the key before you try again.
    */
-  compareAndSet(key: string, expected: Expectation, next: Value, options?: SetOptions): Promise<boolean>
+  compareAndSet(key: string, expected: Expectation, next: Value, options?: SetOptions & MergeOptions): Promise<boolean>
   /** The same for values of your own types, interfaces included. */
   compareAndSet<E, N>(
     key: string,
     expected: Expectation<E & Storable<E>>,
     next: N & Storable<N>,
-    options?: SetOptions,
+    options?: SetOptions & MergeOptions,
   ): Promise<boolean>
   /**
    * Compares keys, and then runs one of two lists of operations, all in one step (like etcd's Txn).
@@ -158,7 +180,7 @@ export interface Store {
    * an older member of the room does not know transactions, and with `OutcomeUnknownError` as `set`
    * does.
    */
-  transact(ops: Transaction, options?: WriteOptions): Promise<TransactionOutcome>
+  transact(ops: Transaction, options?: WriteOptions & MergeOptions): Promise<TransactionOutcome>
   /**
    * Lists all keys that begin with `prefix`, as they were at one moment. By default lists all keys.
    * With `consistency: 'local'` the list may be out of date.
@@ -197,9 +219,12 @@ const setOptions = `ephemeral, ${writeOptions}`
 
 export class RoomStore implements Store {
   readonly #scope: Scope
+  readonly #merge: MergeOptions['merge']
 
-  constructor(scope: Scope) {
+  /** `merge`: the default of that option. Only the app's own store has one. */
+  constructor(scope: Scope, merge?: MergeOptions['merge']) {
     this.#scope = scope
+    this.#merge = merge
   }
 
   get [Symbol.toStringTag](): string {
@@ -227,12 +252,17 @@ export class RoomStore implements Store {
   async update<T>(key: string, change: unknown, options: UpdateOptions = {}): Promise<Revised<T>> {
     if (typeof change !== 'function') throw new TypeError(`change: expected a function, got ${typeOf(change)}`)
     const scope = this.#scope
-    const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(options, 'store.update()', `${setOptions}, signal`)
+    const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(
+      options,
+      'store.update()',
+      `${setOptions}, merge, signal`,
+    )
     const update: Update = {
       key: checkKey(key),
       change: change as Update['change'],
       fence: checkFence(fence),
       ephemeral: Boolean(ephemeral),
+      rule: checkMerge(options.merge ?? this.#merge),
       bounds: scope.boundsOf({ signal, whenNoQuorum }),
     }
     return scope.once('updates', () => new Updates(scope)).add(update) as Promise<Revised<T>>
@@ -249,7 +279,7 @@ export class RoomStore implements Store {
     key: string,
     expected: Expectation<unknown>,
     next: unknown,
-    options: SetOptions = {},
+    options: SetOptions & MergeOptions = {},
   ): Promise<boolean> {
     const call = {
       type: 'store.compareAndSet',
@@ -257,12 +287,13 @@ export class RoomStore implements Store {
       expected: checkExpected(expected),
       next: checkValue(next, 'next'),
     } as const
-    const given = checkOptions(options, 'store.compareAndSet()', setOptions)
+    const given = checkOptions(options, 'store.compareAndSet()', `${setOptions}, merge`)
     const fence = checkFence(given.fence)
     const ephemeral = Boolean(given.ephemeral)
     const whenNoQuorum = checkWhenNoQuorum(given.whenNoQuorum)
-    if (!fence && !ephemeral) return (await this.#scope.write(call, whenNoQuorum)).swapped
-    // That command has neither field, and a transaction has both.
+    const rule = checkMerge(given.merge ?? this.#merge)
+    if (!fence && !ephemeral && !rule) return (await this.#scope.write(call, whenNoQuorum)).swapped
+    // That command has none of these fields, and a transaction has all.
     const { succeeded } = await this.#scope.write(
       {
         type: 'store.transact',
@@ -270,16 +301,18 @@ export class RoomStore implements Store {
         success: [{ type: 'set', key, value: call.next, fence: null, ephemeral }],
         failure: [],
         fence,
+        ...rule,
       },
       whenNoQuorum,
     )
     return succeeded
   }
 
-  async transact(ops: Transaction, options: WriteOptions = {}): Promise<TransactionOutcome> {
+  async transact(ops: Transaction, options: WriteOptions & MergeOptions = {}): Promise<TransactionOutcome> {
     const checked = checkTransaction(ops)
-    const { fence: given, whenNoQuorum } = checkOptions(options, 'store.transact()', writeOptions)
-    const call = { type: 'store.transact', ...checked, fence: checkFence(given) } as const
+    const { fence: given, whenNoQuorum } = checkOptions(options, 'store.transact()', `${writeOptions}, merge`)
+    const rule = checkMerge(options.merge ?? this.#merge)
+    const call = { type: 'store.transact', ...checked, ...rule, fence: checkFence(given) } as const
     return outcomeOf(checked, await this.#scope.write(call, checkWhenNoQuorum(whenNoQuorum)))
   }
 

@@ -15,7 +15,7 @@ import type { Lock } from '../locks/lock.js'
 import { RoomLocks } from '../locks/locks.js'
 import type { Scope } from '../scope.js'
 import { boundWait, type WaitBounds } from '../wait.js'
-import { checkValue } from './arguments.js'
+import { checkValue, type MergeRule } from './arguments.js'
 import type { Revised } from './store.js'
 
 /** Conflicts after which an update asks for its turn. A single one is common, and a retry is faster. */
@@ -32,6 +32,7 @@ export interface Update {
   readonly change: (value: unknown) => unknown
   readonly fence: FenceCheck | null
   readonly ephemeral: boolean
+  readonly rule: MergeRule
   readonly bounds: WaitBounds
 }
 
@@ -129,6 +130,7 @@ export class Updates {
             success: [{ type: 'set', key, value, fence: null, ephemeral }],
             failure: [{ type: 'get', key }],
             fence,
+            ...update.rule,
           },
           bounds.whenNoQuorum,
         )

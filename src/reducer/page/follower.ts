@@ -266,7 +266,7 @@ export class Follower<S, A> {
       touch = withList({ ...touch, compare: [own, ...heads, ...(touch?.compare ?? [])] }, list, added)
     }
     // The watch does not tell of a change of the list.
-    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait' })).succeeded)
+    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait', merge: 'store' })).succeeded)
       return lists.length > 0 ? this.#readAndEnd() : null
     for (const [id, as] of spent) copies.end(id, as)
     for (const [id] of lists) copies.endList(id, added.length === news.length)

@@ -151,7 +151,7 @@ export class Writer<S, A> {
     const set = prefix + batchKey(this.#position, name, this.#batches++)
     try {
       const transaction = batchOf(prefix, head, { set, value }, actions)
-      return (await room.store.transact(transaction, { whenNoQuorum: 'wait' })).succeeded
+      return (await room.store.transact(transaction, { whenNoQuorum: 'wait', merge: 'store' })).succeeded
     } catch (error) {
       if (!isStoreFull(error)) throw error
     }
@@ -184,7 +184,7 @@ export class Writer<S, A> {
     const { certain } = mirror.history
     if (!mirror.head || certain.batches.length === 0 || !mayWrite() || this.#plan || room.status !== 'ready') return
     // Without it the next page that opens the game writes one.
-    room.store.transact(checkpointOf(prefix, mirror, certain)).catch(() => {})
+    room.store.transact(checkpointOf(prefix, mirror, certain), { merge: 'store' }).catch(() => {})
   }
 
   /** The game that has to replace the stored one, or null. */
@@ -292,7 +292,7 @@ export class Writer<S, A> {
     const squeezed = [...this.#squeezed]
     const isNeeded = this.#isNeeded
     const transact = (ops: Transaction): Promise<{ succeeded: boolean }> =>
-      room.store.transact(ops, { whenNoQuorum: 'wait' })
+      room.store.transact(ops, { whenNoQuorum: 'wait', merge: 'store' })
     this.#isBusy = true
     this.#doneFor = history
     this.#doneWith = follower.view.deleted?.list.revision
