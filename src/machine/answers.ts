@@ -17,6 +17,7 @@ interface OlderAnswers {
   'store.compareAndSet': 'store.compared'
   'store.transact': 'store.transacted'
   'store.carry': 'store.carried'
+  'store.enlarge': 'store.set'
   'semaphore.acquire': 'semaphore.granted' | 'semaphore.unavailable'
   'semaphore.release': 'semaphore.released'
   'semaphore.resize': 'semaphore.resized'

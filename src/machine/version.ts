@@ -13,7 +13,7 @@ import type { Command, Instruction } from './command.js'
 import { traitsOf } from './registry.js'
 
 /** The highest version that this code can apply. */
-export const machineVersion = 6
+export const machineVersion = 7
 
 /**
  * The version that a room gets without a command that needs it. It is that of release 0.3.0,

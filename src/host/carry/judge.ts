@@ -108,7 +108,7 @@ export class Judge {
       // An older log of this browser has listed a part of the revision.
       const isTorn = all.some((change) => !this.#isOpen(change) && !hasResult(store, change))
       let reason = isTorn ? 'conditional' : this.#objection(machine, writes, isUntouched)
-      if (!reason && overfull(after)) reason = 'limit'
+      if (!reason && overfull(after, machine.version)) reason = 'limit'
       const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
       if (waits) reason = 'pending'
       if (!round.add(reason ? twins : [...twins, ...news])) break

@@ -109,7 +109,9 @@ describe('a ballot', () => {
 
   it('is void if the store is full', () => {
     const m = new Chamber('ann')
-    for (let i = 0; i < 4096; i += 1) m.script.send(m.room.sessions.ann, put(`full ${i}`))
+    // Each key takes 64 KiB with its value.
+    for (let i = 100; i < 356; i += 1)
+      m.script.send(m.room.sessions.ann, put(`${i}`, { value: new Uint8Array(65_530) }))
     const proposal = m.propose('ann')
     m.vote('ann', 'accept')
     expect(m.told('ann', proposal)).toEqual(decided('void', { reason: 'store-full' }))

@@ -44,7 +44,7 @@ export const calendar: Definition<'calendar', null, typeof commands> = definePri
   create: () => null,
   apply: {
     'calendar.put': (turn, { guard, key, value, revision, capacity, ephemeral }, { session }) => {
-      const { store } = turn.machine
+      const { store, version } = turn.machine
       const tooLarge = overlong(key) ?? oversize(value)
       if (tooLarge) return tooLarge as Failed
       const slot = slotIn(value)
@@ -56,7 +56,7 @@ export const calendar: Definition<'calendar', null, typeof commands> = definePri
         return { type: 'calendar.put', succeeded: false }
       const empty = encodeValue(null)
       const guarded = filled(fillOf(store), guard, empty, store.items.get(guard))
-      const full = overfull(guarded) ?? overfull(filled(guarded, key, value, old))
+      const full = overfull(guarded, version) ?? overfull(filled(guarded, key, value, old), version)
       if (full) return full as Failed
       // A page may have checked a booking before the version was raised. Its comparison must fail.
       turn.writeKey(guard, empty, null)

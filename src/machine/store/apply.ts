@@ -24,6 +24,8 @@ export function applyStore(context: Context, caller: Caller, command: StoreComma
       return transact(context, caller, command)
     case 'store.carry':
       return carry(context, command)
+    case 'store.enlarge':
+      return { type: 'store.set', revision: context.index }
     default:
       return unreachable(command)
   }

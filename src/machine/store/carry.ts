@@ -55,7 +55,7 @@ function canApply(state: MachineState, { basis, changes }: StoreCarry): boolean 
     return guard === 'none' || (guard === 'condition' ? isQuiet : !isLocked(state, guard.lock))
   }
   const isDistinct = new Set(changes.map(({ key }) => key)).size === changes.length
-  return isDistinct && changes.every(isValid) && !overfull(fillAfter(store, fillOf(store), changes))
+  return isDistinct && changes.every(isValid) && !overfull(fillAfter(store, fillOf(store), changes), state.version)
 }
 
 function apply(context: Context, change: CarriedChange): void {

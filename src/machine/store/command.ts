@@ -38,6 +38,8 @@ export type StoreCommand =
     }
   /** Since version 4. `basis`: the index of the state with which the sender has compared the changes. */
   | { readonly type: 'store.carry'; readonly basis: number; readonly changes: readonly CarriedChange[] }
+  /** Since version 7. It changes nothing, but the leader raises the version for it, and with that the limit of keys. */
+  | { readonly type: 'store.enlarge' }
 
 /**
  * What a write relied on: nothing, the lock of its fence, or a `condition` that cannot be checked

@@ -7,7 +7,7 @@ import { currentToken, isHeldUnder } from '../lock/fence.js'
 import type { Outcome } from '../outcome.js'
 import { type Context, limitExceeded } from '../state.js'
 import { type FenceCheck, type Guard, storeKeyMax } from './command.js'
-import { itemSize, storeBytesMax, storeKeysMax } from './limits.js'
+import { itemSize, storeBytesMax, storeKeysMaxAt } from './limits.js'
 import { noteKey } from './origins.js'
 import type { Item, StoreState } from './state.js'
 
@@ -60,10 +60,10 @@ export function emptied({ keys, bytes }: Fill, key: string, old: Item | undefine
   return old ? { keys: keys - 1, bytes: bytes - itemSize(key, old.value) } : { keys, bytes }
 }
 
-export function overfull({ keys, bytes }: Fill): Outcome | null {
-  if (keys > storeKeysMax) {
-    return limitExceeded('storeKeys', storeKeysMax, `the room stores ${storeKeysMax} keys already`)
-  }
+/** The refusal of a store with this content in a room of this machine version, or null if it fits. */
+export function overfull({ keys, bytes }: Fill, version: number): Outcome | null {
+  const keysMax = storeKeysMaxAt(version)
+  if (keys > keysMax) return limitExceeded('storeKeys', keysMax, `the room stores ${keysMax} keys already`)
   if (bytes > storeBytesMax) {
     return limitExceeded('storeBytes', storeBytesMax, `the room stores at most ${storeBytesMax} bytes`)
   }
@@ -72,8 +72,9 @@ export function overfull({ keys, bytes }: Fill): Outcome | null {
 
 /** Null if it was written, else the refusal. */
 export function write(context: Context, key: string, item: Omit<Item, 'revision'>, guard?: Guard): Outcome | null {
-  const { store } = context.state
-  const refusal = oversize(item.value) ?? overfull(filled(fillOf(store), key, item.value, store.items.get(key)))
+  const { store, version } = context.state
+  const refusal =
+    oversize(item.value) ?? overfull(filled(fillOf(store), key, item.value, store.items.get(key)), version)
   if (!refusal) place(context, key, item, guard)
   return refusal
 }

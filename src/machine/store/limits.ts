@@ -1,5 +1,9 @@
-/** Most keys of a room. */
-export const storeKeysMax = 4096
+/** Most keys of a room: with 256 bytes each they fill `storeBytesMax`. */
+export const storeKeysMax = 65_536
+/** Most keys of a room below machine version `largeStoreSince`, where members of 0.8.0 have to give the same refusals. */
+export const smallStoreKeysMax = 4096
+/** The first machine version whose store takes `storeKeysMax` keys. */
+export const largeStoreSince = 7
 /** Most bytes of all keys and values. A code unit of a key counts as two bytes. */
 export const storeBytesMax = 16 * 1024 * 1024
 /**
@@ -12,6 +16,11 @@ export const transactionOpsMax = 128
  * transaction is one log entry: on a slow link later entries wait until it is sent.
  */
 export const transactionBytesMax = 256 * 1024
+
+/** Most keys of a room with this machine version. */
+export function storeKeysMaxAt(version: number): number {
+  return version < largeStoreSince ? smallStoreKeysMax : storeKeysMax
+}
 
 /** The bytes that a key and its value count towards the limits of a room and of a transaction. */
 export function itemSize(key: string, value: Uint8Array): number {

@@ -4,7 +4,7 @@ import type { Primitive } from '../primitive.js'
 import { applyStore } from './apply.js'
 import type { StoreCommand } from './command.js'
 import { endItems } from './items.js'
-import { itemSize } from './limits.js'
+import { itemSize, largeStoreSince } from './limits.js'
 import { originsSince } from './origins.js'
 import { savedStoreSchema, savedWithOriginsSchema } from './schema.js'
 import type { StoreState } from './state.js'
@@ -17,6 +17,7 @@ export const storePrimitive: Primitive<StoreCommand> = {
     'store.compareAndSet': { since: 1, kind: 'write' },
     'store.transact': { since: 2, kind: 'write' },
     'store.carry': { since: 4, kind: 'write' },
+    'store.enlarge': { since: largeStoreSince, kind: 'write' },
   },
   apply: applyStore,
   sessionEnded: endItems,

@@ -51,6 +51,7 @@ export const storeCommandSchema = v.variant('type', [
     basis: natural,
     changes: v.array(v.strictObject({ key: v.string(), value: v.nullable(bytes), dots, guard })),
   }),
+  v.strictObject({ type: v.literal('store.enlarge') }),
 ])
 
 export const storeOutcomeSchema = v.variant('type', [

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { valueBytesMax } from '../../shared/value.js'
 import type { Outcome } from '../outcome.js'
-import { lock, put, release, roomOf, swap } from '../test-script.js'
+import { lock, put, release, roomAt, roomOf, swap } from '../test-script.js'
 import { type FenceCheck, storeKeyMax } from './command.js'
-import { storeBytesMax, storeKeysMax } from './limits.js'
+import { smallStoreKeysMax, storeBytesMax } from './limits.js'
 import { readStore } from './view.js'
 
 const erase = (key: string, fence: FenceCheck | null = null) => ({ type: 'store.delete', key, fence }) as const
@@ -235,8 +235,8 @@ describe('limits', () => {
   })
 
   it('the number of keys is limited, and a key that exists can still be written', () => {
-    const { script, sessions } = roomOf('ann')
-    for (let i = 0; i < storeKeysMax; i += 1) script.send(sessions.ann, put(`${i}`))
+    const { script, sessions } = roomAt(6, 'ann')
+    for (let i = 0; i < smallStoreKeysMax; i += 1) script.send(sessions.ann, put(`${i}`))
     expect(script.send(sessions.ann, put('more')).outcome).toMatchObject({
       failure: { details: { limit: 'storeKeys' } },
     })

@@ -100,7 +100,7 @@ function listRefusal(context: Context, caller: Caller, branch: Branch, operation
     const old = items.get(key)
     if (type === 'delete' || isSmaller(operation.value, old)) return null
     fill = filled(fill, key, operation.value, old)
-    return overfull(fill)
+    return overfull(fill, state.version)
   })
 }
 
