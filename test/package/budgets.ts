@@ -2,15 +2,15 @@
 import { gzip } from 'pako'
 
 /**
- * Bytes after gzip. Each budget is the size in release 0.7.0 plus 2 %. On a slow phone line (1.6 Mbit/s), 200,000 bytes
+ * Bytes after gzip. Each budget is the size in release 0.8.0 plus 4,096. On a slow phone line (1.6 Mbit/s), 200,000 bytes
  * take one second.
  */
 export const budgets = {
   /** What an app with one lock downloads until it holds that lock. */
-  firstLock: { 'among tabs': 194_078, 'with signaling': 217_484 },
+  firstLock: { 'among tabs': 197_659, 'with signaling': 220_902 },
   /** What a guest with one observable downloads. */
-  guest: 37_491,
-  tarball: 1_745_288,
+  guest: 40_891,
+  tarball: 1_739_398,
 } as const
 
 /** The sum of the files' bytes after gzip. pako is pinned, while the result of `node:zlib` depends on the build of Node. */

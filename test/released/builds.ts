@@ -23,6 +23,7 @@ export const releases = {
   '0.5.0': { commit: 'dba39a7fe6d48ceae9861fa80b432eda77d775c2', machineVersion: 6, wire: 7 },
   '0.6.0': { commit: 'f34aeffb65420ab824e6d1ab063b6b6abd697838', machineVersion: 6, wire: 7 },
   '0.7.0': { commit: '17bdf35c9ba886502d20636721ce6c888b1f7eb0', machineVersion: 6, wire: 7 },
+  '0.8.0': { commit: '3431cf3b7120042f973a85aac5053e0262ff91be', machineVersion: 6, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases

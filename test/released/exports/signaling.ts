@@ -11,6 +11,7 @@ export {
   type KeepOptions,
   type RedisOptions,
   type RefusalReason,
+  type RemovalResult,
   requireToken,
   type ServedDocument,
   type ServedRoom,
