@@ -1,6 +1,6 @@
 /** What a browser keeps of histories that have ended (N4, N5). These shapes are stored as they are. */
 import type { Command } from '../machine/command.js'
-import type { CarriedChange } from '../machine/store/command.js'
+import type { CarriedChange, Narrow } from '../machine/store/command.js'
 import type { Dot, DotClock, Dots } from '../shared/dots.js'
 import type { Lineage } from '../storage/storage.js'
 
@@ -16,6 +16,11 @@ export interface EndedStore {
   readonly clock: DotClock
   /** Its lasting keys and remembered deletions, the oldest first. */
   readonly changes: readonly CarriedChange[]
+  /**
+   * Of the keys whose last write had `merge: 'keys'`. It is no field of `changes`, since a tab of 0.8.0 puts those
+   * into its commands as they are. Absent if such a tab has saved the store.
+   */
+  readonly narrow?: ReadonlyMap<string, Narrow>
   /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
   readonly forgotten?: DotClock
   readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]

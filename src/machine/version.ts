@@ -11,6 +11,7 @@
 import { keptSince } from './barrier/limits.js'
 import type { Command, Instruction } from './command.js'
 import { traitsOf } from './registry.js'
+import { narrowSince } from './store/narrow.js'
 
 /** The highest version that this code can apply. */
 export const machineVersion = 7
@@ -29,6 +30,8 @@ export function versionNeeded(command: Command): number {
   if ('count' in command && command.count === 'users') return 5
   if ('timeout' in command && command.timeout === null) return 5
   if ('value' in command && command.type.startsWith('barrier.')) return 5
+  if ('merge' in command) return narrowSince
+  if (command.type === 'store.carry' && command.changes.some(({ narrow }) => narrow)) return narrowSince
   return traitsOf(command).since
 }
 

@@ -18,6 +18,12 @@ const session = 3
 let ids = 0
 const newBrowser = () => new BrowserMerges(new MemoryRecord(), { changed() {}, failed: expect.unreachable as never })
 
+const anyValue = (key: string) => ({ key, is: '<', revision: 1e9 }) as const
+const writeOf = (key: string, value: string | null) =>
+  value === null
+    ? ({ type: 'delete', key, fence: null } as const)
+    : ({ type: 'set', key, value: encodeValue(value), fence: null, ephemeral: false } as const)
+
 /** A history with one session. */
 class History {
   machine = createMachine()
@@ -25,6 +31,8 @@ class History {
   /** What the browser that began this fork has noted. */
   base: ForkBase | null = null
   ties: Tie[] = []
+  /** How often the last `take` has sent commands at once. */
+  rounds = 0
 
   /** It keeps no entries. */
   readonly raft = { entryTerm: () => null }
@@ -100,6 +108,29 @@ class History {
     return this
   }
 
+  /** A transaction with `merge: 'keys'` that compares each key that it writes. */
+  update(values: Record<string, string | null>, more: Partial<Extract<Command, { type: 'store.transact' }>> = {}) {
+    const compare = Object.keys(values).map(anyValue)
+    const success = Object.entries(values).map(([key, value]) => writeOf(key, value))
+    const outcome = this.run({
+      type: 'store.transact',
+      compare,
+      success,
+      failure: [],
+      fence: null,
+      merge: 'keys',
+      ...more,
+    })
+    expect(outcome?.type).toBe('store.transacted')
+    return this
+  }
+
+  /** Another page sends the next commands. Its session has the same id, as it can in another history. */
+  byOther() {
+    Object.assign(this.machine.sessions.get(session) ?? {}, { incarnation: { counter: 1, nonce: `life${++ids}` } })
+    return this
+  }
+
   setAll(keys: readonly string[], value: string | null) {
     for (const key of keys) this.set(key, value)
     return this
@@ -141,7 +172,9 @@ class History {
       () => null,
     )
     for (let turn = 0; turn < 100 && !carrier.isDone; turn++) {
+      const before = sent
       carrier.serve()
+      this.rounds = (turn === 0 ? 0 : this.rounds) + Number(sent > before)
       await overtaking
     }
     expect(merges.current.ended).toEqual([])
@@ -512,5 +545,135 @@ describe('[N4] a deletion stays, or is listed, if its mark overtakes a round', (
     const ahead = behind.copy().set('k', null).forgetDeletions()
     const main = History.found().set('own', 'x')
     expect(await main.take(behind, newBrowser(), () => main.take(ahead))).toEqual(['deletion k changed'])
+  })
+})
+
+describe("[N4] a write with merge: 'keys'", () => {
+  /** The main history has changed another key, so the wide rule lists each write. */
+  function split(main = History.found(7).set('k', 'old')) {
+    const fork = main.fork().byOther()
+    return { main: main.set('other', 'x'), fork }
+  }
+
+  it.each([
+    [undefined, 'fork', 'fork', []],
+    [undefined, null, undefined, []],
+    ['main', 'fork', 'main', ['key k changed']],
+    ['same', 'same', 'same', ['key k changed']],
+    ['old', 'fork', 'old', ['key k changed']],
+    [null, null, undefined, ['deletion k changed']],
+  ])('%s here and %s in the ended history gives %s', async (here, there, result, unmerged) => {
+    const { main, fork } = split()
+    if (here !== undefined) main.update({ k: here })
+    expect([await main.take(fork.update({ k: there })), main.store['k']]).toEqual([unmerged, result])
+  })
+
+  it('conflicts with an equal write of another rule, whichever history ends', async () => {
+    const { main, fork } = split()
+    expect(
+      await main
+        .book('a')
+        .update({ b: 'booked' })
+        .take(fork.update({ a: 'booked' }).book('b')),
+    ).toEqual(['key a changed', 'key b changed'])
+  })
+
+  it('is carried although another key changes during the carry', async () => {
+    const { main, fork } = split()
+    expect(await main.take(fork.update({ k: 'fork' }), newBrowser(), () => main.count())).toEqual([])
+    expect(main.store['k']).toBe('fork')
+  })
+
+  it('is listed whole if one of its keys has an equal result, also after a plain write of that key', async () => {
+    const { main, fork } = split()
+    fork.update({ k: 'x', sold: '1' }).set('k', 'same')
+    expect(await main.set('k', 'same').take(fork)).toEqual(['key sold conditional', 'key k changed'])
+  })
+
+  it.each([
+    ['is only compared', { success: [writeOf('k', 'fork')] }],
+    ['is deleted while absent', {}],
+    ['becomes ephemeral', { success: [writeOf('k', 'fork'), { ...writeOf('absent', 'x'), ephemeral: true }] }],
+    [
+      'is written only by the other branch',
+      { compare: [{ key: 'absent', is: '>', revision: 0 }], failure: [writeOf('k', 'fork')] },
+    ],
+  ] as const)('keeps the wide rule if a compared key %s', async (_what, more) => {
+    const { main, fork } = split()
+    expect(await main.take(fork.update({ k: 'fork', absent: null }, more))).toEqual(['key k conditional'])
+  })
+
+  it('keeps the wide rule after a wide write of its key that the room lacks, also in a second merge', async () => {
+    const first = History.found(7)
+    const quiet = first.fork()
+    const { main, fork } = split(first)
+    fork.book('k').update({ k: '1' }).update({ k: '2' })
+    expect([await quiet.take(fork), quiet.store]).toEqual([[], { k: '2' }])
+    expect([await main.take(fork), await main.take(quiet)]).toEqual([['key k conditional'], ['key k conditional']])
+  })
+
+  it('is carried after a wide write that a merge has brought many terms ago', async () => {
+    const first = History.found(7)
+    await first.take(first.fork().book('k'))
+    for (let i = 0; i < 20; i++) Object.assign(first, { term: first.term + 1 }).update({ k: `${i}` })
+    const { main, fork } = split(first)
+    expect([await main.take(fork.update({ k: 'fork' })), main.store['k']]).toEqual([[], 'fork'])
+  })
+
+  it('keeps its rule when it is carried a second time', async () => {
+    const { main, fork } = split()
+    const third = fork.fork().byOther().update({ k: 'same', own: 'x' }).update({ free: 'x' })
+    expect(await fork.take(third)).toEqual([])
+    expect(await main.set('k', 'same').take(fork)).toEqual(['key k changed', 'key own conditional'])
+    expect(main.store['free']).toBe('x')
+  })
+
+  it.each([
+    [[], [], '99', []],
+    [[], ['98', '97'], '97', []],
+    [['98', '97'], [], '97', []],
+    [['98'], ['98'], '98', ['key k changed']],
+  ])(
+    'that landed in both histories, before %j here and %j there, counts once',
+    async (here, there, result, unmerged) => {
+      const main = History.found(7).set('k', '100')
+      const fork = main.fork().update({ k: '99' })
+      main.update({ k: '99' })
+      for (const k of here) main.byOther().update({ k })
+      for (const k of there) fork.update({ k }).byOther()
+      expect([await main.take(fork), main.store['k']]).toEqual([unmerged, result])
+    },
+  )
+
+  it('that landed in both histories hides no write that it replaced in one', async () => {
+    const main = History.found(7)
+    const fork = main.fork().set('k', 'fork').update({ k: 'both' })
+    expect(await main.count().update({ k: 'both' }).take(fork)).toEqual(['key k changed'])
+  })
+
+  it('is carried into a room that stays below version 7', async () => {
+    const { main, fork } = split(History.found(6))
+    fork.apply({ type: 'raise', version: 7 })
+    expect(await main.set('b', 'x').take(fork.update({ a: 'x' }).update({ b: 'x' }))).toEqual(['key b changed'])
+    expect(main.machine.store.origins.keys.get('a')).toEqual({
+      dots: expect.anything(),
+      guard: 'none',
+      revision: expect.anything(),
+    })
+  })
+
+  it('is saved as a conditional write of the shape that older tabs send', () => {
+    const { machine } = History.found(7).update({ k: 'x' })
+    expect(endedStoreOf(machine, { roomId: 'r', epoch: 0, forkId: '' }, [])?.changes).toEqual([
+      { key: 'k', value: encodeValue('x'), dots: expect.anything(), guard: 'condition' },
+    ])
+  })
+
+  it('takes as few rounds as a plain write', async () => {
+    const [narrow, plain] = [split(), split()]
+    const keys = Array.from({ length: 2_000 }, (_, i) => `ticket ${i}`)
+    for (const key of keys) narrow.fork.update({ [key]: 'in' })
+    plain.fork.setAll(keys, 'in')
+    for (const { main, fork } of [narrow, plain]) expect([await main.take(fork), main.rounds]).toEqual([[], 16])
   })
 })

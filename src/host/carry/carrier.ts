@@ -7,6 +7,8 @@ import type { EndedStore, MergeRecords, UnmergedRecord } from '../../contract/me
 import { counter } from '../../machine/counter/counter.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isLocked } from '../../machine/store/carry.js'
+import { smallStoreKeysMax } from '../../machine/store/limits.js'
+import { narrowSince } from '../../machine/store/narrow.js'
 import { beginOrigins, originsSince } from '../../machine/store/origins.js'
 import type { Raft } from '../../raft/raft.js'
 import type { Lineage } from '../../storage/storage.js'
@@ -38,6 +40,8 @@ export class Carrier {
   readonly #records: MergeRecords
   readonly #lineage: () => Lineage | null
   readonly #passed = new Map<string, Obstacles>()
+  /** The ended stores for which this peer has asked for machine version 7. */
+  readonly #asked = new Set<string>()
   #pass: Pass | null = null
   /** A round or a write of the records is under way. */
   #isBusy = false
@@ -64,9 +68,28 @@ export class Carrier {
     if (this.#isBusy || this.#session.id === null) return
     const ended = this.#pass ? undefined : this.#due()
     if (!this.#pass && !ended) return
+    if (ended && this.#asksForVersion(ended)) return
     const machine = withOrigins(this.#context.machine)
     if (ended) this.#pass = { id: ended.id, judge: new Judge(ended, machine, this.#records.current), batches: [] }
     if (this.#pass) this.#send(this.#pass, machine)
+  }
+
+  /**
+   * Asks once for version 7 if that store has narrow writes, or may not fit without it. The pass begins
+   * after any answer, since a room with an older member takes what it can.
+   */
+  #asksForVersion({ id, narrow, changes }: EndedStore): boolean {
+    const { version, store } = this.#context.machine
+    if (version >= narrowSince || this.#asked.has(id)) return false
+    const added = changes.filter(({ key, value }) => value && !store.items.has(key)).length
+    if (!narrow?.size && store.items.size + added <= smallStoreKeysMax) return false
+    this.#asked.add(id)
+    this.#isBusy = true
+    const settle = (): void => {
+      this.#isBusy = false
+    }
+    this.#session.submit({ type: 'store.enlarge' }, { exempt: true, settle })
+    return true
   }
 
   #due(): EndedStore | undefined {

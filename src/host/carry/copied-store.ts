@@ -48,6 +48,9 @@ export function asFork(ended: EndedStore, machine: MachineState, from: number, f
     clock: new Map(clock.filter(([, index]) => index > 0)),
     forgotten: new Map([...(ended.forgotten ?? [])].map(renamed)),
     changes: ended.changes.map(withDots),
+    narrow: new Map(
+      [...(ended.narrow ?? [])].map(([key, { wide, runs }]) => [key, { wide: wide && renamed(wide), runs }]),
+    ),
     counters: ended.counters.map(withDots),
     ties: (ended.ties ?? []).map((tie) => ({ ...tie, dot: renamed(tie.dot) })),
   }

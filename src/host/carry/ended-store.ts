@@ -22,7 +22,9 @@ export function endedStoreOf(
   const lastCall = calls && (calls.logged.at(-1)?.index ?? calls.firstIndex - 1)
   const last = lastChange(origins) ?? (lastCall ? ([lineage.forkId || lineage.roomId, 0] as const) : null)
   if (!last) return null
-  const changes = [...origins.deleted, ...origins.keys]
+  const all = [...origins.deleted, ...origins.keys]
+  const narrow = new Map(all.flatMap(([key, { narrow }]) => (narrow ? [[key, narrow] as const] : [])))
+  const changes = all
     .sort(([, a], [, b]) => a.revision - b.revision)
     .map(([key, { dots, guard }]) => {
       const item = items.get(key)
@@ -33,7 +35,7 @@ export function endedStoreOf(
     return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
   })
   const id = [...last, lastCall].join('.')
-  return { id, lineage, clock: origins.clock, changes, forgotten: forgottenOf(origins), counters, ties, calls }
+  return { id, lineage, clock: origins.clock, changes, narrow, forgotten: forgottenOf(origins), counters, ties, calls }
 }
 
 /** The tie of the entry that `machine` has just applied, or null if the entry tied no keys. */

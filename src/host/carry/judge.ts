@@ -4,7 +4,7 @@ import type { EndedStore, Merges, UnmergedReason, UnmergedRecord } from '../../c
 import { readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
 import { fillAfter, hasResult, isLocked } from '../../machine/store/carry.js'
-import type { CarriedChange } from '../../machine/store/command.js'
+import type { CarriedChange, Narrow } from '../../machine/store/command.js'
 import { fillOf, overfull } from '../../machine/store/items.js'
 import { isUndated, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Origin } from '../../machine/store/state.js'
@@ -13,6 +13,7 @@ import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
 import { doubtedWriters, hasForgotten } from './doubts.js'
 import { forgottenMark, forgottenOf, isMark, marksOf } from './marks.js'
+import { hasRun, withRule } from './narrow.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
 import { joinTied } from './ties.js'
@@ -94,12 +95,17 @@ export class Judge {
     let fill = fillOf(store)
     let at = from
     for (; at < this.#revisions.length; at++) {
-      const all = (this.#revisions[at] ?? []).filter((change) => !isKnown(machine, change))
+      const all = (this.#revisions[at] ?? [])
+        .filter((change) => !this.#isKnown(machine, change))
+        .map((change) => withRule(machine, change, this.#narrowOf(change.key)))
       const unknown = all.filter((change) => this.#isOpen(change))
-      const news = unknown.filter((change) => !this.#twinOf(machine, change))
+      // Equal results are no agreement if one is narrow: two sales from a stock of 100 both write 99.
+      const isNarrow = all.some(({ key }) => this.#narrowOf(key) ?? originOf(store.origins, key)?.narrow)
+      const clashes = (change: CarriedChange): boolean => isNarrow && this.#collides(machine, change)
+      const news = unknown.filter((change) => isNarrow || !this.#twinOf(machine, change))
       // The room's deletion learns which values this one has replaced, since a late peer may bring them.
       const twins = unknown.flatMap((change): CarriedChange[] => {
-        const twin = !change.value && machine.version >= originsSince && this.#twinOf(machine, change)
+        const twin = !isNarrow && !change.value && machine.version >= originsSince && this.#twinOf(machine, change)
         return twin ? [{ ...change, dots: [twin.dots[0], ...change.dots] }] : []
       })
       const writes = news.filter((change) => !hasResult(store, change))
@@ -107,7 +113,7 @@ export class Judge {
       const after = fillAfter(store, fill, writes)
       // An older log of this browser has listed a part of the revision.
       const isTorn = all.some((change) => !this.#isOpen(change) && !hasResult(store, change))
-      let reason = isTorn ? 'conditional' : this.#objection(machine, writes, isUntouched)
+      let reason = isTorn || all.some(clashes) ? 'conditional' : this.#objection(machine, writes, isUntouched)
       if (!reason && overfull(after, machine.version)) reason = 'limit'
       const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
       if (waits) reason = 'pending'
@@ -116,7 +122,7 @@ export class Judge {
       if (reason) {
         // The deletion of a key that the room lacks is listed too, since a late peer may bring that key.
         for (const change of news.filter(
-          (change) => !hasResult(store, change) || !(change.value || isMark(change.key)),
+          (change) => !hasResult(store, change) || clashes(change) || !(change.value || isMark(change.key)),
         ))
           left.push(this.#recordOf(change, this.#collides(machine, change) ? 'changed' : reason))
         continue
@@ -129,7 +135,7 @@ export class Judge {
     if (commands.length > 0) return { commands, left, locks, next: at }
     const copies = reducerCopies(this.#ended, machine, {
       had: (key, origin) => this.#had(key, origin),
-      isKnown: (change) => isKnown(machine, change),
+      isKnown: (change) => this.#isKnown(machine, change),
     })
     const calls = unmatchedCalls(this.#ended, machine, { shared: this.#shared, entryTerm }).filter(
       ({ id }) => !this.#decided.has(id),
@@ -152,6 +158,18 @@ export class Judge {
       ...grouped(deletions, ({ key }) => reducerPrefixOf(key)).values(),
       ...grouped(remembered, ({ key, dots }) => (reducerPrefixOf(key) ? null : dots[0].join())).values(),
     ]
+  }
+
+  #narrowOf(key: string): Narrow | undefined {
+    return this.#ended.narrow?.get(key)
+  }
+
+  /** Whether the room has had this write. It may have replaced it since. */
+  #isKnown({ store: { origins } }: MachineState, { key, dots: [dot] }: CarriedChange): boolean {
+    const origin = originOf(origins, key)
+    return (
+      clockCovers(origins.clock, dot) || dotsCover(origin?.dots, dot) || hasRun(origin?.narrow, this.#narrowOf(key))
+    )
   }
 
   #isOpen({ key, dots }: CarriedChange): boolean {
@@ -204,8 +222,13 @@ export class Judge {
   }
 
   /** Whether the ended history had this write of the room. A carried write is known by the entry that carried it. */
-  #had(key: string, { dots: [dot], revision }: Origin): boolean {
-    return revision <= this.#shared || clockCovers(this.#ended.clock, dot) || dotsCover(this.#dots.get(key), dot)
+  #had(key: string, { dots: [dot], revision, narrow }: Origin): boolean {
+    return (
+      revision <= this.#shared ||
+      clockCovers(this.#ended.clock, dot) ||
+      dotsCover(this.#dots.get(key), dot) ||
+      hasRun(this.#narrowOf(key), narrow)
+    )
   }
 
   /** Whether the ended history had every write of the room outside reducers, so that its conditions hold here too. */
@@ -293,11 +316,6 @@ export class Judge {
       from: this.#ended.id,
     }
   }
-}
-
-/** Whether the room has had this write. It may have replaced it since. */
-function isKnown({ store: { origins } }: MachineState, { key, dots: [dot] }: CarriedChange): boolean {
-  return clockCovers(origins.clock, dot) || dotsCover(originOf(origins, key)?.dots, dot)
 }
 
 function isLogKey(key: string): boolean {

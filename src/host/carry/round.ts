@@ -54,7 +54,7 @@ export class Round {
   }
 }
 
-function sizeOf({ key, value, dots, guard }: CarriedChange): number {
+function sizeOf({ key, value, dots, guard, narrow }: CarriedChange): number {
   const text = key.length + (typeof guard === 'object' ? guard.lock.length : 0)
-  return 2 * text + (value?.length ?? 0) + dots.length * dotBytes
+  return 2 * text + (value?.length ?? 0) + (dots.length + (narrow ? narrow.runs.length + 1 : 0)) * dotBytes
 }

@@ -410,7 +410,7 @@ export class OwnSession {
     this.#answered = number
     // The machine's own text is replicated state, and cannot say what to do.
     const details = outcome.type === 'failed' && outcome.failure.code === 'incompatible-peer' && outcome.failure.details
-    first.settle(details ? tooOld(first.command.type, details) : outcome)
+    first.settle(details ? tooOld('merge' in first.command ? "merge: 'keys'" : first.command.type, details) : outcome)
     this.#send(false)
   }
 

@@ -60,8 +60,11 @@ function canApply(state: MachineState, { basis, changes }: StoreCarry): boolean 
 
 function apply(context: Context, change: CarriedChange): void {
   const { state } = context
-  const { key, value, guard, dots } = change
+  const { key, value, dots, narrow } = change
+  const guard = narrow ? 'condition' : change.guard
   if (hasResult(state.store, change)) noteKey(state, key, guard, dots)
   else if (value) place(context, key, { value, fence: null, session: null }, guard, dots)
   else remove(context, key, guard, dots)
+  const origin = originOf(state.store.origins, key)
+  if (origin && narrow) origin.narrow = narrow
 }

@@ -1,4 +1,4 @@
-import type { Dots } from '../../shared/dots.js'
+import type { Dot, Dots } from '../../shared/dots.js'
 
 /** Longest key, in UTF-16 code units. */
 export const storeKeyMax = 1024
@@ -35,6 +35,8 @@ export type StoreCommand =
       readonly failure: readonly TransactionOperation[]
       /** For the whole transaction. An operation may have a fence of its own besides. */
       readonly fence: FenceCheck | null
+      /** Since version 7: the write relies only on the keys that it writes (N4). */
+      readonly merge?: 'keys'
     }
   /** Since version 4. `basis`: the index of the state with which the sender has compared the changes. */
   | { readonly type: 'store.carry'; readonly basis: number; readonly changes: readonly CarriedChange[] }
@@ -47,6 +49,20 @@ export type StoreCommand =
  */
 export type Guard = 'none' | 'condition' | { readonly lock: string }
 
+/**
+ * Narrow writes of one key by one session, with no other write between them. `author` names the session,
+ * `number` is its last such command, and `after` is the dot that the first one replaced, as text.
+ */
+export type Run = readonly [author: string, number: number, after: string]
+
+/** What a merge has to know of a key whose last write had `merge: 'keys'` (N4). */
+export interface Narrow {
+  /** The wide rule applies in a room that lacks this write of the key. It may be the last write itself. */
+  readonly wide: Dot | null
+  /** The last run of each session, the latest first. */
+  readonly runs: readonly Run[]
+}
+
 /** The last write of a key in a history that has ended (N4). */
 export interface CarriedChange {
   readonly key: string
@@ -54,6 +70,8 @@ export interface CarriedChange {
   readonly value: Uint8Array | null
   readonly dots: Dots
   readonly guard: Guard
+  /** Since version 7. With it, `guard` is only what this carry has to check. */
+  readonly narrow?: Narrow
 }
 
 /**

@@ -22,7 +22,7 @@ const writersMax = 4_096
 /** Most counters whose last change is remembered: twice the number that can be in use. */
 const counterDotsMax = 2_048
 /** Characters of a history's random id that name it in a dot: 48 bits. */
-const tagLength = 8
+export const tagLength = 8
 
 export function createOrigins(): Origins {
   return { clock: new Map(), keys: new Map(), deleted: new Map(), forgotten: new Map(), counters: new Map() }

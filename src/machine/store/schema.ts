@@ -6,6 +6,9 @@ const fence = v.nullable(v.strictObject({ name: v.string(), token: natural }))
 const dot = v.strictTuple([id, positive])
 const dots = v.tupleWithRest([dot], dot)
 const guard = v.union([v.picklist(['none', 'condition']), v.strictObject({ lock: v.string() })])
+const narrow = v.exactOptional(
+  v.strictObject({ wide: v.nullable(dot), runs: v.array(v.strictTuple([v.string(), positive, v.string()])) }),
+)
 
 const operations = v.array(
   v.variant('type', [
@@ -45,11 +48,12 @@ export const storeCommandSchema = v.variant('type', [
     success: operations,
     failure: operations,
     fence,
+    merge: v.exactOptional(v.literal('keys')),
   }),
   v.strictObject({
     type: v.literal('store.carry'),
     basis: natural,
-    changes: v.array(v.strictObject({ key: v.string(), value: v.nullable(bytes), dots, guard })),
+    changes: v.array(v.strictObject({ key: v.string(), value: v.nullable(bytes), dots, guard, narrow })),
   }),
   v.strictObject({ type: v.literal('store.enlarge') }),
 ])
@@ -81,7 +85,7 @@ export const savedStoreSchema = v.array(
   v.strictObject({ key: v.string(), value: bytes, revision: positive, fence, session: v.nullable(positive) }),
 )
 
-const origins = v.array(v.strictTuple([v.string(), v.strictObject({ dots, guard, revision: positive })]))
+const origins = v.array(v.strictTuple([v.string(), v.strictObject({ dots, guard, narrow, revision: positive })]))
 
 /** The store in a snapshot from version 4 on. Its maps are lists of entries. */
 export const savedWithOriginsSchema = v.strictObject({

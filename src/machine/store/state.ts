@@ -1,6 +1,6 @@
 import type { Dot, Dots } from '../../shared/dots.js'
 import type { SessionId } from '../command.js'
-import type { FenceCheck, Guard } from './command.js'
+import type { FenceCheck, Guard, Narrow } from './command.js'
 
 export interface StoreState {
   readonly items: Map<string, Item>
@@ -36,6 +36,8 @@ export interface Origins {
 export interface Origin {
   readonly dots: Dots
   readonly guard: Guard
+  /** Set by the entry of a narrow write, whose `guard` is `condition`. */
+  narrow?: Narrow
   /** The index of the entry in this history. */
   readonly revision: number
 }

@@ -8,6 +8,7 @@ import { type Caller, type Context, limitExceeded } from '../state.js'
 import type { Comparison, FenceCheck, StoreCommand, TransactionOperation } from './command.js'
 import { emptied, filled, fillOf, overfull, overlong, oversize, place, remove, staleness } from './items.js'
 import { itemSize, transactionBytesMax, transactionOpsMax } from './limits.js'
+import { beginNarrow } from './narrow.js'
 import type { Item } from './state.js'
 
 type StoreTransact = Extract<StoreCommand, { type: 'store.transact' }>
@@ -33,7 +34,9 @@ export function transact(context: Context, caller: Caller, command: StoreTransac
   const refusal =
     (fence && staleness(context, fence, caller.session)) ?? listRefusal(context, caller, branch, operations)
   if (refusal) return refusal
+  const noteNarrow = command.merge && beginNarrow(context.state, caller, command, succeeded)
   const results = operations.map((operation) => perform(context, caller, operation, fence))
+  noteNarrow?.()
   return { type: 'store.transacted', revision: context.index, succeeded, results }
 }
 

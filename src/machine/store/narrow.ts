@@ -1,0 +1,49 @@
+/** What an origin records of a *narrow* write: one with `merge: 'keys'` (N4). Since version 7. */
+import type { Dot } from '../../shared/dots.js'
+import type { Caller, MachineState } from '../state.js'
+import type { Run, StoreCommand } from './command.js'
+import { originOf, tagLength } from './origins.js'
+import type { Origin } from './state.js'
+
+/** The first machine version that has narrow writes. */
+export const narrowSince = 7
+/**
+ * Most runs of a key: about 250 bytes. A dropped run can only make a merge list a write that both
+ * histories have applied.
+ */
+const runsMax = 8
+
+/** The last wide or fenced write that the key's value may be computed from, or null. A plain write ends that chain. */
+export function wideDotOf(origin: Origin | undefined): Dot | null {
+  if (origin?.narrow) return origin.narrow.wide
+  return origin && origin.guard !== 'none' ? origin.dots[0] : null
+}
+
+/** Call it before a narrow transaction runs its branch, and call the result afterwards. */
+export function beginNarrow(
+  { store: { origins }, sessions }: MachineState,
+  { session, number }: Caller,
+  { compare, success, failure, fence }: Extract<StoreCommand, { type: 'store.transact' }>,
+  succeeded: boolean,
+): () => void {
+  const operations = succeeded ? success : failure
+  const before = new Map([...compare, ...operations].map(({ key }) => [key, originOf(origins, key)]))
+  // Two histories may give one id to different sessions, and may run different branches of one command.
+  const author = `${sessions.get(session)?.incarnation.nonce.slice(-tagLength)}${succeeded ? '+' : '-'}${session}`
+  return () => {
+    const isWide =
+      fence ||
+      operations.some((operation) => 'fence' in operation && operation.fence) ||
+      compare.some(({ key }) => originOf(origins, key) === before.get(key))
+    for (const [key, old] of before) {
+      const origin = originOf(origins, key)
+      if (!origin || origin === old) continue
+      const runs = old?.narrow?.runs ?? []
+      const run: Run = [author, number, runs[0]?.[0] === author ? runs[0][2] : (old?.dots[0].join() ?? '')]
+      origin.narrow = {
+        wide: isWide ? origin.dots[0] : wideDotOf(old),
+        runs: [run, ...runs.filter(([other]) => other !== author)].slice(0, runsMax),
+      }
+    }
+  }
+}
