@@ -42,7 +42,7 @@ export type {
 export type { LockObservation } from './client/locks/observation.js'
 export type { LockOptions, RevokeOptions, WaitOptions } from './client/locks/options.js'
 export type { LockEvent } from './client/locks/watch.js'
-export { asStore, type Loadable, type Observable, type Subscription, type Unsubscribe } from './client/observable.js'
+export type { Loadable, Observable, Subscription, Unsubscribe } from './client/observable.js'
 export type { JoinOptions } from './client/options.js'
 export type { Waiting } from './client/page/waiting/waiting.js'
 export type { Intent, IntentInfo, IntentOptions, Intents } from './client/presence/intents.js'
@@ -87,6 +87,7 @@ export type {
   WatchOptions,
   WatchPosition,
 } from './client/store/watch.js'
+export { asStore } from './client/svelte-store.js'
 export type { Unmerged } from './client/unmerged.js'
 export type { ConflictStrategy, VariableConflict } from './client/variables/conflict.js'
 export type { VariableMap } from './client/variables/map.js'

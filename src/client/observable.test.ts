@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { asStore, LoadableValue, ObservableValue } from './observable.js'
+import { LoadableValue, ObservableValue } from './observable.js'
+import { asStore } from './svelte-store.js'
 import { quiet } from './test-port.js'
 
 afterEach(() => vi.unstubAllGlobals())

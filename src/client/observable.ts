@@ -61,6 +61,21 @@ export interface Loadable<T> extends Observable<T> {
  */
 const roundsMax = 1_000
 
+/** During `together`, the functions that tell the subscribers of each changed value. */
+let deferred: (() => void)[] | undefined
+
+/** Runs `change`, and calls the subscribers of the values that it has set only afterwards. Calls must not nest. */
+export function together(change: () => void): void {
+  const due: (() => void)[] = []
+  deferred = due
+  try {
+    change()
+  } finally {
+    deferred = undefined
+    for (const tellDue of due) tellDue()
+  }
+}
+
 /** An observable with a setter. */
 export class ObservableValue<T> implements Observable<T> {
   #current: T
@@ -99,13 +114,16 @@ export class ObservableValue<T> implements Observable<T> {
     this.hasValue = true
     this.#current = value
     for (const listener of this.#listeners) this.#due.add(listener)
-    this.#tellDue()
+    if (deferred) deferred.push(() => this.#tellDue())
+    else this.#tellDue()
   }
 
   /** Ends all subscriptions and iterations. */
   end(): void {
     this.#ended = true
     this.#listeners.clear()
+    // A subscriber of another view may end this one before its turn.
+    if (!this.#isTelling) this.#due.clear()
     for (const end of [...this.#enders]) end()
     this.#enders.clear()
   }
@@ -216,26 +234,6 @@ export class LoadableValue<T> extends ObservableValue<T> implements Loadable<T> 
   override end(error: unknown = new RoomLeftError()): void {
     this.#reject(error)
     super.end()
-  }
-}
-
-/**
- * Makes a Svelte store of an observable: its `subscribe` calls `run` at once with `current`, and
- * then with each change. Throws `TypeError` if `source` is not an observable.
- */
-export function asStore<T>(source: Observable<T>): { subscribe(run: (value: T) => void): () => void } {
-  if (typeof source?.subscribe !== 'function') throw new TypeError('source: expected an observable')
-  return {
-    subscribe(run) {
-      const first = source.current
-      let isRepeat = (source as Partial<Loadable<T>>).isLoaded !== false
-      run(first)
-      return source.subscribe((value) => {
-        const isNew = !isRepeat || !Object.is(value, first)
-        isRepeat = false
-        if (isNew) run(value)
-      })
-    },
   }
 }
 

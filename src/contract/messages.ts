@@ -276,9 +276,17 @@ export type HostEvent =
   | { readonly type: 'queued'; readonly handle: LockHandle }
   /**
    * The request is answered. If `isHeld`, it holds something from now on. Else this is its last
-   * event.
+   * event. The page shows `views` first (S13).
    */
-  | { readonly type: 'answered'; readonly handle: LockHandle; readonly outcome: Outcome; readonly isHeld: boolean }
+  | {
+      readonly type: 'answered'
+      readonly handle: LockHandle
+      readonly outcome: Outcome
+      readonly isHeld: boolean
+      readonly views?: readonly ChangedView[]
+    }
+  /** All views of the log that have changed. The page sets them before it calls a subscriber (S13). */
+  | { readonly type: 'views'; readonly views: readonly ChangedView[] }
   /**
    * A hold has ended: the whole of it, or only `name`. The host repeats requests that only waited,
    * without such an event.
@@ -357,4 +365,10 @@ export interface Goodbye {
   /** `signaling`: as a signal, which does not wait behind the data of the link. */
   readonly link: LinkKind | 'signaling'
   readonly frame: Uint8Array
+}
+
+/** The new value of one view of the log. */
+export interface ChangedView {
+  readonly id: WatchId
+  readonly value: Extract<HostEvent, { type: 'watched' }>['value']
 }

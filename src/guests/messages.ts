@@ -18,6 +18,7 @@ import {
   droppedMax,
   editBytesMax,
   nameMax,
+  namesMax,
   pendingMax,
   roleMax,
 } from './limits.js'
@@ -110,8 +111,8 @@ const receipts = s.optional(s.boolean)
 const guestMessage = s.variant('type', {
   /** A candidate that was found after the handshake. */
   candidate: { candidate },
-  /** Asks for the views of a shared observable. */
-  observe: { name },
+  /** Asks for the views of a shared observable. Releases up to 0.8.0 do not know `together`. */
+  observe: { name, together: s.optional(s.boolean) },
   /** Asks for a shared document. `vector` is the Yjs state vector of the guest's copy. */
   open: { name, vector: bytes(1, editBytesMax), receipts },
   close: { name },
@@ -180,6 +181,8 @@ const memberMessage = s.variant('type', {
   /** A whole view, and the difference from the previous one. */
   view: { name, value: anyBytes },
   patch: { name, patch: anyBytes },
+  /** The next `count` messages are views that have changed together. Only a guest that has asked for it gets this. */
+  together: { count: s.integer(2, namesMax) },
   /** The answer to `open`: what the guest lacks, and the member's state vector. */
   document: { name, update: anyBytes, vector: anyBytes, mayEdit: s.boolean, receipts },
   /** The guest's right, and the last edit that was judged, or 0. After a refusal the member takes none until the next `open`. */

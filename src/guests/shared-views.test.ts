@@ -50,3 +50,27 @@ it('[U7] refresh() makes the views of observables and games again', async () => 
   expect(speaks.current).toBe(true)
   expect(eve.game.current).toBe(true)
 })
+
+it('[U7] a guest gets the views of one transaction together', async () => {
+  const { dealer, player, soon, network } = await createTable(log, { view: (state) => state.length })
+  const ann = await dealer('ann')
+  const { store } = ann.room
+  ann.guests.share('count', store.observe('count'), { view: (found) => found?.value ?? 0 })
+  ann.guests.share('cards', store.observeAll('card/'))
+  const { table } = await player(await ann.invite('eve'))
+  const [count, cards] = [table.observe('count'), table.observe<Map<string, unknown>>('cards')]
+  await soon(Promise.all([count.loaded, cards.loaded]))
+  const seen = new Set<string>()
+  for (const view of [count, cards]) view.subscribe(() => seen.add(`${count.current} ${cards.current?.size}`))
+
+  for (const n of [1, 2, 3]) {
+    const then = [
+      { set: `card/${n}`, value: 'x'.repeat(n * 20_000) },
+      { set: 'count', value: n },
+    ]
+    await soon(store.transact({ then }))
+    await network.advance(1_000)
+  }
+
+  expect([...seen]).toEqual(['0 0', '1 1', '2 2', '3 3'])
+})

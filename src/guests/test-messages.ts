@@ -53,6 +53,7 @@ export const memberMessages: Cases<MemberMessage> = {
   status: message('status', { hasQuorum: fc.boolean() }),
   view: message('view', { name, value: data }),
   patch: message('patch', { name, patch: data }),
+  together: message('together', { count: fc.integer({ min: 2, max: 9 }) }),
   document: message('document', { name, update: data, vector: data, mayEdit: fc.boolean() }),
   receipt: message('receipt', {
     name,

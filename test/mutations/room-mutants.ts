@@ -161,8 +161,8 @@ const semaphores: readonly RoomMutant[] = [
   {
     ...pageRequests,
     name: 'a grant overtakes the views of the store',
-    find: "if (outcome.type !== 'failed') this.#beforeAnswer()",
-    replace: "if (outcome.type === 'failed') this.#beforeAnswer()",
+    find: "outcome.type === 'failed' ? [] : this.#takeViews()",
+    replace: "outcome.type !== 'failed' ? [] : this.#takeViews()",
     cites: ['S13'],
     tests: { files: ['src/testing/outages.test.ts'] },
   },

@@ -85,6 +85,8 @@ function mineOf(connection: RoomConnection, { holders, waiters }: Records): Mine
   })
   const deadlines = own.flatMap((lock) => (lock?.state === 'held' ? [lock.deadline ?? 0] : []))
   if (deadlines.length > 0) return { state: 'held', deadline: Math.max(...deadlines) }
+  if (holders.some(({ handle }) => handle !== null && connection.isUnanswered(handle)))
+    return { state: 'waiting', deadline: null }
   const isWaiting = waiters.some(({ handle }) => handle !== null)
   return { state: own.length > 0 ? 'unsure' : isWaiting ? 'waiting' : 'none', deadline: null }
 }

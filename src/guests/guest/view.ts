@@ -28,7 +28,7 @@ export class GuestView extends ObservableValue<Value> implements Loadable<Value>
   }
 
   linked(): void {
-    this.#port.send({ type: 'observe', name: this.#name })
+    this.#port.send({ type: 'observe', name: this.#name, together: true })
   }
 
   receive(message: PartMessage): boolean {

@@ -9,7 +9,7 @@ import {
   RoomLeftError,
   type SignalingError,
 } from '../../client/errors.js'
-import { type Loadable, type Observable, ObservableValue, report } from '../../client/observable.js'
+import { type Loadable, type Observable, ObservableValue, report, together } from '../../client/observable.js'
 import type { Value } from '../../shared/value.js'
 import { backOffMs } from '../../signaling/client/dial-times.js'
 import { TicketError } from '../errors.js'
@@ -21,7 +21,7 @@ import { browserPlatform, type GuestPlatform, installed } from '../platform.js'
 import { addressOf, readTicket } from '../ticket.js'
 import { PlayedGame } from './game.js'
 import { Line, type LineEvents, type LineOptions } from './line.js'
-import { attachKey, type Part, type PartPort } from './part.js'
+import { attachKey, type Part, type PartMessage, type PartPort } from './part.js'
 import { pauseAfter } from './turns.js'
 import type {
   GuestGame,
@@ -105,6 +105,8 @@ class Stay implements Visit {
   #isTelling = false
   #cancelTell = (): void => {}
   #cancelPause = (): void => {}
+  /** The views that have changed together, until the last of them is here (U7). */
+  #group: { readonly count: number; readonly messages: PartMessage[] } | null = null
 
   constructor(platform: GuestPlatform, ticket: LineOptions['ticket'], options: VisitOptions) {
     const ways = new Ways(platform, options, (error) => this.#report(error))
@@ -341,18 +343,15 @@ class Stay implements Visit {
     if (!message) this.#ended('protocol')
     else if (message.type === 'candidate') this.#line?.link?.addCandidate(message.candidate)
     else if (message.type === 'status') this.#showQuorum(message.hasQuorum)
-    else if (message.type !== 'welcome') {
-      const part = this.#parts.get(message.name)
-      if (this.#isOver && !part?.isSending) return
-      const before = this.#gameWait
-      if (part?.receive(message) === false) this.#ended('protocol')
-      else if (this.#gameWait !== before) this.#showQuorum(this.#hasQuorum)
-    } else if (this.#servedSince !== null && !this.#stalled) {
+    else if (message.type === 'together') this.#group = { count: message.count, messages: [] }
+    else if (message.type !== 'welcome') this.#gather(message)
+    else if (this.#servedSince !== null && !this.#stalled) {
       // The handshake's answer has brought this welcome already.
       if (message.hasQuorum !== this.#hasQuorum) this.#showQuorum(message.hasQuorum)
     } else {
       if (this.#stalled) this.#unlink()
       if (this.#isOver) return
+      this.#group = null
       this.user = message.user
       this.role = message.role
       this.#servedSince = this.#lineOptions.platform.now()
@@ -361,6 +360,26 @@ class Stay implements Visit {
       this.#admission = null
       this.#showQuorum(message.hasQuorum)
     }
+  }
+
+  #gather(message: PartMessage): void {
+    const group = this.#group
+    if (!group) this.#deliver(message)
+    else if (group.messages.push(message) === group.count) {
+      this.#group = null
+      together(() => group.messages.every((one) => this.#deliver(one)))
+    }
+  }
+
+  /** False if the message has ended the link. */
+  #deliver(message: PartMessage): boolean {
+    const part = this.#parts.get(message.name)
+    if (this.#isOver && !part?.isSending) return true
+    const before = this.#gameWait
+    const isSound = part?.receive(message) !== false
+    if (!isSound) this.#ended('protocol')
+    else if (this.#gameWait !== before) this.#showQuorum(this.#hasQuorum)
+    return isSound
   }
 
   #send(message: GuestMessage): void {

@@ -116,7 +116,7 @@ export class PageSide {
     const { merges, lineage } = options
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
-    this.#requests = new PageRequests(context, this.#session, () => this.#watches.flushStore())
+    this.#requests = new PageRequests(context, this.#session, () => this.#watches.takeForGrant())
     this.#endedSessions.follow(context.machine)
     this.#inquiry = options.late.map(({ Inquiry }) => new Inquiry(context, this.#endedSessions))
     this.#writes = new PageWrites(context, {

@@ -3,7 +3,7 @@
  * has been told about it.
  */
 
-import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
+import type { Call, ChangedView, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
 import type { Command } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
@@ -33,7 +33,7 @@ interface Request {
 export class PageRequests {
   readonly #context: HostContext
   readonly #session: OwnSession
-  readonly #beforeAnswer: () => void
+  readonly #takeViews: () => ChangedView[]
   readonly #requests = new Map<LockHandle, Request>()
   readonly #byNumber = new Map<number, Request>()
   /** The number of `lost` events so far. */
@@ -41,9 +41,9 @@ export class PageRequests {
   /** A page that has heard fewer `lost` events than this still relies on a hold that has expired. */
   lossesToHear = 0
 
-  /** `beforeAnswer` is called before the page hears that a request has succeeded. */
-  constructor(context: HostContext, session: OwnSession, beforeAnswer: () => void = () => {}) {
-    this.#beforeAnswer = beforeAnswer
+  /** `takeViews` gives the views that the page shows before it hears that a request has succeeded. */
+  constructor(context: HostContext, session: OwnSession, takeViews: () => ChangedView[] = () => []) {
+    this.#takeViews = takeViews
     this.#context = context
     this.#session = session
   }
@@ -254,11 +254,17 @@ export class PageRequests {
 
   #answer(request: Request, answer: Outcome): void {
     const outcome = request.arrival?.answerFor(answer) ?? answer
-    if (outcome.type !== 'failed') this.#beforeAnswer()
+    const views = outcome.type === 'failed' ? [] : this.#takeViews()
     const isHeld = request.kind === 'hold' && outcome.type !== 'failed' && !outcome.type.endsWith('.unavailable')
     if (isHeld) request.state = 'held'
     else this.#forget(request)
-    this.#context.emit({ type: 'answered', handle: request.handle, outcome, isHeld })
+    this.#context.emit({
+      type: 'answered',
+      handle: request.handle,
+      outcome,
+      isHeld,
+      ...(views.length > 0 && { views }),
+    })
   }
 
   /** With `name` only that name is lost, and the request goes on if it has others. */

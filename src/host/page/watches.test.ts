@@ -23,12 +23,17 @@ beforeEach(() => {
 const send = (command: ReturnType<typeof lock> | ReturnType<typeof release>) =>
   watches.happened(context.script.send(ann, command))
 
+const sent = () =>
+  context.emitted.splice(0).flatMap((event) => {
+    if (event.type === 'views') return event.views
+    if (event.type !== 'watched') throw new Error(`an unexpected ${event.type}`)
+    return event
+  })
+
 /** The events of each watch since the last call. */
 const told = () => {
   watches.flush()
-  return context.emitted.splice(0).map((event) => {
-    if (event.type !== 'watched') throw new Error(`an unexpected ${event.type}`)
-    const { id, value } = event
+  return sent().map(({ id, value }) => {
     if (value.type === 'lock') return `${id}: ${value.holders.map(({ peerId }) => peerId).join() || 'nobody'}`
     if (value.type === 'locks') return `${id}: ${value.events.map(({ what, name }) => `${what} ${name}`).join()}`
     if (value.type === 'part') return `${id}: ${JSON.stringify(value.view)}`
@@ -88,9 +93,7 @@ it('marks a view as live again only after a read that began since the quorum is 
   const liveness = (isReady: boolean): unknown[] => {
     watches.follow(isReady)
     watches.flush()
-    return context.emitted
-      .splice(0)
-      .map((event) => event.type === 'watched' && 'isLive' in event.value && event.value.isLive)
+    return sent().map(({ value }) => 'isLive' in value && value.isLive)
   }
   watches.watch(1, { type: 'lock', name: 'a', live: true })
   expect([liveness(true), liveness(false), liveness(true), liveness(false)]).toEqual([[true], [false], [], [false]])

@@ -1,4 +1,4 @@
-import type { EntryRecord, HostEvent, LockHandle, LockRecord, Notice, WatchId } from '../../contract/messages.js'
+import type { ChangedView, EntryRecord, LockHandle, LockRecord, Notice, WatchId } from '../../contract/messages.js'
 import { observeLock } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'
@@ -146,35 +146,40 @@ export class Watches {
    * An absent key waits, since each reload begins without a leader.
    */
   flush(hasRoom = true): void {
-    if (hasRoom) this.flushStore()
+    const { machine, raft } = this.#context
+    const isLeaderless = machine.settings !== null && raft.leader === null
+    const views = this.#take((what) => hasRoom || (isLeaderless && hasKeys(machine, what)))
+    if (views.length > 0) this.#context.emit({ type: 'views', views })
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
-    const { machine, raft } = this.#context
-    if (!hasRoom && (machine.settings === null || raft.leader !== null)) return
+  }
+
+  /**
+   * The views that travel with a grant (S13): all that have changed, if one of the store is among
+   * them. Otherwise the grant goes first, and they follow at the end of the turn.
+   */
+  takeForGrant(): ChangedView[] {
+    const isDue = [...this.#dirty].some((id) => isOfStore(this.#watches.get(id)))
+    return this.#take((what, id) => isDue && (isOfStore(what) || this.#shown.has(id)))
+  }
+
+  #take(isDue: (what: StateTarget, id: WatchId) => boolean): ChangedView[] {
+    const views: ChangedView[] = []
     for (const id of this.#dirty) {
       const what = this.#watches.get(id)
-      if (!hasRoom && !hasKeys(machine, what)) continue
+      if (!what || !isDue(what, id)) continue
       // The read of `follow` is on its way. A barrier's view has to show the phase that a vote gets (S12).
-      const isUrgent = what?.type === 'part' && what.primitive === 'barrier' && this.#shown.has(id)
+      const isUrgent = what.type === 'part' && what.primitive === 'barrier' && this.#shown.has(id)
       if (this.#isReady && !this.#isLive && wantsLive(what) && !isUrgent) continue
-      this.#send(id)
+      this.#dirty.delete(id)
+      this.#shown.add(id)
+      views.push({ id, value: this.#view(id, what) })
     }
+    return views
   }
 
-  /** Sends the views of the store that have changed. They go before all news that lets a page act on them (S13). */
-  flushStore(): void {
-    for (const id of this.#dirty) if (isOfStore(this.#watches.get(id))) this.#send(id)
-  }
-
-  #send(id: WatchId): void {
-    const what = this.#watches.get(id)
-    this.#dirty.delete(id)
-    this.#shown.add(id)
-    if (what) this.#context.emit({ type: 'watched', id, value: this.#view(id, what) })
-  }
-
-  #view(id: WatchId, what: StateTarget): Extract<HostEvent, { type: 'watched' }>['value'] {
+  #view(id: WatchId, what: StateTarget): ChangedView['value'] {
     const { machine } = this.#context
     if (what.type === 'store') return { type: 'store', record: readStore(machine, what.key) ?? null }
     if (what.type === 'entries') {

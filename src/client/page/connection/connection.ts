@@ -302,6 +302,11 @@ export class RoomConnection {
     return locks ? locks.get(name) : null
   }
 
+  /** True if the page has not heard the answer to this request yet. */
+  isUnanswered(handle: number): boolean {
+    return this.#requests.get(handle)?.isHolding === false
+  }
+
   forget(handle: number): void {
     this.#requests.delete(handle)
     this.#locks.delete(handle)
@@ -364,8 +369,16 @@ export class RoomConnection {
         this.#hear(event)
         this.#checkClocks()
         break
-      case 'queued':
       case 'answered':
+        if (event.views) this.watches.hearAll(event.views)
+        this.#requests.get(event.handle)?.handleEvent(event)
+        // A lock's view has come before the grant, which changes its `mine`.
+        if (event.views) this.#checkClocks()
+        break
+      case 'views':
+        this.watches.hearAll(event.views)
+        break
+      case 'queued':
       case 'lost':
       case 'lock.revoked':
         if (event.type === 'lost') this.#losses += 1

@@ -1,5 +1,6 @@
-import type { HostEvent, Notice, WatchId } from '../../../contract/messages.js'
+import type { ChangedView, HostEvent, Notice, WatchId } from '../../../contract/messages.js'
 import type { Liveness } from '../../liveness.js'
+import { together } from '../../observable.js'
 
 /** A value that the host sends for a watch. */
 export type Watched = Extract<HostEvent, { type: 'watched' }>['value']
@@ -58,11 +59,20 @@ export class HostWatches {
 
   /** The host has gone, so what it has sent as live no longer is. */
   expire(): void {
-    for (const [id, { last }] of this.#watches)
-      if ((last as Liveness | undefined)?.isLive) this.hear({ id, value: { ...last, isLive: false } as Watched })
+    together(() => {
+      for (const [id, { last }] of this.#watches)
+        if ((last as Liveness | undefined)?.isLive) this.hear({ id, value: { ...last, isLive: false } as Watched })
+    })
   }
 
-  hear({ id, value }: { readonly id: WatchId; readonly value: Watched }): void {
+  /** Sets all these views, and only then calls their subscribers. */
+  hearAll(views: readonly ChangedView[]): void {
+    together(() => {
+      for (const view of views) this.hear(view)
+    })
+  }
+
+  hear({ id, value }: ChangedView): void {
     const watch = this.#watches.get(id)
     if (!watch) return
     watch.last = value

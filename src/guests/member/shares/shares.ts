@@ -49,6 +49,8 @@ export interface ShareContext extends Pick<MemberContext, 'fail' | 'room' | 'clo
   changed(): void
   /** Asks for a `flush` that serves this guest without waiting for a round. The guest has to be due. */
   hurry(seat: Seat): void
+  /** All shares of the member, this one included. */
+  all(): Iterable<Share>
   /** Ends the share. */
   end(): void
 }
@@ -110,7 +112,8 @@ export class Shares {
     }
     const hurry = (seat: Seat): void => this.#schedule.hurry(share, seat)
     const { fail, room } = this.#context
-    const share = create({ name, fail, room, clock: this.#clock, changed: () => this.changed(), hurry, end })
+    const all = (): Iterable<Share> => this.#shares.values()
+    const share = create({ name, all, fail, room, clock: this.#clock, changed: () => this.changed(), hurry, end })
     this.#shares.set(name, share)
     this.#serveAll(name)
     return disposable(end)

@@ -1,8 +1,9 @@
 /** One shared observable: each guest gets its own view of it, as a difference from the last one (U7). */
 import { type Loadable, tell } from '../../../client/observable.js'
+import { writeMessage } from '../../messages.js'
 import type { ShareOptions, Source } from '../types.js'
-import { Round, type Viewer } from './round.js'
-import type { Seat, Share, ShareContext } from './shares.js'
+import { type RecentViews, Round, type Viewer } from './round.js'
+import type { Request, Seat, Share, ShareContext } from './shares.js'
 import type { Turns } from './turns.js'
 import { withoutHiddenKeys } from './withheld.js'
 
@@ -11,7 +12,7 @@ export class ViewShare<T> implements Share {
   readonly #context: ShareContext
   readonly #source: Source<T>
   readonly #view: ShareOptions<T>['view']
-  readonly #viewers = new Map<Seat, Viewer>()
+  readonly #viewers = new Map<Seat, Viewer & { readonly takesGroups: boolean }>()
   /** The guests whose views may be out of date. */
   readonly #due = new Set<Seat>()
   #hasWarned = false
@@ -30,8 +31,8 @@ export class ViewShare<T> implements Share {
     if (this.#due.size > 0) this.#context.changed()
   }
 
-  add(seat: Seat): void {
-    this.#viewers.set(seat, { isFailing: false })
+  add(seat: Seat, request: Request): void {
+    this.#viewers.set(seat, { isFailing: false, takesGroups: request.type === 'observe' && !!request.together })
     this.#due.add(seat)
     this.#context.changed()
   }
@@ -41,17 +42,27 @@ export class ViewShare<T> implements Share {
     this.#due.delete(seat)
   }
 
+  /** A guest's turn includes its other views that are due, so that it never has half a change. */
   flush(turns: Turns): void {
-    const round = this.#due.size > 0 && this.#roundOf(turns)
+    const round = this.#due.size > 0 && this.#roundOf(turns.recent)
     if (!round) return
-    for (const seat of turns.of(this.#due)) {
-      const viewer = this.#viewers.get(seat)
-      if (!viewer || !seat.link.isIdle) continue
-      this.#due.delete(seat)
-      const message = round.messageFor(seat.guest, viewer)
-      if (message) seat.link.send(message)
+    const rounds = new Map([[this as ViewShare<T>, round]])
+    for (const other of this.#context.all()) {
+      const its = other !== this && other instanceof ViewShare && other.#due.size > 0 && other.#roundOf([])
+      if (its) rounds.set(other, its)
     }
-    if (round.fault) this.#context.fail(round.fault)
+    for (const seat of turns.of(this.#due)) {
+      if (!seat.link.isIdle) continue
+      const takesGroups = this.#viewers.get(seat)?.takesGroups
+      const messages = [...rounds].flatMap(([share, its]) => {
+        const viewer = share.#viewers.get(seat)
+        const isDue = viewer && (takesGroups || share === this) && share.#due.delete(seat)
+        return (isDue && its.messageFor(seat.guest, viewer)) || []
+      })
+      if (messages.length > 1) seat.link.send(writeMessage({ type: 'together', count: messages.length }))
+      for (const message of messages) seat.link.send(message)
+    }
+    for (const { fault } of rounds.values()) if (fault) this.#context.fail(fault)
   }
 
   #warnOfGames(): void {
@@ -63,7 +74,7 @@ export class ViewShare<T> implements Share {
   }
 
   /** Null until the source has loaded. A getter of the source that throws counts as a view that throws. */
-  #roundOf({ recent }: Turns): Round<T> | Round<null> | null {
+  #roundOf(recent: RecentViews): Round<T> | Round<null> | null {
     const { name } = this.#context
     const source: Source<T> & Partial<Pick<Loadable<T>, 'isLoaded'>> = this.#source
     try {
