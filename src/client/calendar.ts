@@ -98,6 +98,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   readonly prefix: string
   readonly capacity: number
   readonly #scope: Scope
+  /** For the steps of a booking, which go on after `leave()`. */
   readonly #store: RoomStore
   readonly #identity: { readonly peerId: string }
   readonly #newId: () => string
@@ -120,7 +121,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     this.prefix = checkPrefix(prefix)
     this.capacity = checkInteger(capacity, 'options.capacity', 1)
     this.#scope = scope
-    this.#store = new RoomStore(scope)
+    this.#store = new RoomStore(scope.writing)
     this.#identity = identity
     this.#newId = newId
     this.#guard = `${this.prefix}booking:`
@@ -149,7 +150,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     this.#checkKey(key)
     const slot = checkSlot(to, 'to')
     return this.#inTurn(options, async (bounds) => {
-      const { entries } = await this.#scope.ask(
+      const { entries } = await this.#scope.writing.ask(
         { type: 'store.entries', prefix: key, consistency: 'linearizable' },
         bounds.whenNoQuorum,
       )
@@ -162,13 +163,14 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   }
 
   async cancel(key: string): Promise<boolean> {
-    return this.#store.delete(this.#checkKey(key))
+    return new RoomStore(this.#scope).delete(this.#checkKey(key))
   }
 
   async list(range?: TimeRange, options: ReadOptions = {}): Promise<Booking<A>[]> {
     const slot = checkRange(range, 'range')
     const given = checkOptions(options, 'a calendar', `consistency, ${waitOptions}`)
     const consistency = checkConsistency(given.consistency ?? 'linearizable')
+    this.#scope.check()
     const { bookings } = await this.#read(slot, consistency, this.#scope.boundsOf({ ...given }))
     return bookings.map(bookingOf<A>).sort(byStart)
   }
@@ -225,7 +227,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
         if (booking) return booking
       }
     }
-    const written = turns.last?.then(write, write) ?? write()
+    const written = this.#scope.writeInSteps(() => turns.last?.then(write, write) ?? write())
     turns.last = written
     return unlessAborted(written, bounds.signal)
   }
@@ -234,7 +236,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   async #put(stored: Stored, slot: Slot, revision: number, bounds: WaitBounds): Promise<boolean> {
     bounds.signal?.throwIfAborted()
     const command = { type: 'calendar.put', ...stored, guard: this.#guard, revision, capacity: this.capacity } as const
-    const { succeeded } = await this.#scope.write(command, bounds.whenNoQuorum)
+    const { succeeded } = await this.#scope.writing.write(command, bounds.whenNoQuorum)
     // The answer does not list the conflicts: sessions store their answers, and these can be large.
     if (!succeeded) this.#checkFree(await this.#read(slot, 'local', bounds), stored.key, slot)
     return succeeded
@@ -261,7 +263,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   }
 
   #read(range: Slot, consistency: 'linearizable' | 'local', { whenNoQuorum }: WaitBounds): Promise<CalendarRecord> {
-    return this.#scope.view(
+    return this.#scope.writing.view(
       'calendar',
       this.#nameOf(range),
       consistency,

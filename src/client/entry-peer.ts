@@ -3,6 +3,8 @@
  * the room's symbol and the peer's class in entries. The core does not load this file.
  */
 import type { PagePeer } from './page/peer.js'
+import type { Scope } from './scope.js'
+import type { Store } from './store/store.js'
 
 type Options = 'joining' | 'localName' | 'storage' | 'hasDatabases' | 'hasSecret' | 'hasSignaling'
 type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged'
@@ -10,9 +12,21 @@ type ToWorker = 'status' | 'attached' | 'ended' | 'listen' | 'call' | 'watch' | 
 
 /** The page's peer in a room. All results of `join` for that room have the same one. */
 export interface EntryPeer extends Pick<PagePeer, Options | Shared | 'warn'> {
-  readonly connection: Pick<PagePeer['connection'], ToWorker | 'clock' | 'channels'>
+  readonly connection: Pick<PagePeer['connection'], ToWorker | 'clock' | 'channels' | 'unsaved'>
   readonly platform: Pick<PagePeer['platform'], 'clock' | 'randomAuthor' | 'textStorage'>
   readonly waiting: Pick<PagePeer['waiting'], 'listen' | 'why'>
+}
+
+/** For an entry whose writes go on after `leave()` (S15). Each result of `join` has its own. */
+export interface EntryWrites {
+  readonly scope: Pick<Scope, 'isLeft' | 'whenLeft' | 'writeInSteps' | 'afterWrites' | 'writing'>
+  /** Works until `scope.writing` is left. `room.unsaved` does not count its calls. */
+  readonly store: Store
+}
+
+/** `room` has to be a result of `join`. */
+export function writesOf(room: object): EntryWrites {
+  return Reflect.get(room, Symbol.for('comity.writes'))
 }
 
 /** Undefined for anything but a result of `join`, such as an app's mock of a room. */

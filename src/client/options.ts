@@ -139,6 +139,8 @@ export interface JoinOptions<P = Value> {
    * 1,000.
    */
   linger?: number
+  /** True: the browser asks before the page unloads while `room.unsaved` is above 0. Default: false. */
+  warnOfUnsaved?: boolean
   /**
    * Creates the worker yourself, for a strict Content Security Policy: `() => new Worker(new
    * URL('comity/worker', ...), { type: 'module' })`.
@@ -196,6 +198,7 @@ export interface Joining {
   readonly continueAfter: number | undefined
   readonly merge: 'store' | 'keys'
   readonly linger: number
+  readonly warnOfUnsaved?: true
   readonly worker: (() => Worker) | null
   readonly signal: AbortSignal | null
   readonly channels: 'auto' | 'page'
@@ -228,6 +231,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   debug: true,
   create: true,
   linger: true,
+  warnOfUnsaved: true,
   worker: true,
   signal: true,
   channels: true,
@@ -282,6 +286,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     continueAfter,
     merge: oneOf(given, 'merge', ['store', 'keys']),
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
+    ...(oneOf(given, 'warnOfUnsaved', [false, true]) && { warnOfUnsaved: true }),
     worker: functionOf(given, 'worker') as Joining['worker'],
     signal: checkSignal(given['signal'], 'options.signal') ?? null,
     channels: oneOf(given, 'channels', ['auto', 'page']),

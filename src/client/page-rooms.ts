@@ -99,7 +99,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     if (known && !known.peer.leaving) {
       if (!known.peer.isIdle) {
         refuseContradiction({ ...known.joining, learnerOnly: known.peer.learnerOnly }, joining, options)
-        if (joining.debug) known.peer.logTo(joining.debug)
+        known.peer.addOptions(joining)
         return known
       }
       if (canContinue(known, joining)) {

@@ -284,10 +284,12 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
   readonly key: string
   readonly value: T
   readonly tries: number
+  readonly #handle: number
   #deleted: Promise<boolean> | null = null
 
   constructor(source: HoldSource, { key, value, tries, token }: AnswerTo<'queue.take'>, lease: number) {
     super(source, { name: key, lease, token })
+    this.#handle = source.handle
     this.key = key
     this.value = decodeValue(value) as T
     this.tries = tries
@@ -307,7 +309,10 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
     const after = checkDuration(optionsOf(options, 'task.release()', 'after')['after'], 'options.after', 0, durationMax)
     const command = { type: 'queue.fail', after: after === undefined ? null : Math.ceil(after) } as const
     // Refused if the task has ended, and below machine version 4, where the release counts the try.
-    this.ask({ command, bounds: {} }).catch(() => {})
+    // The page needs no answer, so the command has a handle that no request has.
+    const notice = { type: 'about', handle: -this.#handle, of: this.#handle, command } as const
+    if (this.state === 'held' || this.state === 'unsure')
+      this.scope.beforeRelease([this.key], () => this.scope.connection.notify(notice))
     await super.release()
   }
 
@@ -316,7 +321,11 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
   }
 
   async finish(whenNoQuorum: WhenNoQuorum): Promise<void> {
-    this.#deleted ??= new RoomStore(this.scope).delete(this.key, { fence: this, whenNoQuorum })
+    const { scope, key } = this
+    const remove = (): Promise<boolean> => new RoomStore(scope.writing).delete(key, { fence: this, whenNoQuorum })
+    this.#deleted ??= scope.writeInSteps(
+      () => new Promise((resolve) => scope.beforeRelease([key], () => resolve(remove()))),
+    )
     // The room takes a deleted task from its holder, which must not abort `signal` here. The release
     // follows the deletion in the log, so it frees the task only if the deletion has failed.
     this.giveBack()

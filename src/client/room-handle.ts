@@ -14,6 +14,7 @@ import { type Counter, RoomCounter } from './counter.js'
 import { endWithBlock } from './disposal.js'
 import type { PageDocuments } from './documents/documents.js'
 import { type Election, type ElectionOptions, RoomElection } from './election.js'
+import type { EntryWrites } from './entry-peer.js'
 import { errorOf } from './error-of.js'
 import { type ComityError, RoomLeftError } from './errors.js'
 import { type LockManager, RoomLocks } from './locks/locks.js'
@@ -60,8 +61,8 @@ export interface SharedRoom extends RolePeer {
   /** Asks the browser to keep the storage. */
   persist(): Promise<boolean>
   recover(): Promise<void>
-  /** Removes a handle. Resolves when it has no effect any more. */
-  release(handle: RoomHandle<Value>): Promise<void>
+  /** Removes a handle, and stays until `written`. Resolves when it has no effect any more. */
+  release(handle: RoomHandle<Value>, written?: Promise<void>): Promise<void>
 }
 
 /** Names the symbol under which `entry-peer.ts` finds the peer, also from another bundle. */
@@ -132,6 +133,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     // A function of its own, since two handles may have one listener.
     if (onWaiting) this.#stop.push(shared.waiting.listen((why) => onWaiting(why)))
     Object.defineProperty(this, Symbol.for(peerKey), { value: shared })
+    const writes: EntryWrites = { scope: this.#scope, store: new RoomStore(this.#scope.writing) }
+    Object.defineProperty(this, Symbol.for('comity.writes'), { value: writes })
     endWithBlock(this, 'asyncDispose', () => this.leave())
     this.#show()
   }
@@ -165,6 +168,10 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   get unmerged(): Loadable<readonly Unmerged[]> {
     return this.#shared.unmerged.observe(this.#scope)
+  }
+
+  get unsaved(): Observable<number> {
+    return this.#shared.connection.unsaved.count
   }
 
   get missing(): readonly string[] {
@@ -304,6 +311,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
 
   async #leave(): Promise<void> {
     this.#scope.leave()
+    const written = new Promise<void>((resolve) => this.#scope.afterWrites(resolve))
     // The status is `left` from this call on, and the event follows in a microtask.
     await Promise.resolve()
     this.#show()
@@ -311,7 +319,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     this.#status.end()
     for (const stop of this.#stop) stop()
     this.#settleReady.reject(new RoomLeftError())
-    await this.#shared.release(this as unknown as RoomHandle<Value>)
+    await this.#shared.release(this as unknown as RoomHandle<Value>, written)
   }
 
   #readStatus(): StatusView {

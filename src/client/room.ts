@@ -352,10 +352,18 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    */
   persist(): Promise<boolean>
   /**
-   * Leaves the room and releases everything that was acquired through this handle. The peer itself
+   * How many changes of this page are not saved yet: writes, `dispatch`es and `set`s of variables that
+   * have not settled, and Yjs documents with edits that are not on this browser's disk. All handles of
+   * a page share the number, and it goes on changing after `leave()`.
+   */
+  readonly unsaved: Observable<number>
+  /**
+   * Leaves the room and releases everything that was acquired through this handle. Writes that were
+   * called before go on: the releases and the peer wait up to 5 s for them, while the room has a
+   * quorum. Later calls reject with `RoomLeftError`. The peer itself
    * leaves `linger` ms after the last handle of the page. It first gives up its vote, so that the
    * other members keep their quorum. With `linger: 0` the promise waits for that: a few round trips,
-   * about 5 s if a member does not answer, and 31 s at most. It never rejects. Later calls do nothing.
+   * about 5 s if a member does not answer, and 36 s at most. It never rejects. A second `leave()` does nothing.
    */
   leave(): Promise<void>
   addEventListener<K extends keyof RoomEventMap>(

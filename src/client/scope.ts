@@ -24,8 +24,11 @@ export class Scope {
   readonly #open = new Set<() => void>()
   readonly #kept = new Map<string, unknown>()
   #isLeft = false
+  /** The scope in which this handle's writes take their steps. It outlasts `leave()` (S15). */
+  readonly writing: Scope
 
-  constructor(connection: RoomConnection, defaults: Defaults) {
+  constructor(connection: RoomConnection, defaults: Defaults, isWriting = false) {
+    this.writing = isWriting ? this : new Scope(connection, defaults, true)
     this.connection = connection
     this.defaults = defaults
   }
@@ -46,7 +49,51 @@ export class Scope {
     command: Extract<Command, { readonly type: K }>,
     whenNoQuorum?: WhenNoQuorum,
   ): Promise<AnswerTo<K>> {
-    return (await this.ask({ type: 'write', command: command as Command }, whenNoQuorum)) as AnswerTo<K>
+    const answer = this.ask({ type: 'write', command: command as Command }, whenNoQuorum)
+    const settled = this.writing === this ? null : this.connection.unsaved.add({ scope: this })
+    try {
+      return (await answer) as AnswerTo<K>
+    } finally {
+      settled?.()
+    }
+  }
+
+  /** Runs a write of several commands, which `steps` sends through `writing`. `fence`: the name of its fence. */
+  async writeInSteps<T>(steps: () => Promise<T>, fence?: string): Promise<T> {
+    this.check()
+    // Counted first, since `steps` can call a subscriber that leaves the room.
+    const settled = this.connection.unsaved.add({ scope: this, hasSteps: true, fence })
+    try {
+      return await steps()
+    } finally {
+      settled()
+    }
+  }
+
+  /** Calls `run` when this handle's writes have settled, or `leave()` may wait no longer for them. */
+  afterWrites(run: () => void): void {
+    this.connection.unsaved.after(({ scope }) => scope === this, run, true)
+  }
+
+  /**
+   * Calls `release` after the updates that these names fence. Once the handle is left, it follows all
+   * of its writes, and those that have not ended send nothing more.
+   */
+  beforeRelease(names: readonly string[], release: () => void): void {
+    const { unsaved } = this.connection
+    const isLeft = this.#isLeft
+    const delayed = { names, followers: [] as (() => void)[] }
+    unsaved.releases.add(delayed)
+    unsaved.after(
+      ({ scope, hasSteps, fence }) => (isLeft && hasSteps && scope === this) || names.includes(fence as string),
+      () => {
+        if (isLeft && !this.writing.isLeft) this.writing.leave()
+        unsaved.releases.delete(delayed)
+        release()
+        for (const follow of delayed.followers) follow()
+      },
+      isLeft,
+    )
   }
 
   /** Reads one named item of a primitive. `R` is the type that the primitive's `view` returns. */

@@ -1,6 +1,7 @@
 /** A guest that does not wait for its verdicts. All times are virtual. */
 import { expect, it, vi } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
+import { writesOf } from '../client/entry-peer.js'
 import { OutcomeUnknownError } from '../client/errors.js'
 import { Actions } from './guest/actions.js'
 import { Saved } from './guest/saved.js'
@@ -127,7 +128,7 @@ it('[U10] a stream goes on while its member reads the game again, after a write 
   const { laptop, ann, play } = await seat(1, 10)
   await ann.act('first')
   const lost = new OutcomeUnknownError('the answer was lost')
-  const transact = vi.spyOn(laptop.room.store, 'transact').mockImplementation(async () => {
+  const transact = vi.spyOn(writesOf(laptop.room).store, 'transact').mockImplementation(async () => {
     await laptop.room.store.get('title')
     transact.mockRestore()
     throw lost

@@ -116,7 +116,8 @@ function ask<H extends AnyHold>(
   run().catch((error: unknown) => signal.aborted || tell(null, error))
   return () => {
     ending.abort()
-    release()
+    // The other clean-ups of this commit may still write under the hold.
+    queueMicrotask(release)
   }
 }
 

@@ -1,6 +1,7 @@
 // @vitest-environment jsdom
 import { Activity, createElement as h, type ReactNode, useEffect, useMemo } from 'react'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { writesOf } from '../client/entry-peer.js'
 import type { Room } from '../index.js'
 import { replicate } from '../reducer/index.js'
 import { createNetwork, type TestNetwork } from '../testing/index.js'
@@ -51,7 +52,7 @@ const inRoom = (...children: ReactNode[]): ReactNode => h(RoomProvider, { room: 
 it('shows `initial`, then the state of the room, with inline rules under StrictMode', async () => {
   const theirs = replicate(other, 'sum', sum)
   await theirs.dispatch(5)
-  const watch = vi.spyOn(own.store, 'watch')
+  const watch = vi.spyOn(writesOf(own).store, 'watch')
   const { element, until } = render(inRoom(h(Sum)))
   expect(element.textContent).toBe('loading 0')
   const first = view
@@ -104,7 +105,7 @@ it('keeps the order of dispatches from before the load, also from the effect of 
 })
 
 it('delivers the actions of a component that is gone, and then stops following the room', async () => {
-  const watch = vi.spyOn(own.store, 'watch')
+  const watch = vi.spyOn(writesOf(own).store, 'watch')
   const { until, show } = render(inRoom(h(Sum)))
   await until('[0 0 0]')
   network.partition(['own'])

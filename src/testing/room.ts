@@ -196,7 +196,7 @@ class MortalPeer extends PagePeer {
     this.#death = new Promise((resolve) => thread.onDeath(resolve))
   }
 
-  override release(handle: RoomHandle<Value>): Promise<void> {
-    return Promise.race([super.release(handle), this.#death])
+  override release(handle: RoomHandle<Value>, written?: Promise<void>): Promise<void> {
+    return Promise.race([super.release(handle, written), this.#death])
   }
 }

@@ -76,7 +76,11 @@ export class Request<K extends Command['type']> {
   /** What other pages asked back before the grant was delivered. */
   #recalls: Recall[] = []
   #isSent = false
+  /** It waits behind a release of its name that this page has not sent yet (S15). */
+  #isDeferred = false
   #isCounted = false
+  /** What it asks for or holds. A task has its name from the grant on. */
+  #names: readonly string[]
 
   /** Throws if the page has left the room or the signal has aborted. */
   constructor(scope: Scope, options: RequestOptions<K>, listener: RequestListener<AnswerTo<K>>) {
@@ -85,6 +89,8 @@ export class Request<K extends Command['type']> {
     this.scope = scope
     this.#options = options
     this.#listener = listener
+    const command: Command | AboutCommand = options.command
+    this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
     this.#send()
     this.#stopScope = scope.whenLeft(() => this.#leave())
@@ -112,9 +118,16 @@ export class Request<K extends Command['type']> {
   async release(name?: string): Promise<void> {
     if (this.#phase === 'ended') return
     const { connection } = this.scope
+    const isHeld = this.#phase === 'held'
     if (name === undefined) this.#end()
     try {
-      await connection.call({ type: 'release', handle: this.#handle, ...(name !== undefined && { name }) })
+      await new Promise((resolve, reject) => {
+        const call = { type: 'release', handle: this.#handle, ...(name !== undefined && { name }) } as const
+        const send = (): unknown => connection.call(call).then(resolve, reject)
+        // The release of the last name frees all others too, so it has to follow their updates.
+        if (isHeld) this.scope.beforeRelease(name === undefined ? this.#names : [name], send)
+        else send()
+      })
     } catch (error) {
       // If the peer or its session has ended, the room has released everything already.
       if (!connection.ended && !(error instanceof OutcomeUnknownError)) throw error
@@ -204,7 +217,16 @@ export class Request<K extends Command['type']> {
   #send(): void {
     const { command, of } = this.#options
     const [handle, { connection }] = [this.#handle, this.scope]
-    if (!connection.attached) return
+    if (!connection.attached || this.#isDeferred) return
+    for (const { names, followers } of connection.unsaved.releases) {
+      if (of !== undefined || !names.some((name) => this.#names.includes(name))) continue
+      this.#isDeferred = true
+      followers.push(() => {
+        this.#isDeferred = false
+        this.restarted()
+      })
+      return
+    }
     this.#isSent = true
     if (of === undefined) connection.notify({ type: 'request', handle, command: command as Command })
     else connection.notify({ type: 'about', handle, of, command: command as AboutCommand })
@@ -248,6 +270,7 @@ export class Request<K extends Command['type']> {
       return
     }
     this.#phase = 'granted'
+    if (outcome.type === 'queue.taken') this.#names = [outcome.key]
     this.#listener.granted?.(answer)
     const handle = this.#handle
     this.scope.connection.whenCertain(lease, () => {

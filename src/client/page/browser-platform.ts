@@ -130,6 +130,12 @@ export const browserPlatform: PagePlatform = {
     )
     const unfollow = followCondition(peer.connection, () => isLoneVoter(peer.members))
     const unwatch = whenStorageLost(peer.localName, (failure) => peer.report(failure))
+    const warn = (event: Event): void => event.preventDefault()
+    // Some browsers keep a page with this listener out of the back/forward cache.
+    peer.connection.unsaved.count.subscribe((count) => {
+      if (count > 0 && peer.joining.warnOfUnsaved) addEventListener('beforeunload', warn)
+      else removeEventListener('beforeunload', warn)
+    })
     peers.add(peer)
     return () => {
       peers.delete(peer)

@@ -304,9 +304,10 @@ export class PagePeer implements SharedRoom {
     this.#startDebugLog()
   }
 
-  /** Takes the option `debug` of a further handle. */
-  logTo(debug: Joining['debug']): void {
-    this.updateOptions({ ...this.#joining, debug })
+  /** Takes the options `debug` and `warnOfUnsaved` of a further handle. */
+  addOptions({ debug, warnOfUnsaved }: Joining): void {
+    if (debug) this.updateOptions({ ...this.#joining, debug })
+    if (warnOfUnsaved) this.#joining = { ...this.#joining, warnOfUnsaved }
   }
 
   #startDebugLog(): void {
@@ -324,9 +325,9 @@ export class PagePeer implements SharedRoom {
     void this.#leaveOnce(this.#calls?.answered())
   }
 
-  async release(handle: RoomHandle<Value>): Promise<void> {
+  async release(handle: RoomHandle<Value>, written?: Promise<void>): Promise<void> {
     // A closed peer has left already, so it needs no timer.
-    await this.#handles.remove(handle, this.#isClosed ? 0 : this.#joining.linger)
+    await this.#handles.remove(handle, this.#isClosed ? 0 : this.#joining.linger, written)
     for (const flushed of [...this.documents.closing]) await flushed
   }
 
@@ -470,6 +471,7 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker give up the peer's vote (M8), and says goodbye before the links close. */
   async #leave(before: Promise<void> = Promise.resolve()): Promise<void> {
+    await this.#handles.written
     for (const flushed of this.documents.closing) await flushed
     if (this.#isClosed) return
     // The worker closes the session, so other peers may get what this page has held.

@@ -35,7 +35,12 @@ interface Waiting {
   readonly settle: () => void
 }
 
+/** One field of this page's presence, with the handle on the room that has set it. */
+export type Field = readonly [key: string, value: unknown, by: object]
+
 export class Declarations {
+  /** The oldest first. A field that a later one hides comes back when the handle of that one is left. */
+  fields: readonly Field[] = []
   readonly #clock: Clock
   #port: Pick<HostPort, 'notice'> | null = null
   #number = 0

@@ -3,7 +3,7 @@ import { LimitExceededError } from '../errors.js'
 import { type Observable, ObservableValue } from '../observable.js'
 import type { Scope } from '../scope.js'
 import { keepMap } from '../unchanged.js'
-import type { Declarations } from './declarations.js'
+import type { Declarations, Field } from './declarations.js'
 
 /**
  * Largest encoded state, bytes. A state such as a cursor or a selection is sent whole, up to 20
@@ -28,7 +28,7 @@ export interface Presence<S> extends Observable<ReadonlyMap<string, S>> {
   declare(state: (S & Storable<S>) | undefined): void
   /**
    * Merges `part` into this page's state, one level deep. Without a state, `part` becomes the
-   * state. Throws as `declare` does, and `TypeError` if either is not a plain object.
+   * state. `leave()` takes back only the fields that were set through its room. Throws as `declare` does, and `TypeError` if either is not a plain object.
    */
   update(part: Partial<S & Storable<S>>): void
 }
@@ -57,31 +57,64 @@ export class RoomPresence<S> extends ObservableValue<ReadonlyMap<string, S>> imp
     const stop = [declarations.listen('state', show), identity.onpeerchange(show)]
     scope.whenLeft(() => {
       for (const end of stop) end()
-      declarations.takeBack('state', scope)
+      this.#takeBack()
       this.end()
     })
   }
 
   declare(state: (S & Storable<S>) | undefined): void {
     const bytes = state === undefined ? null : encodeValue(state, 'state')
+    const copy = bytes && decodeValue(bytes)
+    this.#declare(bytes, kindOf(copy) === 'Object' ? this.#fieldsOf(copy as object) : [])
+  }
+
+  update(part: Partial<S & Storable<S>>): void {
+    const { declarations } = this.#scope.connection
+    const own = declarations.own('state')
+    if (own) plainObjectOf(own, 'the declared state')
+    const given = plainObjectOf(encodeValue(part, 'part'), 'part')
+    const kept = declarations.fields.filter(([key, , by]) => by !== this.#scope || !Object.hasOwn(given, key))
+    const fields = [...kept, ...this.#fieldsOf(given)]
+    this.#declare(encodeFields(fields), fields)
+  }
+
+  #fieldsOf(part: object): Field[] {
+    return Object.entries(part).map((entry) => [...entry, this.#scope])
+  }
+
+  #declare(bytes: Uint8Array | null, fields: readonly Field[]): void {
     if (bytes && bytes.byteLength > stateBytesMax) {
       const message = `state: expected at most ${stateBytesMax} bytes encoded, got ${bytes.byteLength}`
       throw new LimitExceededError(message, 'presenceBytes', stateBytesMax)
     }
     this.#scope.check()
-    this.#scope.connection.declarations.declare('state', bytes, this.#scope)
+    const { declarations } = this.#scope.connection
+    declarations.fields = fields
+    declarations.declare('state', bytes, fields[0]?.[2] ?? this.#scope)
   }
 
-  update(part: Partial<S & Storable<S>>): void {
-    const own = this.#scope.connection.declarations.own('state')
-    const state = own ? plainObjectOf(own, 'the declared state') : {}
-    this.declare({ ...state, ...plainObjectOf(encodeValue(part, 'part'), 'part') } as S & Storable<S>)
+  #takeBack(): void {
+    const { declarations } = this.#scope.connection
+    const fields = declarations.fields.filter(([, , by]) => by !== this.#scope)
+    // A field that comes back can be larger than the one that has hidden it.
+    while (encodeFields(fields).byteLength > stateBytesMax) fields.shift()
+    declarations.fields = fields
+    if (fields[0]) declarations.declare('state', encodeFields(fields), fields[0][2])
+    else declarations.takeBack('state', this.#scope)
   }
+}
+
+function encodeFields(fields: readonly Field[]): Uint8Array {
+  return encodeValue(Object.fromEntries(fields), 'state')
+}
+
+function kindOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice(8, -1)
 }
 
 function plainObjectOf(bytes: Uint8Array, name: string): object {
   const value = decodeValue(bytes)
-  const kind = Object.prototype.toString.call(value).slice(8, -1)
+  const kind = kindOf(value)
   if (kind !== 'Object') throw new TypeError(`${name}: expected a plain object, got ${kind}`)
   return value as object
 }

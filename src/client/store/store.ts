@@ -15,7 +15,7 @@ import {
 } from './arguments.js'
 import { observeKey, observePrefix } from './observe.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
-import { type Update, Updates } from './update.js'
+import { addUpdate, type Update } from './update.js'
 import { type Change, checkFrom, StoreWatch, type WatchOptions } from './watch.js'
 
 /**
@@ -65,6 +65,12 @@ export interface UpdateOptions extends SetOptions, MergeOptions {
    * `OutcomeUnknownError` if a write is under way.
    */
   signal?: AbortSignal
+  /**
+   * Lets waiting updates of the key become one write, if they follow each other and have this option
+   * and equal other options, except `signal`. Each call resolves with its own result and the common
+   * revision, and a watch sees only the last value. Default: false.
+   */
+  batch?: boolean
 }
 
 export interface ReadOptions {
@@ -130,7 +136,7 @@ export interface Store {
    * and its revision, after one round trip unless another write came first.
    *
    * `change` may run several times, also with a value that is out of date, so it must have no side
-   * effects. Exactly one of its results is written. Updates of one key through one handle run in the
+   * effects. Exactly one of its results is written. A page's updates of one key run in the
    * order of their calls, and pages that compete for a key take turns.
    *
    * Rejects with `UpdateRefusedError` if `change` throws for the present value, and with `TypeError`
@@ -255,9 +261,11 @@ export class RoomStore implements Store {
     const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(
       options,
       'store.update()',
-      `${setOptions}, merge, signal`,
+      `${setOptions}, batch, merge, signal`,
     )
     const update: Update = {
+      scope: scope.writing,
+      batch: Boolean(options.batch),
       key: checkKey(key),
       change: change as Update['change'],
       fence: checkFence(fence),
@@ -265,7 +273,7 @@ export class RoomStore implements Store {
       rule: checkMerge(options.merge ?? this.#merge),
       bounds: scope.boundsOf({ signal, whenNoQuorum }),
     }
-    return scope.once('updates', () => new Updates(scope)).add(update) as Promise<Revised<T>>
+    return scope.writeInSteps(() => addUpdate(update), update.fence?.name) as Promise<Revised<T>>
   }
 
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {

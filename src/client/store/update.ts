@@ -13,21 +13,29 @@ import { decodeValue } from '../../shared/value.js'
 import { OutcomeUnknownError, UpdateRefusedError } from '../errors.js'
 import type { Lock } from '../locks/lock.js'
 import { RoomLocks } from '../locks/locks.js'
+import { warnOnce } from '../options.js'
 import type { Scope } from '../scope.js'
+import { isSameRecord } from '../unchanged.js'
 import { boundWait, type WaitBounds } from '../wait.js'
 import { checkValue, type MergeRule } from './arguments.js'
 import type { Revised } from './store.js'
 
 /** Conflicts after which an update asks for its turn. A single one is common, and a retry is faster. */
 const conflictsBeforeTurn = 2
+/** Most writes in one turn. Passing a turn on costs about one write, and more of them keep the other pages waiting. */
+const writesInTurn = 4
+/** A line of so many updates, whose first has waited so many ms, falls behind its page's calls. A double click stays below both. */
+const behind = { updates: 8, ms: 2_000 }
 /**
- * A turn ends after this many ms plus the time of three writes, so that a silent page delays the
+ * A turn ends after this many ms plus the time of its writes and two more, so that a silent page delays the
  * others for less than its lease. Before the first write it covers a round trip of most links.
  */
 const turnMs = 1_000
 
 /** The checked arguments of one call. */
 export interface Update {
+  readonly scope: Scope
+  readonly batch: boolean
   readonly key: string
   readonly change: (value: unknown) => unknown
   readonly fence: FenceCheck | null
@@ -36,122 +44,213 @@ export interface Update {
   readonly bounds: WaitBounds
 }
 
-interface Progress {
-  /** A write is under way, and cannot be called back. */
-  isWriting: boolean
-  /** The call has rejected, so nothing more may be sent. */
-  isGivenUp: boolean
+interface Call extends Update {
+  /** Monotonic time, ms. */
+  readonly calledAt: number
+  /** Its result is in a write that is under way, and cannot be called back. */
+  isWriting?: boolean
+  /** The key has had the line's value at some moment of this call. */
+  isCurrent?: boolean
+  resolve(written: Revised<unknown>): void
+  reject(error: unknown): void
 }
 
-/** The updates of one handle on a room. */
-export class Updates {
-  readonly #scope: Scope
-  /** The end of each key's last update. Updates of one key run in order, or they would conflict. */
-  readonly #lines = new Map<string, Promise<void>>()
-  /** The locks of turns that this page has released, and that its copy may still show. */
-  readonly #releasing = new Set<string>()
-  /** How long the last write took, ms. */
-  #writeMs = 0
+/** What a function has returned or thrown. */
+type Result = { readonly call: Call; readonly value?: Uint8Array; readonly error?: unknown }
 
-  constructor(scope: Scope) {
-    this.#scope = scope
+/** The updates of one page. Its handles share them, so that those of a new route follow those of the last. */
+interface Updates {
+  readonly lines: Map<string, Line>
+  /** The locks of turns that this page has released, and that its copy may still show. */
+  readonly releasing: Set<string>
+  /** How long the last write took, ms. */
+  writeMs: number
+}
+
+const pages = new WeakMap<object, Updates>()
+
+/** Runs the update after the page's earlier ones of its key. See `Store.update`. */
+export function addUpdate(update: Update): Promise<Revised<unknown>> {
+  const { scope, key, bounds } = update
+  bounds.signal?.throwIfAborted()
+  const page: Updates = pages.get(scope.connection) ?? { lines: new Map(), releasing: new Set(), writeMs: 0 }
+  pages.set(scope.connection, page)
+  const line = page.lines.get(key) ?? new Line(page, key)
+  const written = line.add(update)
+  if (!page.lines.has(key)) void line.run()
+  return written
+}
+
+/** The waiting updates of one key. One write is under way at a time, or they would conflict. */
+class Line {
+  readonly #page: Updates
+  readonly #key: string
+  readonly #lockName: string
+  readonly #calls = new Set<Call>()
+  /** The key's value as this page last saw it. */
+  #found: Uint8Array | undefined
+  /** The failed comparisons since the last write. */
+  #conflicts = 0
+  #turn: Lock | null = null
+  #writesLeft = 0
+  /** Withdraws the request for a turn. */
+  #asking: AbortController | undefined
+
+  constructor(page: Updates, key: string) {
+    this.#page = page
+    this.#key = key
+    this.#lockName = `comity:update:${key}`.slice(0, lockNameMax)
   }
 
-  /** Runs the update after the earlier ones of its key. See `Store.update`. */
   add(update: Update): Promise<Revised<unknown>> {
-    const { key, bounds } = update
-    bounds.signal?.throwIfAborted()
+    const { connection } = update.scope
+    const { bounds } = update
+    const calledAt = connection.clock.now().monotonic
+    const [first] = this.#calls
+    const isBehind = first && this.#calls.size >= behind.updates && calledAt - first.calledAt > behind.ms
+    if (isBehind && !update.batch && connection.status?.phase === 'ready')
+      warnOnce('store.update() is called faster than the room can write one key. Pass { batch: true }.')
     return new Promise((resolve, reject) => {
-      const progress: Progress = { isWriting: false, isGivenUp: false }
+      const end =
+        <T>(settle: (result: T) => void) =>
+        (result: T): void => {
+          stop()
+          this.#calls.delete(call)
+          if (this.#calls.size === 0) this.#asking?.abort()
+          settle(result)
+        }
+      const call: Call = { ...update, calledAt, resolve: end(resolve), reject: end(reject) }
+      this.#calls.add(call)
       // An update has no `timeout`, so the error of one is never made.
       const stop = boundWait(
-        this.#scope.connection,
+        connection,
         bounds,
         () => new Error(),
         (error) => {
           // A write reports a lost quorum by itself, since it knows whether it was sent.
-          if (progress.isWriting && !bounds.signal?.aborted) return
-          progress.isGivenUp = true
+          if (call.isWriting && !bounds.signal?.aborted) return
           const message = 'the update was aborted while its write was under way: it may or may not take effect'
-          reject(progress.isWriting ? new OutcomeUnknownError(message) : error)
+          call.reject(call.isWriting ? new OutcomeUnknownError(message) : error)
         },
       )
-      const run = (): Promise<Revised<unknown> | null> => this.#run(update, progress)
-      const end: Promise<void> = (this.#lines.get(key)?.then(run) ?? run())
-        .then((written) => written && resolve(written), reject)
-        .then(() => {
-          stop()
-          if (this.#lines.get(key) === end) this.#lines.delete(key)
-        })
-      this.#lines.set(key, end)
     })
   }
 
-  /** Resolves with null if the call was given up before a write succeeded. */
-  async #run(update: Update, progress: Progress): Promise<Revised<unknown> | null> {
-    const scope = this.#scope
-    const { clock } = scope.connection
-    const { key, fence, ephemeral, bounds } = update
-    const name = `comity:update:${key}`.slice(0, lockNameMax)
-    const readCopy = (): Promise<StoreRecord | null> => scope.view('store', key, 'local', 'wait')
-    let [found, claims] = await Promise.all([readCopy(), scope.view<number | null>('lock', name, 'local', 'wait')])
-    const isContended = (claims ?? 0) > Number(this.#releasing.has(name))
-    /** The key has had the value of `found` at some moment of this call. */
-    let isCurrent = false
-    let turn: Lock | null = null
-    try {
-      for (let conflicts = 0; !progress.isGivenUp; ) {
-        if ((isContended || conflicts >= conflictsBeforeTurn) && turn?.state !== 'held') {
-          this.#release(turn)
-          const options = { ...bounds, maxHold: turnMs + 3 * this.#writeMs }
-          // In a room that has no lock left, the update goes on without a turn.
-          turn = await new RoomLocks(scope).acquire(name, options).catch(() => null)
-          found = await readCopy()
-          if (progress.isGivenUp) break
-        }
-        let value: Uint8Array
+  /** Serves the calls until none is left. */
+  async run(): Promise<void> {
+    this.#page.lines.set(this.#key, this)
+    for (const first of this.#calls) {
+      while (this.#calls.has(first)) {
         try {
-          value = compute(update, found)
+          if (this.#turn?.state !== 'held') await this.#prepare(first.scope)
+          if (this.#calls.has(first)) await this.#attempt(first)
         } catch (error) {
-          if (isCurrent || error instanceof AsyncChangeError) throw error
-          // The copy may be out of date, and the function may accept the present value.
-          found = await scope.view('store', key, 'linearizable', bounds.whenNoQuorum)
-          isCurrent = true
-          continue
+          this.#release()
+          for (const call of this.#calls) if (call === first || call.isWriting) call.reject(error)
         }
-        if (progress.isGivenUp) break
-        progress.isWriting = true
-        const sentAt = clock.now().monotonic
-        const { succeeded, revision, results } = await scope.write(
-          {
-            type: 'store.transact',
-            // Not the revision: after a merge, one revision can stand for another value.
-            compare: [found ? { key, is: '=', value: found.value } : { key, is: '=', revision: 0 }],
-            success: [{ type: 'set', key, value, fence: null, ephemeral }],
-            failure: [{ type: 'get', key }],
-            fence,
-            ...update.rule,
-          },
-          bounds.whenNoQuorum,
-        )
-        this.#writeMs = clock.now().monotonic - sentAt
-        if (succeeded) return { value: decodeValue(value), revision }
-        progress.isWriting = false
-        found = results[0]?.type === 'get' ? results[0].record : null
-        isCurrent = true
-        conflicts++
       }
-      return null
-    } finally {
-      this.#release(turn)
+    }
+    this.#release()
+    this.#page.lines.delete(this.#key)
+  }
+
+  /** Reads this peer's copy of the key, in a turn if other pages compete for it. */
+  async #prepare(scope: Scope): Promise<void> {
+    const name = this.#lockName
+    this.#release()
+    const readCopy = (): Promise<StoreRecord | null> => scope.view('store', this.#key, 'local', 'wait')
+    const [copy, claims] = await Promise.all([readCopy(), scope.view<number | null>('lock', name, 'local', 'wait')])
+    this.#found = copy?.value
+    const isContended = (claims ?? 0) > Number(this.#page.releasing.has(name))
+    if ((!isContended && this.#conflicts < conflictsBeforeTurn) || this.#calls.size === 0) return
+    this.#asking = new AbortController()
+    const maxHold = turnMs + (writesInTurn + 2) * this.#page.writeMs
+    const options = { signal: this.#asking.signal, whenNoQuorum: 'wait', maxHold } as const
+    // In a room that has no lock left, the update goes on without a turn.
+    this.#turn = await new RoomLocks(scope).acquire(name, options).catch(() => null)
+    this.#writesLeft = writesInTurn
+    this.#found = (await readCopy())?.value
+  }
+
+  /** Runs the functions of the first call and of its batch, each on the result before it. */
+  #compute(first: Call): Result[] {
+    const termsOf = ({ batch, fence, ephemeral, rule, bounds }: Call): unknown => [
+      batch,
+      fence,
+      ephemeral,
+      rule,
+      bounds.whenNoQuorum,
+    ]
+    const results: Result[] = []
+    let value = this.#found
+    for (const call of first.batch ? [...this.#calls] : [first]) {
+      if (call.scope !== first.scope || !isSameRecord(termsOf(call), termsOf(first))) break
+      try {
+        value = compute(call, value)
+        results.push({ call, value })
+      } catch (error) {
+        if (error instanceof AsyncChangeError) call.reject(error)
+        else results.push({ call, error })
+      }
+    }
+    return results
+  }
+
+  async #attempt(first: Call): Promise<void> {
+    const { scope, key, fence, ephemeral, rule, bounds } = first
+    const found = this.#found
+    const results = this.#compute(first)
+    // A function may have aborted a signal.
+    if (!this.#calls.has(first) || results.some(({ call }) => !this.#calls.has(call))) return
+    const value = results.filter((one) => one.value).at(-1)?.value
+    if (!value) {
+      for (const { call, error } of results) if (call.isCurrent) call.reject(error)
+      if (first.isCurrent) return
+      // The copy may be out of date, and the function may accept the present value.
+      this.#found = (await scope.view<StoreRecord | null>('store', key, 'linearizable', bounds.whenNoQuorum))?.value
+      for (const { call } of results) call.isCurrent = true
+      return
+    }
+    for (const one of results) one.call.isWriting = Boolean(one.value)
+    const { clock } = scope.connection
+    const sentAt = clock.now().monotonic
+    const writing = scope.write(
+      {
+        type: 'store.transact',
+        // Not the revision: after a merge, one revision can stand for another value.
+        compare: [found ? { key, is: '=', value: found } : { key, is: '=', revision: 0 }],
+        success: [{ type: 'set', key, value, fence: null, ephemeral }],
+        failure: [{ type: 'get', key }],
+        fence,
+        ...rule,
+      },
+      bounds.whenNoQuorum,
+    )
+    // Right behind the write, so that the next page gets its turn with the new value.
+    if (--this.#writesLeft === 0 || results.length === this.#calls.size) this.#release()
+    const {
+      succeeded,
+      revision,
+      results: [got],
+    } = await writing
+    this.#page.writeMs = clock.now().monotonic - sentAt
+    this.#conflicts = succeeded ? 0 : this.#conflicts + 1
+    this.#found = got?.type === 'get' ? got.record?.value : value
+    for (const { call, value, error } of results) {
+      call.isWriting = false
+      call.isCurrent = true
+      if (succeeded && value) call.resolve({ value: decodeValue(value), revision })
+      else if (succeeded) call.reject(error)
     }
   }
 
-  #release(turn: Lock | null): void {
-    if (!turn) return
-    const forget = (): boolean => this.#releasing.delete(turn.name)
-    this.#releasing.add(turn.name)
-    turn.release().then(forget, forget)
+  #release(): void {
+    const { releasing } = this.#page
+    if (!this.#turn) return
+    const forget = (): boolean => releasing.delete(this.#lockName)
+    releasing.add(this.#lockName)
+    this.#turn.release().then(forget, forget)
+    this.#turn = null
   }
 }
 
@@ -159,10 +258,10 @@ export class Updates {
 class AsyncChangeError extends TypeError {}
 
 /** Calls the user's function, and encodes its result. */
-function compute({ key, change }: Update, found: StoreRecord | null): Uint8Array {
+function compute({ key, change }: Update, found: Uint8Array | undefined): Uint8Array {
   let next: unknown
   try {
-    next = change(found ? decodeValue(found.value) : undefined)
+    next = change(found && decodeValue(found))
   } catch (cause) {
     const reason = cause instanceof Error ? `: ${cause.message}` : ''
     throw new UpdateRefusedError(`the function that updates ${JSON.stringify(key.slice(0, 100))} threw${reason}`, {

@@ -236,13 +236,18 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     const usual = this.#usuallyReplaced()
     const replaced = replaces === undefined ? usual : shownOf(replaces, this.name, 'options.replaces')
     const { dot, saved } = this.#set(checkValue(value, 'value'), replaced)
-    await saved
-    return { version: dot, acked: await whenAcknowledged(this.#scope, this.#page.savedByPeers, dot, wanted) }
+    const settled = this.#scope.connection.unsaved.add()
+    try {
+      await saved
+      return { version: dot, acked: await whenAcknowledged(this.#scope, this.#page.savedByPeers, dot, wanted) }
+    } finally {
+      settled()
+    }
   }
 
   async delete(...[options]: unknown[]): Promise<void> {
     refuseOptions(options)
-    await this.#set(null).saved
+    await this.#set(null).saved.finally(this.#scope.connection.unsaved.add())
   }
 
   subscribe(listener: (value: T | undefined) => void, options?: { signal?: AbortSignal }): Unsubscribe {

@@ -18,7 +18,12 @@ export class Announcer<S, A> {
 
   constructor(engine: Engine<S, A>, signal: AbortSignal) {
     this.#engine = engine
-    signal.addEventListener('abort', () => this.#listeners.clear())
+    signal.addEventListener('abort', () => this.end())
+  }
+
+  /** Removes all listeners. */
+  end(): void {
+    this.#listeners.clear()
   }
 
   listen(listener: Listener<S, A>, options?: { signal?: AbortSignal }): Unsubscribe {

@@ -61,6 +61,6 @@ export class GameClock<S, A> {
     if (Math.abs(time - this.#storedAt) < storeEvery || time + this.shift - latest < storeEvery) return
     this.#storedAt = time
     // The next use of the clock tries again.
-    this.#context.room.store.transact({}, { whenNoQuorum: 'reject', merge: 'store' }).catch(() => {})
+    this.#context.store.transact({}, { whenNoQuorum: 'reject' }).catch(() => {})
   }
 }

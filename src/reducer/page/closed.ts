@@ -48,7 +48,7 @@ export function mergeWhileClosed<S, A>(room: ReducerRoom, peer: EntryPeer, game:
 }
 
 async function merge<S, A>(context: Context<S, A>): Promise<void> {
-  const { peer, engine, stop } = context
+  const { peer, scope, engine, stop } = context
   const serve = (): void => writer.serve()
   const follower: Follower<S, A> = new Follower({
     ...context,
@@ -69,7 +69,9 @@ async function merge<S, A>(context: Context<S, A>): Promise<void> {
     wrote: serve,
   })
   // The copies stay in the browser if the page leaves the room first.
+  const forget = scope.whenLeft(() => stop.abort())
   await follower.follow().catch(() => {})
+  forget()
   stop.abort()
   serve()
 }

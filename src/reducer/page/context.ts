@@ -1,5 +1,5 @@
 /** What all parts of a page share while it follows one game. */
-import type { EntryPeer } from '../../client/entry-peer.js'
+import { type EntryPeer, type EntryWrites, writesOf } from '../../client/entry-peer.js'
 import type { ComityError } from '../../client/errors.js'
 import type { Room } from '../../client/room.js'
 import type { Clock } from '../../shared/instant.js'
@@ -12,7 +12,7 @@ export type ReducerRoom = Pick<
   'store' | 'user' | 'status' | 'members' | 'metrics' | 'addEventListener' | 'removeEventListener'
 >
 
-export interface Context<S, A> {
+export interface Context<S, A> extends EntryWrites {
   readonly room: ReducerRoom
   readonly peer: EntryPeer
   readonly engine: Engine<S, A>
@@ -30,5 +30,13 @@ export interface Context<S, A> {
 export function contextOf<S, A>(given: Pick<Context<S, A>, 'room' | 'peer' | 'engine' | 'report'>): Context<S, A> {
   const { clock } = given.peer.connection
   const draw = (): string => nameOf(given.peer.platform.randomAuthor())
-  return { ...given, clock, draw, prefix: prefixOf(given.engine.name), name: draw(), stop: new AbortController() }
+  return {
+    ...given,
+    ...writesOf(given.room),
+    clock,
+    draw,
+    prefix: prefixOf(given.engine.name),
+    name: draw(),
+    stop: new AbortController(),
+  }
 }

@@ -54,7 +54,7 @@ export class Dispatcher<S, A> {
       context.stop.signal.throwIfAborted()
       const { game, fault } = follower.view
       if (fault?.reason === 'outdated') throw fault
-      await follower.deleted(await deleteGame(context.room.store, context.engine, game, context.draw()))
+      await follower.deleted(await deleteGame(context.store, context.engine, game, context.draw()))
     } catch (error) {
       failure = error
       throw error

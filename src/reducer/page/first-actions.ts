@@ -35,7 +35,7 @@ export class FirstActions<S, A> {
   async #readList(): Promise<void> {
     this.#listRead = 'running'
     // The watch tells of a room that has ended, and of another history.
-    const list = await readList(this.#player.context.room.store).catch(() => null)
+    const list = await readList(this.#player.context.store).catch(() => null)
     if (list && this.#player.follower.mayWrite) {
       this.#listRead = 'fresh'
       this.noteDeleted(list)

@@ -83,9 +83,9 @@ export class Follower<S, A> {
     return this.mayWrite && !this.view.isPlan ? this.mirror.history.game : null
   }
 
-  /** Resolves when the room is left, and rejects when `stop` aborts or the room fails. */
+  /** Resolves when the handle's writes are given up, and rejects when `stop` aborts or the room fails. */
   async follow(): Promise<void> {
-    const { room, peer, stop, loading, statusChanged } = this.#port
+    const { room, store, peer, stop, loading, statusChanged } = this.#port
     statusListenersOf(room).add(statusChanged)
     const unfollow = peer.unmerged.follow((writes) => {
       if (this.copies.take(writes)) this.refresh()
@@ -95,7 +95,7 @@ export class Follower<S, A> {
     let changes: Change[] = []
     let isFirst = true
     try {
-      for await (const change of room.store.watch(this.#port.prefix, { from: 0, signal: stop.signal })) {
+      for await (const change of store.watch(this.#port.prefix, { from: 0, signal: stop.signal })) {
         changes.push(change)
         if (!change.last) continue
         // The list has to be as new as the game that the mirror gets.
@@ -176,7 +176,7 @@ export class Follower<S, A> {
       this.list = list
     }
     // The watch tells of a room that has ended.
-    this.#listRead = readList(this.#port.room.store, { consistency: 'local' }).then(keep, () => {})
+    this.#listRead = readList(this.#port.store, { consistency: 'local' }).then(keep, () => {})
   }
 
   #isOtherHead(change: Change): boolean {
@@ -240,11 +240,11 @@ export class Follower<S, A> {
 
   async #readAndEnd(): Promise<Game<S> | null> {
     const { copies } = this
-    const { room, engine, name } = this.#port
+    const { store, engine, name } = this.#port
     const [asked, askedLists] = [copies.ids, [...copies.lists]]
     const [stored, list] = await Promise.all([
-      readMirror(room.store, engine, name),
-      copies.isEmpty ? emptyList : readList(room.store),
+      readMirror(store, engine, name),
+      copies.isEmpty ? emptyList : readList(store),
     ])
     if (stored.fault || Math.max(stored.head?.version ?? 0, copies.version) > engine.version) return null
     const game = stored.settled()
@@ -266,7 +266,7 @@ export class Follower<S, A> {
       touch = withList({ ...touch, compare: [own, ...heads, ...(touch?.compare ?? [])] }, list, added)
     }
     // The watch does not tell of a change of the list.
-    if (touch && !(await room.store.transact(touch, { whenNoQuorum: 'wait', merge: 'store' })).succeeded)
+    if (touch && !(await store.transact(touch, { whenNoQuorum: 'wait' })).succeeded)
       return lists.length > 0 ? this.#readAndEnd() : null
     for (const [id, as] of spent) copies.end(id, as)
     for (const [id] of lists) copies.endList(id, added.length === news.length)
@@ -277,12 +277,10 @@ export class Follower<S, A> {
 
   /** The other games among these of which neither the room nor this browser has a state, so that no reducer has to end one. */
   async #freeNames(deletions: readonly Deletion[]): Promise<string[]> {
-    const { room, engine } = this.#port
+    const { store, engine } = this.#port
     const all = [...new Set(deletions.map(({ name }) => name))]
     const names = all.filter((name) => name !== engine.name && !this.copies.isWaiting(name)).slice(0, othersMax)
-    const heads = await Promise.all(
-      names.map((name) => room.store.get(prefixOf(name) + headKey, { whenNoQuorum: 'wait' })),
-    )
+    const heads = await Promise.all(names.map((name) => store.get(prefixOf(name) + headKey, { whenNoQuorum: 'wait' })))
     return names.filter((_, i) => !heads[i])
   }
 

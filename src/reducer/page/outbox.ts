@@ -105,8 +105,9 @@ export class Outbox<S, A> {
     }
     if (batch.length === 0) void this.#port.review()
     if (batch.at(-1)?.stage !== 'unsent' || !this.#port.open()) return
+    const { status } = this.#port.peer.connection
     for (const one of batch) {
-      if (this.#port.room.status === 'ready') one.history ??= this.#port.peer.connection.status?.history
+      if (status?.phase === 'ready') one.history ??= status.history
       one.sentAt ??= game.position
       if (one.stage === 'unsent') one.stage = 'sent'
     }

@@ -26,6 +26,17 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     endWithBlock(this, 'dispose', () => this.close())
     const end = (error: unknown = new RoomLeftError()): void => this.#end(error)
     this.#player.follower.follow().then(end, end)
+    const { scope, stop } = context
+    const leave = (): void => {
+      this.end()
+      this.#player.announcer.end()
+      scope.afterWrites(end)
+    }
+    // A game that is opened after `leave()` ends once `replicate` has returned it.
+    if (scope.isLeft) queueMicrotask(end)
+    else
+      for (const forget of [scope.whenLeft(leave), scope.writing.whenLeft(end)])
+        stop.signal.addEventListener('abort', forget)
   }
 
   declare [Symbol.dispose]: () => void
@@ -60,7 +71,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
 
   dispatch(value: A): Promise<void> {
     this.#use = 'used'
-    return this.#player.dispatcher.dispatch(value)
+    return this.#write(() => this.#player.dispatcher.dispatch(value))
   }
 
   async dismiss(ids: readonly string[]): Promise<void> {
@@ -70,7 +81,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     for (const action of saved) this.#player.saved.remove(action)
     this.#show()
     try {
-      if (stored.length > 0) await this.#player.dispatcher.submit('dismiss', { value: stored })
+      if (stored.length > 0) await this.#write(() => this.#player.dispatcher.submit('dismiss', { value: stored }))
     } finally {
       this.#player.dropped.unhide(stored)
       this.#show()
@@ -78,7 +89,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   delete(): Promise<void> {
-    return this.#player.dispatcher.delete()
+    return this.#write(() => this.#player.dispatcher.delete())
   }
 
   now(): number {
@@ -95,6 +106,7 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   }
 
   close(): void {
+    if (this.#player.context.scope.isLeft) return
     this.#player.writer.close()
     this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'), true)
   }
@@ -102,13 +114,13 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   /** For `shareGame` of `comity/guests`. */
   get [guestPortKey](): GuestPort<S, A> {
     const { context, follower, dispatcher, predictor, audiences } = this.#player
-    const { room, peer, engine, stop } = context
+    const { store, peer, engine, stop } = context
     return {
       ...{ peer, engine, online: engine.online, signal: stop.signal },
       stored: () => follower.stored,
       hasFault: () => follower.view.fault !== null,
       review: () => follower.review(),
-      wasDeleted: async (id) => hasAction(await readList(room.store, { consistency: 'local' }), id),
+      wasDeleted: async (id) => hasAction(await readList(store, { consistency: 'local' }), id),
       now: () => this.now(),
       write: (action) => dispatcher.writeForGuest(action),
       usersChanged: () => this.#player.guestUsers?.ownChanged(),
@@ -125,9 +137,13 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     }
   }
 
+  #write(steps: () => Promise<void>): Promise<void> {
+    return this.#player.context.scope.writeInSteps(steps)
+  }
+
   #show(): void {
     const { context, predictor, outbox, dropped } = this.#player
-    if (!predictor.basis) return
+    if (!predictor.basis || context.scope.isLeft) return
     const shown = [this.pending, this.outdated, dropped.list]
     // Without a value `set` calls the subscribers even if the state is the same object.
     if (shown.some((one, i) => one !== this.#shown[i]) && !context.stop.signal.aborted) this.hasValue = false
@@ -138,6 +154,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
   #end(error: unknown, isByCall = false): void {
     if (this.#player.context.stop.signal.aborted) return
     this.#player.context.stop.abort(error)
+    // The actions stay saved, and the next visit sends them.
+    if (this.#player.context.scope.isLeft) for (const one of this.#player.outbox.pending) one.isInDoubt = true
     this.#player.outbox.end(error)
     this.#player.writer.serve()
     this.#show()

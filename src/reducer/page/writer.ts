@@ -136,7 +136,7 @@ export class Writer<S, A> {
 
   /** `shift` is that of the game's clock. Resolves with false if the head has changed, so that nothing was written. */
   async writeBatch(actions: readonly Result<S>[], shift: number): Promise<boolean> {
-    const { room, prefix, name, mirror } = this.#port
+    const { store, prefix, name, mirror } = this.#port
     const { position, chain, point, authors } = mirror.history.game
     const head = this.openHead()
     if (!head) return false
@@ -151,7 +151,7 @@ export class Writer<S, A> {
     const set = prefix + batchKey(this.#position, name, this.#batches++)
     try {
       const transaction = batchOf(prefix, head, { set, value }, actions)
-      return (await room.store.transact(transaction, { whenNoQuorum: 'wait', merge: 'store' })).succeeded
+      return (await store.transact(transaction, { whenNoQuorum: 'wait' })).succeeded
     } catch (error) {
       if (!isStoreFull(error)) throw error
     }
@@ -179,12 +179,12 @@ export class Writer<S, A> {
 
   /** The page stops following the game. It leaves a checkpoint if it can. */
   close(): void {
-    const { room, prefix, mirror, mayWrite } = this.#port
+    const { room, store, prefix, mirror, mayWrite } = this.#port
     this.#timer?.cancel()
     const { certain } = mirror.history
     if (!mirror.head || certain.batches.length === 0 || !mayWrite() || this.#plan || room.status !== 'ready') return
     // Without it the next page that opens the game writes one.
-    room.store.transact(checkpointOf(prefix, mirror, certain), { merge: 'store' }).catch(() => {})
+    store.transact(checkpointOf(prefix, mirror, certain)).catch(() => {})
   }
 
   /** The game that has to replace the stored one, or null. */
@@ -287,12 +287,12 @@ export class Writer<S, A> {
   }
 
   async #run({ make, isRewrite }: Job): Promise<void> {
-    const { room, clock, prefix, mirror, follower, wrote } = this.#port
+    const { store, clock, prefix, mirror, follower, wrote } = this.#port
     const { history, head } = mirror
     const squeezed = [...this.#squeezed]
     const isNeeded = this.#isNeeded
     const transact = (ops: Transaction): Promise<{ succeeded: boolean }> =>
-      room.store.transact(ops, { whenNoQuorum: 'wait', merge: 'store' })
+      store.transact(ops, { whenNoQuorum: 'wait' })
     this.#isBusy = true
     this.#doneFor = history
     this.#doneWith = follower.view.deleted?.list.revision

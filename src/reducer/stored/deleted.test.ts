@@ -1,5 +1,6 @@
 /** A deleted game stays deleted. */
 import { describe, expect, it, vi } from 'vitest'
+import { writesOf } from '../../client/entry-peer.js'
 import { replicate } from '../index.js'
 import { apart, list, Table, words } from '../test-pages.js'
 import { readList } from './deleted.js'
@@ -185,7 +186,7 @@ it('[G9] 40 games that a page deletes at once take one transaction each, and are
   const [, { room }] = await table.seat(['ada', 'ben'], list)
   const games = words(40).map((name) => replicate(room, name, list))
   await table.run(Promise.all(games.map((game) => game.dispatch('move'))))
-  const transact = vi.spyOn(room.store, 'transact')
+  const transact = vi.spyOn(writesOf(room).store, 'transact')
 
   await table.run(Promise.all(games.map((game) => game.delete())))
 

@@ -102,7 +102,7 @@ export async function transactAndList(
   let result: TransactionOutcome | undefined
   expectedLists.set(store, value)
   try {
-    result = await store.transact(transaction, { whenNoQuorum: 'wait', merge: 'store' })
+    result = await store.transact(transaction, { whenNoQuorum: 'wait' })
     return result
   } finally {
     if (!result?.succeeded || expectedLists.get(store) === value) expectedLists.delete(store)

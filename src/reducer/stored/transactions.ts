@@ -106,7 +106,7 @@ export async function deleteGame<S, A>(
     const then = keys.slice(0, deletedMax).map((key) => ({ delete: prefix + key }))
     const { succeeded, revision } = await (deletedAt === 0 && added.length > 0
       ? transactAndList(store, { compare, then }, list, added)
-      : store.transact({ compare, then }, { whenNoQuorum: 'wait', merge: 'store' }))
+      : store.transact({ compare, then }, { whenNoQuorum: 'wait' }))
     if (succeeded) deletedAt = revision
   }
 }

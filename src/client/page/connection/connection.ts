@@ -32,6 +32,7 @@ import { LockMeter, type MeasuredPermit, type Timelines } from '../../holds/metr
 import type { Request } from '../../holds/request.js'
 import { Declarations } from '../../presence/declarations.js'
 import { LeaseClock } from './lease-clock.js'
+import { Unsaved } from './unsaved.js'
 import { HostWatches, type Watched, type WatchTarget } from './watches.js'
 
 export interface ConnectionListener {
@@ -100,6 +101,8 @@ export class RoomConnection {
 
   /** What this page watches in its host. */
   readonly watches = new HostWatches((notice) => this.notify(notice))
+
+  readonly unsaved: Unsaved = new Unsaved(this)
 
   /** Until when this page is certain of what it holds. */
   readonly leaseClock: LeaseClock

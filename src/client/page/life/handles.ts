@@ -9,6 +9,10 @@ export class Handles {
   readonly #leave: () => Promise<void>
   readonly #clock: Clock
   #timer: Timer | null = null
+  /** Counts the calls of `stopLingering`. */
+  #round = 0
+  /** Resolves when the peer need not stay for the writes of any removed handle (S15). */
+  written: Promise<unknown> = Promise.resolve()
 
   /** `leave` is called when the peer has lingered for long enough. */
   constructor(clock: Clock, leave: () => Promise<void>) {
@@ -26,15 +30,19 @@ export class Handles {
   }
 
   /** If this was the last handle, the peer leaves after `linger` ms. With 0, waits until it has. */
-  async remove(handle: object, linger: number): Promise<void> {
+  async remove(handle: object, linger: number, written?: Promise<void>): Promise<void> {
+    this.written = this.written.then(() => written)
     this.#open.delete(handle)
     if (!this.isEmpty) return
     this.stopLingering()
-    if (linger === 0) await this.#leave()
-    else this.#timer = this.#clock.after(linger, this.#leave)
+    const round = this.#round
+    const leave = (): Promise<unknown> => this.written.then(() => (round === this.#round ? this.#leave() : undefined))
+    if (linger === 0) await leave()
+    else this.#timer = this.#clock.after(linger, leave)
   }
 
   stopLingering(): void {
+    this.#round += 1
     this.#timer?.cancel()
     this.#timer = null
   }

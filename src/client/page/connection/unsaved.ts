@@ -1,0 +1,62 @@
+/** The writes of a page that have not settled. `leave()`, a release and `room.unsaved` ask for them here (S15). */
+import { ObservableValue } from '../../observable.js'
+import type { RoomConnection } from './connection.js'
+
+/** Longest wait of `leave()` or a release for writes, ms: many round trips, and half of the default lease. */
+const writtenWithin = 5_000
+
+export interface UnsavedWrite {
+  /** The handle on the room through which a write of the log was called. */
+  readonly scope?: object
+  /** The write takes several commands, so a later command can overtake it. */
+  readonly hasSteps?: boolean
+  /** The name of its fence. */
+  readonly fence?: string | undefined
+}
+
+export class Unsaved {
+  readonly count: ObservableValue<number> = new ObservableValue(0)
+  /** The releases that wait for writes. Each has the page's later requests for its names, which follow it. */
+  readonly releases: Set<{ readonly names: readonly string[]; readonly followers: (() => void)[] }> = new Set()
+  readonly #connection: RoomConnection
+  readonly #writes = new Set<UnsavedWrite>()
+  readonly #waits = new Set<(settled: UnsavedWrite) => void>()
+
+  constructor(connection: RoomConnection) {
+    this.#connection = connection
+  }
+
+  /** Counts a write until the returned function is called. */
+  add(write: UnsavedWrite = {}): () => void {
+    this.count.set(this.#writes.add(write).size)
+    return () => {
+      this.#writes.delete(write)
+      for (const look of this.#waits) look(write)
+      this.count.set(this.#writes.size)
+    }
+  }
+
+  /**
+   * Calls `run` when the chosen writes have settled, at once if there is none, and after 5 s at the
+   * latest. `isLeaving`: the wait also ends without a quorum. Waits that end together keep their order.
+   */
+  after(isChosen: (write: UnsavedWrite) => unknown, run: () => void, isLeaving?: boolean): void {
+    const connection = this.#connection
+    const open = new Set([...this.#writes].filter(isChosen))
+    const isOver = (): unknown => open.size === 0 || (isLeaving && connection.status?.phase === 'no-quorum')
+    if (isOver()) {
+      run()
+      return
+    }
+    const end = (): void => {
+      this.#waits.delete(look)
+      timer.cancel()
+      unlisten()
+      run()
+    }
+    const look = (settled: UnsavedWrite): unknown => open.delete(settled) && isOver() && end()
+    const timer = connection.clock.after(writtenWithin, end)
+    const unlisten = connection.listen({ status: () => isOver() && end() })
+    this.#waits.add(look)
+  }
+}
