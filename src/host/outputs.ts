@@ -26,7 +26,7 @@ import type { Turns } from './turns.js'
 import type { Peers } from './wire/peers.js'
 
 export interface OutputsParts {
-  readonly options: Pick<HostOptions, 'inMemory' | 'late' | 'listener' | 'merges' | 'storage'>
+  readonly options: Pick<HostOptions, 'inMemory' | 'late' | 'listener' | 'merges' | 'storage' | 'variables'>
   readonly turns: Pick<Turns, 'now'>
   readonly raft: Pick<
     Raft,
@@ -209,6 +209,7 @@ export class Outputs {
     if (!settings || settings === this.#settings) return
     this.#settings = settings
     options.storage.setDurability(settings.durability)
+    options.variables?.setDurability(settings.durability)
     if (options.inMemory) conditions.roleKnown()
   }
 

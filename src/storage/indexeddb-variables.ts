@@ -16,6 +16,8 @@ import {
 interface Summary {
   readonly print: number
   readonly tips: ReadonlySet<string>
+  /** Rises with each flush that has nothing else to write. A browser may skip a write that changes no byte. */
+  readonly flushes?: number
 }
 
 interface Schema extends DBSchema {
@@ -106,9 +108,10 @@ export class IndexedDbVariables implements VariableStorage {
   }
 
   async #exchange(visitor: Visitor): Promise<Exchanged | null> {
-    // A power cut may undo this. Then the other peers have the updates, or these are lost as if
+    // A power cut may undo a relaxed write. Then the other peers have the updates, or these are lost as if
     // they had never been set, which is safe: an author continues only on a disk that has all its updates.
-    const transaction = this.#database.transaction(stores, 'readwrite', { durability: 'relaxed' })
+    const durability = visitor.flushes ? 'strict' : 'relaxed'
+    const transaction = this.#database.transaction(stores, 'readwrite', { durability })
     // The end is awaited below. This avoids an unhandled rejection if a request fails first.
     transaction.done.catch(() => {})
     try {
@@ -123,6 +126,10 @@ export class IndexedDbVariables implements VariableStorage {
 
   async #meet(transaction: Transaction, visitor: Visitor): Promise<Exchanged | null> {
     const summary = await transaction.objectStore('summary').get('now')
+    if (summary && visitor.flushes)
+      unwrap(transaction)
+        .objectStore('summary')
+        .put({ ...summary, flushes: (summary.flushes ?? 0) + 1 }, 'now')
     if (summary && summary.print === visitor.print()) return null
     const [there, { next, print, missing }] = await this.#show(transaction, summary, visitor)
     if (summary?.print !== print) write(unwrap(transaction), there, next, print)

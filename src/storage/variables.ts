@@ -56,6 +56,8 @@ export interface Meeting {
  * synchronous.
  */
 export interface Visitor {
+  /** True: all that the disk has after the exchange outlives a power cut, also what earlier ones have written. */
+  readonly flushes?: boolean
   /**
    * The fingerprint of the tab's state. If the disk has the same one, there is nothing to do. Null:
    * exchange in any case.

@@ -46,6 +46,10 @@ test('[V1] tabs that write variables in turns read the whole clock once each', a
   expect(await page.evaluate(() => window.storagePage.clockReadsInTurns())).toBe(2)
 })
 
+test('a flush of variables writes strictly, also if the disk has all values', async ({ pages: [page] }) => {
+  expect(await page.evaluate(() => window.storagePage.durabilities())).toEqual([['relaxed'], ['strict'], []])
+})
+
 test('[F3] two tabs on one database: the older one is refused from then on', async ({ pages }) => {
   const [older, younger] = pages
   expect(await older.evaluate(() => window.storagePage.open('shared', 'older'))).toBe(1)

@@ -31,8 +31,9 @@ export class Tab {
   }
 
   /** `left`: by a page that has ended. False if the disk had the tab's fingerprint. */
-  async exchange(left: readonly Batch[] = []): Promise<boolean> {
+  async exchange(left: readonly Batch[] = [], flushes = false): Promise<boolean> {
     const exchanged = await this.#storage.exchange({
+      flushes,
       print: () => (left.length > 0 ? null : printOf(this.replica)),
       meet: (there) => {
         this.met += 1

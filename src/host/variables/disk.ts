@@ -37,6 +37,8 @@ export interface VariablesDiskOptions<Seen> {
    * The last result counts.
    */
   readonly seen: () => Seen
+  /** True if that result of `seen` may count only after a flush. */
+  readonly needsFlush: (seen: Seen) => boolean
   /** Called after each exchange. */
   readonly exchanged: (exchange: Exchange<Seen>) => void
   /** Called with a `StorageFault`. Nothing is saved after it. */
@@ -115,9 +117,10 @@ export class VariablesDisk<Seen> {
   }
 
   async #exchange(): Promise<void> {
-    const { replica, storage, exchanged } = this.#options
+    const { replica, storage, needsFlush, exchanged } = this.#options
     let left: readonly Leftover[] = []
     let seen = this.#options.seen()
+    const flushes = needsFlush(seen)
     /** The replica's fingerprint in the transaction, and that of the disk after it. */
     const prints: { mine: number | null; merged?: number } = { mine: null }
     // The replica may change before the transaction begins, so this is repeated within it.
@@ -125,9 +128,13 @@ export class VariablesDisk<Seen> {
       // An update of an unread variable needs the names on the disk, so it takes a second exchange.
       this.#isStale = !this.#isLoaded && this.#left.some(({ batches }) => batches.some(hasUnread))
       left = this.#isStale ? [] : this.#left
-      seen = this.#options.seen()
+      const now = this.#options.seen()
+      // A transaction cannot change its durability, so the next one flushes.
+      if (!flushes && needsFlush(now)) this.#isStale = true
+      else seen = now
     }
     const result = await storage.exchange({
+      flushes,
       print: () => {
         begin()
         prints.mine = left.length > 0 ? null : printOf(replica)

@@ -113,6 +113,7 @@ export class Variables {
   readonly #sync: Sync
   readonly #syncTurns: SyncTurns
   readonly #flush = { asked: 0, told: 0 }
+  #durability: 'strict' | 'relaxed' = 'strict'
   #isTellPlanned = false
   #isStopped = false
   #comparing: Timer | null = null
@@ -149,6 +150,9 @@ export class Variables {
         baton: this.#baton,
         questions: this.#receipts.questions((dot) => hasSeen(this.#replica.clock, dot)),
       }),
+      needsFlush: ({ ownNumber, flush, questions }) =>
+        this.#durability === 'strict' &&
+        (ownNumber !== this.#saved || flush > this.#flush.told || questions.length > 0),
       exchanged: (exchange) => this.#exchanged(exchange),
       onFailed: (error) => this.#fail(error),
     })
@@ -160,6 +164,11 @@ export class Variables {
   /** Called when the host has links. */
   attach(neighbours: Neighbours): void {
     this.#neighbours = neighbours
+  }
+
+  /** The room's setting. Until it is known, each write that a `set` or its `acks` wait for is flushed. */
+  setDurability(durability: 'strict' | 'relaxed'): void {
+    this.#durability = durability
   }
 
   /** There is a link to that peer. */

@@ -76,6 +76,27 @@ const storagePage = {
       for (const { tab } of tabs) tab.close()
     }
   },
+  /** The durability of what is written for a new value, for a flush without one, and for a look at the disk. */
+  async durabilities(): Promise<string[][]> {
+    const tab = await Tab.open({ open: () => IndexedDbVariables.open(`flushes ${performance.timeOrigin}`) })
+    const { put } = IDBObjectStore.prototype
+    const written: Set<string>[] = []
+    IDBObjectStore.prototype.put = function (...args) {
+      written.at(-1)?.add(this.transaction.durability)
+      return put.apply(this, args)
+    }
+    try {
+      new Writer('tab').set(tab.replica, { x: '1' }, 1)
+      for (const flushes of [false, true, false]) {
+        written.push(new Set())
+        await tab.exchange([], flushes)
+      }
+      return written.map((kinds) => [...kinds])
+    } finally {
+      IDBObjectStore.prototype.put = put
+      tab.close()
+    }
+  },
   async open(name: string, nonce: string): Promise<number> {
     const storage = await IndexedDbStorage.open(name, nonce)
     storages.set(nonce, storage)
