@@ -114,6 +114,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#ownsAwareness = !options.awareness
     this.#shouldConnect = options.connect !== false
     this.#copy = options.persist !== false && peer.hasDatabases ? this.#openCopy() : null
+    if (this.#edits.made > 0) this.#copy?.edited()
     this.#forBackup = {
       name,
       read: (isLocal) => this.#read(isLocal),
@@ -149,7 +150,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   /**
    * Resolves when each present page that has the document open has applied all that `doc` has now,
-   * and each keeper of the room has stored it. It waits while the room is `joining`, and for an
+   * each keeper of the room has stored it, and this page's own edits are on its disk. A fault of that
+   * disk is an `error` event. It waits while the room is `joining`, and for an
    * absent keeper while the room has no quorum: `onWaiting` tells why.
    *
    * Rejects with the `LimitExceededError` or `StorageError` of a keeper that refuses the document,
@@ -160,11 +162,13 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     const signal = checkSignal(checkMembers(options, 'options')['signal'], 'options.signal')
     signal?.throwIfAborted()
     if (!this.#isLoaded) await untilAborted(this.loaded, signal)
-    if (this.#lastFlush) return untilAborted(this.#lastFlush, signal)
-    if (!this.#connection) throw this.#whyDisconnected()
     const { made } = this.#edits
-    const reached = await this.#connection.flush(signal)
+    const sent = this.#lastFlush ? untilAborted(this.#lastFlush, signal) : this.#connection?.flush(signal)
+    if (!sent) throw this.#whyDisconnected()
+    const saved = this.#copy?.save()
+    const reached = await sent
     this.#edits.flushed = Math.max(this.#edits.flushed, made)
+    if (saved) await untilAborted(saved, signal)
     return reached
   }
 
@@ -240,7 +244,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   #openCopy(): StoredCopy {
     this.#peer.documents.checkCopy(this.#name)
-    return new StoredCopy(this.#database, this.doc, ({ message, reason }) => {
+    return new StoredCopy(this.#database, this.doc, this.#peer, ({ message, reason }) => {
       const text = `the Yjs document ${JSON.stringify(this.#name)} goes on in memory only: ${message}`
       this.#fail(new StorageError(text, reason))
     })
@@ -266,6 +270,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     const siblings = this.#siblings
     const isOwn = ![this, this.#copy?.origin ?? this, ...siblings].some((one) => one === origin)
     if (isOwn) this.#edits.made += 1
+    if (isOwn) this.#copy?.edited()
     if (!this.#connection) return
     this.#connection.document.changed(isOwn ? update : null)
     if (isOwn) for (const { doc } of siblings) applyUpdate(doc, update, this)

@@ -1,15 +1,26 @@
 /**
  * This browser's copy of a document, kept by `y-indexeddb`. That library has no error event: with a
  * database that does not open it never loads, and with a closed one it throws into the user's edit.
- * This class watches the database, and on a fault reports it and stores nothing more.
+ * This class watches the database, and on a fault reports it and stores nothing more. Only an aborted write is
+ * made up for. It also flushes the page's own edits, which the library leaves to the operating system.
  */
-import type { Doc } from 'yjs'
+import { type Doc, encodeStateAsUpdate } from 'yjs'
+import type { EntryPeer } from '../client/entry-peer.js'
 import { StorageError } from '../client/errors.js'
+import type { Timer } from '../shared/instant.js'
 import { StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { IndexeddbPersistence } from './packages.js'
 
 /** The object store in which `y-indexeddb` keeps updates. */
 const updatesStore = 'updates'
+/** Its object store for other records. */
+const customStore = 'custom'
+/** Own edits are flushed after this long, ms: within a second, and once for several keys of a typist. */
+const flushAfter = 500
+/** So many writes in a row may be aborted before the app is told. A suspended page loses one or two. */
+const attemptsMax = 3
+/** The pause after that, ms. It is long, since each attempt writes the whole document. */
+const retryAfter = 5_000
 
 export class StoredCopy {
   /** Resolves when the copy is in the document, has failed, or was closed. */
@@ -18,9 +29,22 @@ export class StoredCopy {
   readonly origin: IndexeddbPersistence
   readonly #fail: (fault: StorageFault) => void
   #resolve: () => void = () => {}
+  readonly #peer: EntryPeer
   #isClosed = false
+  /** Counts the page's own edits, and those of them that are flushed. */
+  readonly #edits = { made: 0, saved: 0 }
+  /** Counts aborted writes, and those of them that a write of the whole document has made up for. */
+  readonly #aborts = { seen: 0, mended: 0 }
+  /** The cause of the last abort. */
+  #fault: StorageFault | null = null
+  #hasToldOfAborts = false
+  #saving: Promise<void> = Promise.resolve()
+  /** The write of `close()`. */
+  #lastWrite: Promise<void> = Promise.resolve()
+  #timer: Timer | null = null
 
-  constructor(database: string, doc: Doc, fail: (fault: StorageFault) => void) {
+  constructor(database: string, doc: Doc, peer: EntryPeer, fail: (fault: StorageFault) => void) {
+    this.#peer = peer
     this.#fail = fail
     this.loaded = new Promise((resolve) => {
       this.#resolve = resolve
@@ -38,16 +62,95 @@ export class StoredCopy {
       }
     }
     doc.on('update', persistence._storeUpdate)
+    // The provider closes this copy then, and needs the database for a last flush.
+    doc.off('destroy', persistence.destroy)
     void persistence.whenSynced.then(this.#resolve)
     persistence._db
       .then((opened) => this.#watch(opened))
       .catch((error) => this.#stop(storageFaultOf(error, 'unavailable')))
   }
 
-  /** Writes that have begun still finish. */
+  /** The page itself has changed the document. */
+  edited(): void {
+    this.#edits.made += 1
+    this.#saveIn(flushAfter)
+  }
+
+  /** Resolves when the page's own edits are on the disk, or a fault has been reported. Never rejects. */
+  save(): Promise<void> {
+    // Read in a microtask, since Yjs tells observers of an edit before it tells the provider.
+    const made = this.loaded.then(() => this.#edits.made)
+    this.#saving = Promise.all([made, this.#saving]).then(([made]) => this.#saveUpTo(made))
+    return this.#saving
+  }
+
+  /** Writes that have begun still finish, and are flushed. */
   close(): void {
+    if (this.#lacks(this.#edits.made)) this.#lastWrite = this.#write()
+    this.#end()
+  }
+
+  #lacks(made: number): boolean {
+    return !this.#isClosed && (this.#edits.saved < made || this.#aborts.mended < this.#aborts.seen)
+  }
+
+  #saveIn(ms: number): void {
+    if (this.#isClosed) return
+    this.#timer ??= this.#peer.connection.clock.after(ms, () => {
+      this.#timer = null
+      void this.save()
+    })
+  }
+
+  async #saveUpTo(made: number): Promise<void> {
+    for (let attempt = 0; attempt < attemptsMax && this.#lacks(made); attempt += 1) await this.#write()
+    await this.#lastWrite
+    const fault = this.#lacks(made) ? this.#fault : null
+    if (fault) this.#saveIn(retryAfter)
+    if (fault && !this.#hasToldOfAborts) this.#fail(fault)
+    this.#hasToldOfAborts = fault !== null
+  }
+
+  /** One transaction behind those of the library. Its flush covers them too. Resolves also if it is aborted. */
+  async #write(): Promise<void> {
+    const [{ made }, { seen, mended }, { doc, synced }] = [this.#edits, this.#aborts, this.origin]
+    const { durability } = this.#peer.settings
+    try {
+      const whole = seen > mended || !synced ? encodeStateAsUpdate(doc) : null
+      const transaction = (await this.origin._db).transaction([updatesStore, customStore], 'readwrite', { durability })
+      if (whole) transaction.objectStore(updatesStore).add(whole)
+      // A browser may skip a write that changes no byte.
+      else transaction.objectStore(customStore).put(`${doc.clientID} ${made}`, 'flushed')
+      const { type } = await new Promise<Event>((resolve) => {
+        transaction.oncomplete = resolve
+        // The database hears of an abort first, since it listens in the capture phase.
+        transaction.onabort = resolve
+      })
+      if (type === 'abort') return
+      this.#aborts.mended = seen
+      if (this.#aborts.seen === seen) this.#edits.saved = made
+    } catch (error) {
+      this.#stop(storageFaultOf(error, 'closed'))
+    }
+  }
+
+  /** Later updates build on the lost one, so the disk needs the whole document again. */
+  #aborted(fault: StorageFault): void {
+    if (fault.reason === 'quota' || !this.origin.synced) {
+      this.#stop(fault)
+      return
+    }
+    if (this.#aborts.seen === this.#aborts.mended) void this.save()
+    this.#aborts.seen += 1
+    this.#fault = fault
+    // Another tab may get a key of that transaction. The library has to read it before it trims the updates.
+    this.origin._dbref = 0
+  }
+
+  #end(): void {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.#timer?.cancel()
     this.origin.destroy().catch(() => {})
     this.#resolve()
   }
@@ -57,7 +160,9 @@ export class StoredCopy {
       database.addEventListener(type, (event) => this.#stop(faultOf(event)))
     on('close', () => new StorageFault('closed', 'the browser has closed its database'))
     on('versionchange', () => new StorageFault('cleared', 'its database was deleted'))
-    on('abort', ({ target }) => storageFaultOf((target as IDBTransaction).error))
+    const aborted = ({ target }: Event): void =>
+      this.#aborted(storageFaultOf((target as IDBTransaction).error ?? 'the browser has aborted a write'))
+    database.addEventListener('abort', aborted, { capture: true })
     // Runs after the transaction that loads the document.
     database.transaction(updatesStore).objectStore(updatesStore).count().onsuccess = () => {
       if (!this.origin.synced) this.#stop(new StorageFault('failed', 'its stored copy could not be loaded'))
@@ -66,7 +171,7 @@ export class StoredCopy {
 
   #stop(fault: StorageFault): void {
     if (this.#isClosed) return
-    this.close()
+    this.#end()
     this.#fail(fault)
   }
 }

@@ -144,6 +144,53 @@ test('a document outlives a reload, goes on without its database, and forget() d
   expect([await databasesOf(tab), uncaught]).toEqual([[], []])
 })
 
+test('own edits are flushed, and those of another page are not', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const [ann, bob] = [await meadow.open(), await meadow.open()]
+  const flushesOf = ({ page }: Tab) => page.evaluate(() => window.disk.written.filter((one) => one === 'strict').length)
+  for (const tab of [ann, bob]) await openNotes(tab, 'Ann')
+  const atFlush = await ann.page.evaluate(async () => {
+    window.notes.doc.getText('text').insert(0, 'a')
+    await window.notes.provider.flush()
+    return window.disk.written.at(-1)
+  })
+  expect(atFlush).toBe('strict')
+  await type(ann, 'b')
+  await expect.poll(() => flushesOf(ann), 'without a call').toBe(2)
+  await ann.page.evaluate(() => {
+    window.notes.doc.getText('text').insert(2, 'c')
+    window.notes.doc.destroy()
+  })
+  await expect.poll(() => flushesOf(ann), 'at the end').toBe(3)
+  await expect.poll(() => textOf(bob)).toBe('abc')
+  await bob.page.evaluate(() => window.notes.provider.flush())
+  expect(await flushesOf(bob)).toBe(0)
+})
+
+test('after aborted writes the copy stores the whole document again', async ({ meet }) => {
+  const meadow = await meet('one browser')
+  const tab = await meadow.open()
+  const write = (text: string, aborts: number) =>
+    tab.page.evaluate(
+      async ({ text, aborts }) => {
+        window.disk.aborts = aborts
+        window.notes.doc.getText('text').insert(0, text)
+        await window.notes.provider.flush()
+      },
+      { text, aborts },
+    )
+  await openNotes(tab, 'Ann')
+  for (const aborts of [1, 2, 1_000]) {
+    await write('aborted ', aborts)
+    await write('later ', 0)
+    expect(await errorsOf(tab)).toEqual(aborts > 2 ? ['StorageError failed'] : [])
+    const text = await textOf(tab)
+    await tab.reload(meadow.room)
+    await openNotes(tab, 'Ann')
+    expect(await storedOf(tab)).toBe(text)
+  }
+})
+
 test('a damaged copy is a StorageError, and clearData() deletes it', async ({ meet }) => {
   const tab = await (await meet('one browser')).open()
   await openNotes(tab, 'Ann')
