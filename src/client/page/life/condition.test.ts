@@ -9,10 +9,12 @@ it.each([
   ['... with a touch screen', { mobile: false, coarse: true, hover: true, android: false }, false],
   ['Firefox on an Android phone', { mobile: undefined, coarse: true, hover: true, android: true }, true],
   ['Safari or Firefox on a phone', { mobile: undefined, coarse: true, hover: false, android: false }, true],
+  ['an iPad with a trackpad', { mobile: undefined, coarse: true, hover: true, android: false, ipad: true }, true],
+  ['Android with a mouse', { mobile: false, coarse: false, hover: true, android: true }, true],
   ['Firefox on a desktop', { mobile: undefined, coarse: false, hover: true, android: false }, false],
   ['a browser without any pointer', { mobile: undefined, coarse: false, hover: false, android: false }, false],
 ] as const)('[M4] %s', (_title, signs, wanted) => {
-  expect(isPhone(signs)).toBe(wanted)
+  expect(isPhone({ ipad: false, ...signs })).toBe(wanted)
 })
 
 it.each([

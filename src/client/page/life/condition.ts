@@ -16,13 +16,15 @@ export interface DeviceSigns {
   readonly hover: boolean
   /** The user agent contains "Android". */
   readonly android: boolean
+  /** The user agent names a Mac, as an iPad's does, and the screen takes several fingers. */
+  readonly ipad: boolean
 }
 
 /** True if the browser may stop hidden pages at any moment, as on phones and tablets. */
-export function isPhone({ mobile, coarse, hover, android }: DeviceSigns): boolean {
+export function isPhone({ mobile, coarse, hover, android, ipad }: DeviceSigns): boolean {
   // On Android tablets, Chromium reports that they are not mobile, and Firefox that a pointer can
   // hover, as it does on tablets with a pen. They stop hidden pages all the same.
-  return mobile === true || (coarse && (!hover || android))
+  return mobile === true || android || ipad || (coarse && !hover)
 }
 
 /**
@@ -70,6 +72,7 @@ function readSigns(): DeviceSigns {
     coarse: matchMedia('(pointer: coarse)').matches,
     hover: matchMedia('(any-hover: hover)').matches,
     android: navigator.userAgent.includes('Android'),
+    ipad: navigator.userAgent.includes('Mac') && navigator.maxTouchPoints > 1,
   }
 }
 
