@@ -71,7 +71,10 @@ export async function keptCertificate(
   if (kept && isCurrent(kept) && names.every((name) => (isIP(name) ? kept.checkIP(name) : kept.checkHost(name))))
     return { cert: pem, key: pem }
   const earlier = [...(kept?.subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([\w.-]+)(?=,|$)/g)]
-  const made = await makeCertificate([...names, ...earlier.slice(0, earlierNamesMax).map(([, name = '']) => name)])
+  const made = await makeCertificate(
+    [...names, ...earlier.slice(0, earlierNamesMax).map(([, name = '']) => name)],
+    kept,
+  )
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 })
     // Another server that starts now reads a whole file, either the old or the new one.
@@ -94,20 +97,23 @@ function parseKept(pem: string): X509Certificate | null {
   }
 }
 
-function isCurrent({ validFrom, validTo }: X509Certificate): boolean {
-  return Date.parse(validFrom) <= Date.now() && Date.now() + dayMs < Date.parse(validTo)
+/** A start in the future means that this machine's clock is behind, as after a boot without a battery or internet. */
+function isCurrent({ validTo }: X509Certificate): boolean {
+  return Date.now() + dayMs < Date.parse(validTo)
 }
 
-async function makeCertificate(names: readonly string[]): Promise<Certificate> {
+async function makeCertificate(names: readonly string[], last: X509Certificate | null): Promise<Certificate> {
   const { generate } = await loadPackage('selfsigned')
   const altNames = [...new Set(names)].map((name) =>
     isIP(name) ? { type: 7 as const, ip: name } : { type: 2 as const, value: name },
   )
+  // The last certificate shows that the true time is no earlier.
+  const now = Math.max(Date.now(), last ? Date.parse(last.validFrom) + dayMs : 0)
   const made = await generate([{ name: 'commonName', value: 'comity serve' }], {
     keyType: 'ec',
     algorithm: 'sha256',
-    notBeforeDate: new Date(Date.now() - dayMs),
-    notAfterDate: new Date(Date.now() + validDays * dayMs),
+    notBeforeDate: new Date(now - dayMs),
+    notAfterDate: new Date(now + validDays * dayMs),
     extensions: [
       // A device that trusts this certificate trusts no other one that its key signs.
       { name: 'basicConstraints', cA: false, critical: true },

@@ -348,6 +348,16 @@ describe('the kept certificate', () => {
     expect(await keep('old.pem')).not.toBe(first)
   })
 
+  it('stays when the machine starts with an old clock, and when that clock is set right', async () => {
+    const first = await keep('clock.pem')
+    vi.setSystemTime(Date.now() - 1_000 * 86_400_000)
+    onTestFinished(() => void vi.useRealTimers())
+    expect(await keep('clock.pem')).toBe(first)
+    const moved = await keep('clock.pem', '192.0.2.1')
+    vi.useRealTimers()
+    expect(await keep('clock.pem', '192.0.2.1')).toBe(moved)
+  })
+
   it('serves with a warning if it cannot be written', async () => {
     const warnings: string[] = []
     const { cert } = await keptCertificate(at('outside.txt/kept.pem'), [], (line) => warnings.push(line))
