@@ -15,7 +15,9 @@ const connectWithin = 20_000
  * after 5 s without one.
  */
 const remindEvery = 3_000
-/** So many of the inviter's addresses are checked again: enough for STUN and TURN on two interfaces, in IPv4 and IPv6. */
+/** An open connection that has failed may come back for this long, ms: a phone that is locked during a pause. */
+const returnWithin: number = 5 * 60_000
+/** So many of the other device's addresses are checked again: enough for STUN and TURN on two interfaces, in IPv4 and IPv6. */
 const remindedMax = 8
 
 export class Connection {
@@ -28,6 +30,12 @@ export class Connection {
   readonly #flood: Flood
   readonly #ended = new AbortController()
   readonly #opened: Promise<void>
+  /** True from `failed` until the device answers again. */
+  #isAway = false
+  /** The other device's candidates, without their foundations. */
+  #theirs: readonly string[] = []
+  #rounds = 0
+  #reminder: ReturnType<typeof setTimeout> | undefined
   #timer: ReturnType<typeof setTimeout>
 
   constructor(iceServers: RTCIceServer[], flood: Flood) {
@@ -53,7 +61,7 @@ export class Connection {
     channel.onclose = () => this.end(unreachable())
     // While an answer is on its way, Chromium says `failed` and connects all the same.
     peer.onconnectionstatechange = () => {
-      if (this.state === 'open' && peer.connectionState === 'failed') this.end(unreachable())
+      if (this.state === 'open') this.#followDevice()
     }
   }
 
@@ -73,7 +81,7 @@ export class Connection {
       // The inviter begins the DTLS handshake, once it has the answer. A handshake of this side would time out before.
       await this.#take({ type: 'offer', sdp: offer.replace('a=setup:actpass', 'a=setup:active') })
       const answer = await this.#describe(await this.#peer.createAnswer())
-      this.#keepChecking(candidatesToCheck(offer, answer), 0)
+      this.#keepChecking(candidatesToCheck(offer, answer))
       return answer
     })
   }
@@ -98,18 +106,36 @@ export class Connection {
     this.#ended.abort(reason)
   }
 
+  /** Adding the channel again makes the rooms of both sides look for each other at once. */
+  #followDevice(): void {
+    if (this.#peer.connectionState !== (this.#isAway ? 'connected' : 'failed')) return
+    this.#isAway = !this.#isAway
+    if (this.#isAway) {
+      this.#flood.remove(this.#channel)
+      this.#timer = setTimeout(() => this.end(unreachable()), returnWithin)
+      // If both sides have failed, neither browser tries again by itself.
+      this.#keepChecking(this.#theirs)
+    } else {
+      clearTimeout(this.#timer)
+      this.#flood.add(this.#channel)
+    }
+  }
+
   /**
    * A browser stops checking a candidate after 15 s at most, and a router forgets a silent flow after 30 s. The router
    * would then drop the inviter's checks. Firefox takes a candidate again only under a new foundation.
    */
-  #keepChecking(candidates: readonly string[], round: number): void {
-    if (this.state !== 'waiting') return
+  #keepChecking(candidates: readonly string[]): void {
+    clearTimeout(this.#reminder)
+    if (this.state === 'ended' || (this.state === 'open' && !this.#isAway)) return
+    const round = this.#rounds++
     for (const [i, rest] of candidates.entries())
       this.#peer.addIceCandidate({ sdpMLineIndex: 0, candidate: `candidate:r${round}x${i}${rest}` }).catch(() => {})
-    setTimeout(() => this.#keepChecking(candidates, round + 1), remindEvery)
+    this.#reminder = setTimeout(() => this.#keepChecking(candidates), remindEvery)
   }
 
   async #take(description: RTCSessionDescriptionInit): Promise<void> {
+    this.#theirs = udpCandidatesOf(description.sdp ?? '').slice(-remindedMax)
     await this.#peer.setRemoteDescription(description).catch((cause: unknown) => {
       throw damaged({ cause })
     })
@@ -149,9 +175,13 @@ export class Connection {
  * check until then, it also gets its own, whose checks never succeed.
  */
 function candidatesToCheck(offer: string, answer: string): string[] {
-  const theirs = (offer.match(/ 1 udp .* typ .*/gi) ?? []).filter((rest) => !rest.includes('.local '))
+  const theirs = udpCandidatesOf(offer).filter((rest) => !rest.includes('.local '))
   const own = (answer.includes('o=mozilla') && answer.match(/ 1 UDP .* typ host/g)) || []
   return [...theirs.slice(-remindedMax), ...own]
+}
+
+function udpCandidatesOf(sdp: string): string[] {
+  return sdp.match(/ 1 udp .* typ .*/gi) ?? []
 }
 
 /** `why` continues "the invitation". */

@@ -10,7 +10,7 @@ import { Flood } from './flood.js'
 export interface PairingOptions {
   /** STUN and TURN servers, for devices in different networks. Give `join` the same. Default: none. */
   iceServers?: RTCIceServer[]
-  /** Gets the number of devices that are paired with this page, whenever a pairing begins or ends. */
+  /** Gets the number of devices that are paired with this page and in reach, whenever it changes. */
   onChange?: (devices: number) => void
 }
 

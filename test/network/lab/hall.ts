@@ -10,11 +10,19 @@ export interface HallOptions {
 }
 
 /** Moves the homes' browsers into a new hall. They are unplugged from their routers and from an earlier hall. */
-export type Hall = (homes: readonly Home[], options?: HallOptions) => void
+export type Hall = (homes: readonly Home[], options?: HallOptions) => Wifi
+
+export interface Wifi {
+  /** The access point, on which a server can run. */
+  readonly point: Namespace
+  /** Out of range a device keeps its address, and all its packets are lost. */
+  setInRange(home: Home, isInRange: boolean): void
+}
 
 export function createHalls(sandbox: Sandbox): Hall {
   /** The hall that each browser is in. A device keeps its interface when it changes the Wi-Fi. */
   const hallOf = new Map<Namespace, Namespace>()
+  const portOf = ({ namespace }: Home): string => `port${[...hallOf.keys()].indexOf(namespace)}`
   let halls = 0
   return (homes, { defaultRoute = true, multicast = true } = {}) => {
     const network = `10.9.${++halls}`
@@ -25,7 +33,7 @@ export function createHalls(sandbox: Sandbox): Hall {
       home.unplug()
       const before = hallOf.get(namespace)
       hallOf.set(namespace, point)
-      const port = `port${[...hallOf.keys()].indexOf(namespace)}`
+      const port = portOf(home)
       if (before) before.ip(`link set ${port} netns ${point.name}`)
       else point.ip(`link add ${port} type veth peer name wlan0 netns ${namespace.name}`)
       namespace.ip('addr flush dev wlan0')
@@ -33,6 +41,10 @@ export function createHalls(sandbox: Sandbox): Hall {
       if (!multicast) point.ip(`link set ${port} type bridge_slave mcast_flood off`)
       namespace.ip(`addr add ${network}.${i + 2}/24 dev wlan0`, 'link set wlan0 up')
       if (defaultRoute) namespace.ip(`route add default via ${network}.1`)
+    }
+    return {
+      point,
+      setInRange: (home, isInRange) => point.ip(`link set ${portOf(home)} ${isInRange ? 'master air' : 'nomaster'}`),
     }
   }
 }
