@@ -63,7 +63,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: ['test/{package,browser}/**', 'examples/cards/**', ...mocking],
+          exclude: ['test/{package,browser}/**', 'examples/{cards,gates}/**', ...mocking],
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
@@ -75,7 +75,7 @@ export default defineConfig({
         resolve: { alias: entryAliases },
         test: {
           name: 'notes',
-          include: ['examples/notes/src/*.test.tsx', 'examples/cards/src/*.test.ts'],
+          include: ['examples/notes/src/*.test.tsx', 'examples/cards/src/*.test.ts', 'examples/gates/*.test.ts'],
           environment: 'jsdom',
           testTimeout,
         },

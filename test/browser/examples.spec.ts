@@ -155,6 +155,18 @@ async function bid(tab: Page, amount: number): Promise<void> {
   await allShow([tab], '#log', `bids ${amount}`)
 }
 
+test('gates: a ticket is admitted once, and the sales of all gates add up', async ({ index, page }) => {
+  await page.goto(index)
+  await page.getByRole('link', { name: 'Gates' }).click()
+  await press(page, 'Admit')
+  await allShow([page], '#outcome', 'is admitted')
+  const other = await another(page)
+  await press(other, 'Admit')
+  await allShow([other], '#outcome', 'was used already')
+  for (const tab of [page, other]) await press(tab, 'Sell a drink')
+  await allShow([page, other], '#totals', 'Tickets: 1 · Admitted twice: 0 · Drinks: 2')
+})
+
 test('auction: the highest bid pays the second, a late one is refused, and all read one log', async ({ open }) => {
   const [a, b, c] = await open('auction')
   await Promise.all([bid(a, 120), bid(b, 300), bid(c, 250)])

@@ -38,15 +38,21 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   await page.getByTestId('edit-1').click()
   await expect(page.getByTestId('paragraph-1')).toHaveAttribute('data-mode', 'held')
 
-  let status = 502
+  let status: number | null = 502
   const next = createServer((_request, response) => {
-    response.writeHead(status, { 'content-type': 'text/html' }).end('<title>From the server</title>')
+    if (status !== null)
+      response.writeHead(status, { 'content-type': 'text/html' }).end('<title>From the server</title>')
   })
   await once(next.listen(Number(new URL(url).port), '127.0.0.1'), 'listening')
   try {
     await page.goto(`${url}board#trip`)
     await expect(page.getByTestId('item')).toHaveCount(2)
+    // The server is silent, as at the edge of a Wi-Fi.
+    status = null
+    await page.reload()
+    await expect(page.getByTestId('item')).toHaveCount(2)
     status = 200
+    next.closeAllConnections()
     await page.reload()
     await expect(page).toHaveTitle('From the server')
   } finally {

@@ -83,6 +83,32 @@ it('a backup fills another room', async () => {
   expect([result, await storeOf(story, other)]).toEqual([[2, []], { title: 'of a', note: 'of a' }])
 })
 
+it('gates that have worked apart keep all tickets and sales, and list the ticket that both have admitted', async () => {
+  type Calls = { admit(ticket: string, gate: string): Promise<boolean>; sell(gate: string): Promise<unknown> }
+  const { story, a, b } = await yesterday('gates')
+  const showConflicts = vi.fn()
+  const tabs: (typeof a)[] = []
+  async function open(browser: typeof a): Promise<Calls> {
+    const join = async (_name: string, options: JoinOptions) => {
+      const tab = visit(story, { ...options, signaling: 'wss://box.example/signal' }, browser)
+      tabs.push(tab)
+      return tab.page.room
+    }
+    return evaluate<Calls>(blockOf(manual, 'showConflicts'), { join, showConflicts }, '({ admit, sell })')
+  }
+  for (const [gate, browser] of Object.entries({ a, b })) {
+    const { admit, sell } = await open(browser)
+    await story.settle(Promise.all([admit(gate, gate), admit('both', gate), sell(gate)]))
+    await night(story, ...tabs.splice(0))
+  }
+  await open(a)
+  await open(b)
+  await allInOne(story, tabs)
+  for (const tab of tabs)
+    expect(await storeOf(story, tab)).toMatchObject({ 'ticket/a': 'a', 'ticket/b': 'b', 'sales/a': 1, 'sales/b': 1 })
+  expect(showConflicts).toHaveBeenCalledWith(['ticket/both'])
+})
+
 it('joins after a reload without waiting for the room, also if the service worker is refused', async () => {
   const { story, a } = await threeTabs('offline start')
   a.reload()

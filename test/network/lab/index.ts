@@ -14,6 +14,8 @@ export interface Lab {
   readonly server: Server
   home(name: string, options?: RouterOptions): Promise<Home>
   readonly hall: Hall
+  /** For the situation's files. It is removed with the lab. */
+  readonly folder: string
   /** Prints the claim and whether it holds. The situation goes on either way. */
   expect(holds: boolean, claim: string): void
 }
@@ -40,6 +42,7 @@ export async function situation(body: (lab: Lab) => Promise<void>, options: Situ
       server,
       home: (name, router) => createHome({ sandbox, internet, keyHash: server.keyHash }, name, router),
       hall: createHalls(sandbox),
+      folder: sandbox.folder,
       expect(holds, claim) {
         results.push(holds)
         console.log(`${holds ? 'ok' : 'FAILED'}: ${claim}`)

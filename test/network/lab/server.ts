@@ -102,7 +102,7 @@ export class Server {
     )
     this.namespace.ip(`addr add ${address}/24 dev wan`, 'link set wan up', `route add default via ${gateway}`)
     if (options.isBehindNat) internet.run('nft', '-f', sandbox.write('cloud.nft', cloudRules))
-    const request = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=lab'
+    const request = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=lab -addext subjectAltName=IP:${serverAddress}`
     const certificate = this.namespace.run(...request.split(' '), '-keyout', join(sandbox.folder, 'key.pem'))
     sandbox.write('cert.pem', certificate)
     const key = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' })
