@@ -28,6 +28,11 @@ export interface EndedStore {
   readonly ties?: readonly Tie[]
   /** Absent if release 0.4.0 has saved the store. */
   readonly calls?: Calls | undefined
+  /**
+   * The encoded machine after the entry `index`, as if its history had not ended. Pages show it, and may fork it,
+   * until the store is carried (N3). Absent afterwards, for a resident or a copied disk, and in release 0.8.0.
+   */
+  readonly state?: { readonly index: number; readonly data: Uint8Array } | undefined
 }
 
 /** What an ended history knew of `resize` and `retry`, whose results are no keys. */

@@ -6,7 +6,7 @@
 import type { EndedStore } from '../contract/merges.js'
 import type { Losses } from '../contract/messages.js'
 import { barrier } from '../machine/barrier/barrier.js'
-import type { MachineState } from '../machine/machine.js'
+import { encodeMachine, type MachineState } from '../machine/machine.js'
 import { queue } from '../machine/queue/queue.js'
 import { storedSince } from '../machine/store/view.js'
 import type { PeerId } from '../raft/entry.js'
@@ -32,7 +32,10 @@ import { sameLineage } from './wire/frame.js'
 import type { Peers } from './wire/peers.js'
 
 export interface HistoryActionsParts {
-  readonly options: Pick<HostOptions, 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'self' | 'tokenFloor'>
+  readonly options: Pick<
+    HostOptions,
+    'continues' | 'create' | 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'self' | 'tokenFloor'
+  >
   readonly log: Pick<EventLog, 'history'>
   readonly turns: Pick<Turns, 'now'>
   readonly shutdown: Pick<Shutdown, 'end' | 'sayGoodbye'>
@@ -52,6 +55,11 @@ export interface HistoryActionsParts {
 
 export class HistoryActions implements OwnHistoryActions {
   readonly #parts: HistoryActionsParts
+  /**
+   * By the first index of each fork that this page has gone on in: the first index that was not applied then.
+   * The writes between them are acknowledged only in the fork (N6).
+   */
+  readonly #unappliedFrom = new Map<number | undefined, number>()
 
   constructor(parts: HistoryActionsParts) {
     this.#parts = parts
@@ -90,12 +98,22 @@ export class HistoryActions implements OwnHistoryActions {
   }
 
   foundedAnew(lineage: Lineage): void {
-    this.#parts.log.history('the room is founded anew, as', lineage)
+    if (!lineage.foundation) this.#parts.log.history('the room is founded anew, as', lineage)
     this.#parts.options.listener?.foundedAnew?.(lineage)
   }
 
   wentOver(lineage: Lineage): void {
     this.#parts.log.history('the room goes on without its old quorum, as', lineage)
+    const {
+      options,
+      stateMachine: { machine },
+    } = this.#parts
+    // Without a session of this life the page has sent no write, and the machine may be far behind.
+    if (
+      options.continues &&
+      machine.peers.get(options.self.peerId)?.incarnation.nonce === options.self.incarnation.nonce
+    )
+      this.#unappliedFrom.set(lineage.foundation?.index, machine.appliedIndex + 1)
     this.#reportInherited(lineage)
     this.#parts.page.enteredNewHistory()
   }
@@ -132,7 +150,9 @@ export class HistoryActions implements OwnHistoryActions {
     const log = raft.entriesAfter(firstIndex - 1)
     const lostSince = (index: number): Losses => {
       const counters = countersSince(index, logged, log, firstIndex)
-      const own = { store: storedSince(logged, index), counters, ...deletions.since(index, logged) }
+      // The other history may have those writes too. A counter that a program adds back would then count twice.
+      const from = this.#unappliedFrom.get(index) ?? index
+      const own = { store: storedSince(logged, from), counters, ...deletions.since(from, logged) }
       return inherited.with(own, index)
     }
     const lost = lostSince(partsAt)
@@ -161,7 +181,11 @@ export class HistoryActions implements OwnHistoryActions {
     if (stateMachine.machine.successor) shutdown.sayGoodbye()
     peers.flush()
     this.#parts.log.history('this history ends, and merges into', successor)
-    const ended = history.lineage && endedStoreOf(logged, history.lineage, ties, calls)
+    // N3: a page that must not found the room can go on only from a saved state.
+    const isNeeded = options.continues && !options.create && logged.roomId !== null
+    const ended = history.lineage && endedStoreOf(logged, history.lineage, ties, calls, isNeeded)
+    const state = ended &&
+      !options.self.resident && { state: { index: appliedIndex, data: encodeMachine({ ...logged, successor: null }) } }
     options.emit({
       type: 'reset',
       reset: { cause: 'merged', ...lost, dropped },
@@ -169,7 +193,7 @@ export class HistoryActions implements OwnHistoryActions {
         roomId,
         tokenFloor,
         shared,
-        ended: ended && prepare(ended),
+        ended: ended && prepare({ ...ended, ...state }),
       },
     })
     // The page repeats what it can, and reports the outcome of other commands as unknown.

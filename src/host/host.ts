@@ -219,6 +219,11 @@ export class Host {
   entryTerm(index: number): number | null {
     return this.#parts.raft.entryTerm(index)
   }
+
+  /** For checkers: the entries after one that is still in the log, or that its snapshot ends with. */
+  entriesAfter(index: number): ReturnType<Raft['entriesAfter']> {
+    return this.#parts.raft.entriesAfter(index)
+  }
 }
 
 /** True for a backup, the inspector's inventory and `recover()`. */

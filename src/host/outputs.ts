@@ -58,7 +58,7 @@ export interface OutputsParts {
     'answered' | 'begin' | 'end' | 'fireDue' | 'leading' | 'leases' | 'takeDecoded' | 'tick'
   >
   readonly inherited: Pick<InheritedLosses, 'applied'>
-  readonly history: Pick<OwnHistory, 'lineage' | 'merge' | 'noticeSuccessor' | 'persisted'>
+  readonly history: Pick<OwnHistory, 'merge' | 'noticeSuccessor' | 'persisted' | 'written'>
   readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
   readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
   readonly context: Pick<HostContext, 'lookout'>
@@ -170,7 +170,7 @@ export class Outputs {
   #checkRoom(): void {
     const { stateMachine, history, peers } = this.#parts
     const { machine } = stateMachine
-    refuseLogOfOther(machine.roomId, history.lineage)
+    refuseLogOfOther(machine.roomId, history.written)
     if (machine.roomId !== null) peers.setRoomVersion(machine.version)
   }
 

@@ -420,6 +420,7 @@ export class HostParts {
       successorBrowsers: shared?.browsers,
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
       create: this.options.create ?? false,
+      merges: this.options.continues ? this.options.merges : undefined,
       actions: this.historyActions,
       late: this.options.late,
       inTurn: (step) => this.turns.run(step),

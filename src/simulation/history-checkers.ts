@@ -1,3 +1,4 @@
+import { savedStateOf } from '../host/carry/ended-store.js'
 import type { Lineage } from '../storage/storage.js'
 import { LogChecker } from './checkers/log.js'
 import type { LogMatchingChecker } from './checkers/log-matching.js'
@@ -53,8 +54,31 @@ export class CheckersByHistory {
   #open(record: HostRecord, { foundation }: Lineage): HistoryCheckers {
     if (this.#byLineage.size === 0) return this.main
     if (!foundation) return this.#create()
+    const saver = this.#saverOf(record, foundation.index - 1)
+    if (saver) {
+      const [{ host }, { log }] = saver
+      const { appliedIndex } = host.machine
+      return this.#create(log.split(appliedIndex, host.entriesAfter(appliedIndex)))
+    }
     const { log } = this.#before.get(record) ?? this.main
     return this.#create(log.split(sharedWith(record, log, foundation.index)))
+  }
+
+  /** The ended host whose saved state this host has forked at that index, if it has. */
+  #saverOf({ browser, host, self }: HostRecord, index: number): [HostRecord, HistoryCheckers] | undefined {
+    const { lineage, status, machine } = host
+    if (status.firstIndex <= index || machine.peers.has(self.peerId)) return undefined
+    // A browser without a disk has no record.
+    const saved = browser.merges && savedStateOf(browser.merges)?.lineage
+    return [...this.#before].find(
+      ([{ browser: owner, host: other, stopped }]) =>
+        owner === browser &&
+        stopped === null &&
+        other.status.lastIndex === index &&
+        other.status.lastTerm === lineage?.foundation?.previousTerm &&
+        other.lineage?.roomId === lineage.roomId &&
+        (!saved || saved.forkId === other.lineage.forkId),
+    )
   }
 }
 

@@ -43,6 +43,8 @@ export function asFork(ended: EndedStore, machine: MachineState, from: number, f
   const clock = [...ended.clock].flatMap((dot): Dot[] => (isApart(dot) ? [[dot[0], from - 1], renamed(dot)] : [dot]))
   return {
     ...ended,
+    // Its machine has the old dots.
+    state: undefined,
     id: forkId + ended.id,
     lineage: { ...ended.lineage, forkId },
     clock: new Map(clock.filter(([, index]) => index > 0)),

@@ -1,26 +1,28 @@
-import type { Calls, EndedStore, ForkBase, Tie } from '../../contract/merges.js'
+import type { Calls, EndedStore, ForkBase, Merges, Tie } from '../../contract/merges.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied } from '../../machine/outcome.js'
 import { beginOrigins, lastChange, originOf, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
+import { sameLineage } from '../wire/frame.js'
 import { forgottenOf } from './marks.js'
 
 /**
  * What a peer takes along from a history that has ended (N4), or null if it has nothing to merge.
- * `machine` has to be a copy, since a machine of an older version is changed.
+ * `machine` has to be a copy, since a machine of an older version is changed. `isNeeded`: also an empty store counts.
  */
 export function endedStoreOf(
   machine: MachineState,
   lineage: Lineage,
   ties: readonly Tie[],
   calls?: Calls,
+  isNeeded = false,
 ): EndedStore | null {
   const inUse = [...counter.in(machine).keys()]
   if (machine.version < originsSince) beginOrigins(machine, inUse)
   const { origins, items } = machine.store
   const lastCall = calls && (calls.logged.at(-1)?.index ?? calls.firstIndex - 1)
-  const last = lastChange(origins) ?? (lastCall ? ([lineage.forkId || lineage.roomId, 0] as const) : null)
+  const last = lastChange(origins) ?? (lastCall || isNeeded ? ([lineage.forkId || lineage.roomId, 0] as const) : null)
   if (!last) return null
   const all = [...origins.deleted, ...origins.keys]
   const narrow = new Map(all.flatMap(([key, { narrow }]) => (narrow ? [[key, narrow] as const] : [])))
@@ -36,6 +38,18 @@ export function endedStoreOf(
   })
   const id = [...last, lastCall].join('.')
   return { id, lineage, clock: origins.clock, changes, narrow, forgotten: forgottenOf(origins), counters, ties, calls }
+}
+
+/**
+ * The ended store whose state a page shows until the carry is done. Its history is the first that ended, since
+ * pages write nothing in later ones until then. Of the logs of that history, the longest counts.
+ */
+export function savedStateOf({ ended }: Merges): EndedStore | undefined {
+  let best: EndedStore | undefined
+  for (const one of ended)
+    if ((one.state?.index ?? 0) > (best?.state?.index ?? 0) && sameLineage(one.lineage, (best ?? one).lineage))
+      best = one
+  return best
 }
 
 /** The tie of the entry that `machine` has just applied, or null if the entry tied no keys. */

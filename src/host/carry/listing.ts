@@ -15,7 +15,10 @@ export function settleStore(records: MergeRecords, id: string, left: readonly Un
       if (!merges.ended.some((store) => store.id === id)) return merges
       const others = merges.unmerged.filter(({ from, reason }) => from !== id || reason !== 'pending')
       const isPending = left.some(({ reason }) => reason === 'pending')
-      return { ended: merges.ended.filter((store) => isPending || store.id !== id), unmerged: newest(others, left) }
+      const ended = merges.ended
+        .filter((store) => isPending || store.id !== id)
+        .map((store) => (store.id === id ? { ...store, state: undefined } : store))
+      return { ended, unmerged: newest(others, left) }
     })
     .catch((error) => records.failed(error))
 }

@@ -4,6 +4,7 @@
  * class carries out what follows.
  */
 
+import type { MergeRecords } from '../../contract/merges.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import type { MachineState } from '../../machine/machine.js'
@@ -66,6 +67,8 @@ export interface OwnHistoryOptions {
   readonly tokenFloor: number
   /** False if this peer must not found the room by itself (N8). */
   readonly create: boolean
+  /** Where a saved state to fork is found. Undefined without `partition: 'continue'`. */
+  readonly merges: MergeRecords | undefined
   readonly actions: OwnHistoryActions
   readonly late: Late<LateCode>
   /** Runs the step in a turn of the host. */
@@ -89,8 +92,8 @@ export interface OwnHistoryActions {
   /** Cluster time is 0 now (C1). */
   timeBegins(): void
   /**
-   * This peer has founded the room anew, so this browser no longer needs what it knew of the old
-   * one.
+   * This peer has founded the room anew or forked a saved state, so this browser no longer needs
+   * the id of the room that it expected.
    */
   foundedAnew(lineage: Lineage): void
   /** This peer goes on in a fork, with its session and its locks. */
@@ -106,7 +109,7 @@ export class OwnHistory {
   readonly #options: OwnHistoryOptions
   #lineage: Lineage | null
   /** The history that this peer is beginning. Other peers hear of it once it is durable. */
-  #forking: { readonly lineage: Lineage; readonly index: number } | null = null
+  #forking: { readonly lineage: Lineage; readonly index: number; readonly isSaved?: true } | null = null
   /**
    * A history that was met instead of the expected one. It is entered if no peer of the expected
    * one connects.
@@ -123,6 +126,11 @@ export class OwnHistory {
     const recoveryActions: RecoveryActions = {
       fork: (forkId, term, members) => this.#fork(forkId, term, members),
       foundAnew: (term) => this.#foundAnew(term),
+      merges: options.merges,
+      forkedSaved: (lineage) => {
+        this.#forking = { lineage, index: context.raft.lastIndex, isSaved: true }
+        actions.keep(lineage, true)
+      },
       randomText,
     }
     this.recovery = lateRecovery(
@@ -191,7 +199,7 @@ export class OwnHistory {
     if (!forking || this.#context.raft.stableIndex < forking.index) return
     this.#forking = null
     if (forking.lineage.foundation) this.#goOver(forking.lineage)
-    else this.#begin(forking.lineage)
+    if (!forking.lineage.foundation || forking.isSaved) this.#begin(forking.lineage)
   }
 
   /** N2, N3: this peer learns from an entry or from a snapshot that its history has ended. */

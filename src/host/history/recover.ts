@@ -8,6 +8,7 @@
  * as that leader's (Log Matching). So no peer has to undo what it has applied.
  */
 
+import type { MergeRecords } from '../../contract/merges.js'
 import type { Founding, Reply } from '../../contract/messages.js'
 import { votersOf } from '../../raft/configuration.js'
 import type { EntryId, PeerId } from '../../raft/entry.js'
@@ -18,6 +19,7 @@ import type { Item } from '../wire/frame.js'
 import type { Peer } from '../wire/peer.js'
 import { pingEvery, turnsOf } from '../wire/pings.js'
 import { foundAnewAfter } from './limits.js'
+import { forkSaved } from './saved-fork.js'
 
 /**
  * A peer that has not answered within this time, ms, is left out. It joins the new history when it
@@ -63,6 +65,10 @@ export interface RecoveryActions {
   fork(forkId: string, term: number, members: number): void
   /** Founds the room anew, because no peer that is left has anything of its log. */
   foundAnew(term: number): void
+  /** Where a saved state to fork is found. Undefined without `partition: 'continue'`. */
+  readonly merges: MergeRecords | undefined
+  /** This peer's core has begun that history from a saved state. */
+  forkedSaved(lineage: Lineage): void
   randomText(): string
 }
 
@@ -233,10 +239,26 @@ export class Recovery {
       this.#foundAnew(term, attempt.founds)
       return
     }
+    // A log that was cut off while it loaded may end long before the page's own state.
+    if (positions.size === 1 && this.#isLoading && this.#forksSaved()) return
     this.#context.send(best, { type: 'lead', forkId: attempt.forkId, term, members: positions.size })
   }
 
+  /** This peer has never had a session in its log, so that log has nothing of its page. */
+  get #isLoading(): boolean {
+    const { machine, self } = this.#context
+    return !machine.peers.has(self.peerId)
+  }
+
+  /** The fork gets an id of its own, since no other peer can follow it with its log. */
+  #forksSaved(): boolean {
+    const lineage = forkSaved(this.#context, this.#actions.merges, this.#actions.randomText)
+    if (lineage) this.#actions.forkedSaved(lineage)
+    return lineage !== null
+  }
+
   #foundAnew(term: number, founds: Founding): void {
+    if (this.#forksSaved()) return
     if (founds === 'never')
       this.fail(refused('no peer in reach has the room, and this page has joined with create: false'))
     else this.#actions.foundAnew(term)

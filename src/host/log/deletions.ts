@@ -6,6 +6,7 @@
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied } from '../../machine/outcome.js'
 import { readStore } from '../../machine/store/view.js'
+import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 
 /**
  * The number of deletions kept. Keys have at most 1,024 code units, so this takes a few hundred KiB
@@ -34,19 +35,21 @@ export class Deletions {
 
   /**
    * `machine`: the state after that entry. Keys that end with their session do not count as
-   * deleted.
+   * deleted, nor do those that a reducer clears away.
    */
   note({ answer, events }: Applied, machine: MachineState): void {
-    if (answer?.outcome?.type !== 'store.deleted') return
     for (const event of events) {
       if (event.type !== 'store.changed' || readStore(machine, event.key)) continue
+      const isLasting = event.previous?.session === null && !reducerPrefixOf(event.key)
+      if (!isLasting && answer?.outcome?.type !== 'store.deleted') continue
       this.#revisions.delete(event.key)
       this.#revisions.set(event.key, machine.appliedIndex)
     }
-    const [oldest] = this.#revisions
-    if (this.#revisions.size <= keptMax || !oldest) return
-    this.#revisions.delete(oldest[0])
-    this.#completeFrom = oldest[1] + 1
+    for (const [key, revision] of this.#revisions) {
+      if (this.#revisions.size <= keptMax) break
+      this.#revisions.delete(key)
+      this.#completeFrom = revision + 1
+    }
   }
 
   /**

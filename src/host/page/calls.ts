@@ -17,7 +17,7 @@ import type {
 } from '../../contract/messages.js'
 import type { Command, SessionId } from '../../machine/command.js'
 import { observeLock, queryLocks } from '../../machine/lock/view.js'
-import type { MachineState } from '../../machine/machine.js'
+import { decodeMachine, type MachineState } from '../../machine/machine.js'
 import type { Applied, LockView } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
@@ -32,6 +32,7 @@ import { unreachable } from '../../shared/assert.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
+import { savedStateOf } from '../carry/ended-store.js'
 import { LateCarrier } from '../carry/late-carrier.js'
 import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
@@ -93,6 +94,8 @@ export class PageSide {
    * Else it would miss its own writes, and its next write would conflict with them (N4).
    */
   #deferred: (() => void)[] | null
+  /** The state of that history, which the page sees meanwhile (N3). It is decoded when it is first read. */
+  #saved: Uint8Array | MachineState | null
 
   constructor(context: HostContext, options: PageSideOptions) {
     this.#context = context
@@ -116,6 +119,7 @@ export class PageSide {
     const { merges, lineage } = options
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
     this.#deferred = merges?.current.ended.length ? [] : null
+    this.#saved = (merges && savedStateOf(merges.current)?.state?.data) ?? null
     this.#requests = new PageRequests(context, this.#session, () => this.#watches.takeForGrant())
     this.#endedSessions.follow(context.machine)
     this.#inquiry = options.late.map(({ Inquiry }) => new Inquiry(context, this.#endedSessions))
@@ -134,6 +138,7 @@ export class PageSide {
     this.#reads = new Reads(context)
     const whenCurrent = (run: () => void) => this.#reads.read(needsNothing, run, () => {})
     this.#watches = new Watches(context, (view) => this.#record(view), whenCurrent)
+    this.#watches.saved = () => this.#readSaved()
     this.#storeWatches = new StoreWatches(context, whenCurrent)
     this.#status = new RoomStatus(context, () => !this.#deferred && this.#isCurrent, options)
     this.#testament = new Testament(
@@ -353,9 +358,11 @@ export class PageSide {
     this.#lease.noticeRest()
     this.#reads.serve()
     this.#lease.deliver()
-    this.#watches.flush(this.#status.hasRoom)
+    const saved = this.#status.hasNoQuorum ? this.#readSaved() : null
+    this.#watches.flush(this.#status.hasRoom || saved !== null)
     const { isAlone } = this.#status
-    if (!this.#deferred || isAlone) this.#storeWatches.flush(isAlone)
+    if (saved) this.#storeWatches.showSaved(saved)
+    else if (!this.#deferred || isAlone) this.#storeWatches.flush(isAlone)
     this.#status.flush()
     this.#testament.flush()
   }
@@ -432,10 +439,17 @@ export class PageSide {
     this.#context.emit({ type: 'watched', id, value: { type: 'inventory', inventory } })
   }
 
+  /** Its index is 0, so that a watch from the revision of `entries` begins with a resync to the room. */
+  #readSaved(): MachineState | null {
+    if (this.#saved instanceof Uint8Array) this.#saved = { ...decodeMachine(this.#saved), appliedIndex: 0 }
+    return this.#saved
+  }
+
   #resume(): void {
     this.#options.log.note('history', 'the writes of the ended history are carried over, or listed in room.unmerged')
     const deferred = this.#deferred ?? []
-    this.#deferred = null
+    this.#deferred = this.#saved = null
+    this.#watches.showAgain()
     for (const run of deferred) run()
   }
 
@@ -448,7 +462,7 @@ export class PageSide {
     view: (machine: MachineState) => T,
     consistency: 'linearizable' | 'local' = 'linearizable',
   ): void {
-    const read = () => reply(attempt(() => view(this.#context.machine)))
+    const read = () => reply(attempt(() => view(this.#readSaved() ?? this.#context.machine)))
     if (consistency === 'local') read()
     else this.#reads.read(this.#session.whenAnswered(), read, (failure) => reply({ ok: false, failure }))
   }

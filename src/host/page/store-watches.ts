@@ -13,6 +13,7 @@ import type {
   WatchId,
   WatchPosition,
 } from '../../contract/messages.js'
+import type { MachineState } from '../../machine/machine.js'
 import type { MachineEvent } from '../../machine/outcome.js'
 import { storeKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'
@@ -138,6 +139,18 @@ export class StoreWatches {
     }
   }
 
+  /** Begins each watch from 0 with a saved state (N3). Its next message is a resync to the room's. */
+  showSaved(saved: MachineState): void {
+    for (const [id, watch] of this.#watches) {
+      if (watch.hasBegun || !watch.isOutdated) continue
+      const value = this.#presentEntries(watch, saved)
+      for (const { key } of value.changes) watch.gone.add(key)
+      watch.isOutdated = watch.hasBegun = true
+      watch.isReady = false
+      this.#context.emit({ type: 'watched', id, value })
+    }
+  }
+
   /** The next changes. An entry is not split, unless the page has seen a part of it already. */
   #next(watch: Watch): ChangesRecord {
     const changes: ChangeRecord[] = []
@@ -167,8 +180,7 @@ export class StoreWatches {
     return { type: 'changes', resync: false, changes, until: { revision: watch.revision, place: watch.place } }
   }
 
-  #presentEntries(watch: Watch): ChangesRecord {
-    const { machine } = this.#context
+  #presentEntries(watch: Watch, machine: MachineState = this.#context.machine): ChangesRecord {
     const until = { revision: machine.appliedIndex, place: 0 }
     const gone = [...watch.gone].filter((key) => !machine.store.items.has(key)).sort(compareStrings)
     const records: { key: string; now: EntryRecord | null }[] = [

@@ -40,6 +40,8 @@ export class Watches {
   #isLive = false
   /** The value of `changes` at the last read for `isLive`. */
   #askedAt = 0
+  /** Returns the state that views show instead of this peer's own, while its writes wait to be carried (N3). */
+  saved: () => MachineState | null = () => null
 
   constructor(context: HostContext, record: (view: LockView) => LockRecord, whenCurrent: (run: () => void) => void) {
     this.#context = context
@@ -112,10 +114,15 @@ export class Watches {
     }
   }
 
-  /** A snapshot has replaced the machine, so everything may differ. */
-  reconcile(): void {
+  /** Sends each state anew, and whole. */
+  showAgain(): void {
     this.#changedKeys.clear()
     for (const id of this.#watches.keys()) this.#dirty.add(id)
+  }
+
+  /** A snapshot has replaced the machine, so everything may differ. */
+  reconcile(): void {
+    this.showAgain()
     for (const lockWatch of this.#lockWatches.values()) lockWatch.reconcile(this.#context.machine)
   }
 
@@ -146,9 +153,8 @@ export class Watches {
    * An absent key waits, since each reload begins without a leader.
    */
   flush(hasRoom = true): void {
-    const { machine, raft } = this.#context
-    const isLeaderless = machine.settings !== null && raft.leader === null
-    const views = this.#take((what) => hasRoom || (isLeaderless && hasKeys(machine, what)))
+    const isLeaderless = this.#context.raft.leader === null
+    const views = this.#take((what) => hasRoom || (isLeaderless && hasKeys(this.#machine, what)))
     if (views.length > 0) this.#context.emit({ type: 'views', views })
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
@@ -179,8 +185,12 @@ export class Watches {
     return views
   }
 
+  get #machine(): MachineState {
+    return this.saved() ?? this.#context.machine
+  }
+
   #view(id: WatchId, what: StateTarget): ChangedView['value'] {
-    const { machine } = this.#context
+    const machine = this.#machine
     if (what.type === 'store') return { type: 'store', record: readStore(machine, what.key) ?? null }
     if (what.type === 'entries') {
       const changed = this.#changedKeys.get(id)

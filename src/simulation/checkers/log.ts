@@ -68,6 +68,8 @@ export class LogChecker {
   readonly #out = new Map<string, number>()
   /** The number of permits after a grant, by the grant's token. */
   readonly #sizes = new Map<number, number>()
+  /** The indexes of the saved states that were forked on the way to this history. They undo a `yield`. */
+  #savedAt: readonly number[] = []
   #foundedAt = 0
   /** The last one that was applied. */
   #configuration: Configuration | null = null
@@ -93,12 +95,16 @@ export class LogChecker {
     this.#fencedKeys = new FencedKeys(world, this.locks)
   }
 
-  /** A checker for another history that shares the first entries of this one (N3). */
-  split(upTo: number): LogChecker {
+  /**
+   * A checker for another history that shares the first entries of this one (N3). `saved`: it begins
+   * with a saved state, which has these further entries.
+   */
+  split(upTo: number, saved?: readonly Entry[]): LogChecker {
     const log = new LogChecker(this.#world, this.#diskOf)
     log.#foundedAt = this.#foundedAt
     log.#roomId = this.#roomId
-    for (const [i, entry] of this.#entries.slice(0, upTo).entries()) {
+    log.#savedAt = [...this.#savedAt.filter((index) => index <= upTo), ...(saved ? [upTo + saved.length] : [])]
+    for (const [i, entry] of [...this.#entries.slice(0, upTo), ...(saved ?? [])].entries()) {
       log.#committedIn.push(this.#committedIn[i] ?? 0)
       log.#note(entry, hashOf(entry))
     }
@@ -256,6 +262,7 @@ export class LogChecker {
     const hasEnded = this.machine.successor !== null
     this.#learn(entry, applyEntry(this.machine, entry, Number.MAX_SAFE_INTEGER), hasEnded)
     const { index } = entry
+    if (this.#savedAt.includes(index)) this.machine.successor = null
     if (index % compareEvery === 0) this.#machines.set(index, hashBytes(0, encodeMachine(this.machine)))
   }
 

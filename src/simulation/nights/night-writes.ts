@@ -57,6 +57,7 @@ export class NightWrites {
     const checker = this.#checker
     const value = `${thread.name}#${++this.#writes}`
     const key = `key ${this.#prng.integer(1, 6)}`
+    const rule = { merge: this.#writes % 2 === 0 ? 'keys' : 'store' } as const
     switch (kind) {
       case 'own':
         return checker.follow([ownPrefix + value], value, store.set(ownPrefix + value, value))
@@ -76,14 +77,14 @@ export class NightWrites {
         if (own.length === 0) return
         const old = this.#prng.pick(own).key
         if (kind === 'drop') return checker.follow([old], null, store.delete(old))
-        const moved = store.transact({ then: [{ delete: old }, { set: key, value }] })
+        const moved = store.transact({ then: [{ delete: old }, { set: key, value }] }, rule)
         return void (await Promise.all([checker.follow([old], null, moved), checker.follow([key], value, moved)]))
       }
       case 'transact': {
         const keys = ['left', 'right']
         if (this.#prng.chance(0.25))
-          return checker.follow(keys, null, store.transact({ then: keys.map((one) => ({ delete: one })) }))
-        return checker.follow(keys, value, store.transact({ then: keys.map((set) => ({ set, value })) }))
+          return checker.follow(keys, null, store.transact({ then: keys.map((one) => ({ delete: one })) }, rule))
+        return checker.follow(keys, value, store.transact({ then: keys.map((set) => ({ set, value })) }, rule))
       }
       case 'count': {
         if (this.#bits >= bitsMax) return

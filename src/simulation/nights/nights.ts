@@ -466,6 +466,7 @@ class Week {
     this.sim.world.after(this.#prng.between(0, 700), 'a merge is disturbed', () => {
       if (!tab.isOpen) return
       if (this.#prng.chance(0.5)) tab.reload()
+      else if (!this.#writes.isOver && this.#prng.chance(0.4)) this.#setOnline(tab.browser, false)
       else this.#end(this.#prng.pick(this.#open))
     })
   }

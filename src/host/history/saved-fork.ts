@@ -1,0 +1,48 @@
+/**
+ * Begins a fork from the state that this browser saved when its history ended (N3). It is for a peer that has lost
+ * the others before it got their log. The fork is a snapshot, since the old log belongs to an archived identity.
+ */
+import type { MergeRecords } from '../../contract/merges.js'
+import type { Instruction } from '../../machine/command.js'
+import { encodeInstruction } from '../../machine/instruction.js'
+import { decodeMachine } from '../../machine/machine.js'
+import { baseAt, tokensPerSecond } from '../../machine/token-base.js'
+import type { Lineage } from '../../storage/storage.js'
+import { savedStateOf } from '../carry/ended-store.js'
+import { keepTies } from '../carry/ties.js'
+import type { HostContext } from '../context.js'
+
+/**
+ * Replaces this peer's log by the saved state, and makes it the only voter. The caller has to store the returned
+ * lineage with the core's next write. Null, with nothing changed, if no saved state reaches further than the log.
+ */
+export function forkSaved(
+  { raft, self, now, abilities }: HostContext,
+  records: MergeRecords | undefined,
+  randomText: () => string,
+): Lineage | null {
+  const ended = records && savedStateOf(records.current)
+  if (!ended?.state || ended.state.index <= raft.lastIndex) return null
+  const { index, data } = ended.state
+  const { appliedTerm: previousTerm, clusterTime: time, sessions } = decodeMachine(data, abilities.canApply)
+  const incarnations = { [self.peerId]: self.incarnation }
+  const configuration = { voters: [self.peerId], outgoing: [], learners: [], learnersNext: [], incarnations }
+  // One more than the term of a promised vote (M2).
+  const term = Math.max(raft.term, previousTerm) + 2
+  // A core that still names a leader takes no snapshot.
+  raft.joinFork({ term, index: index + 1 })
+  raft.adoptSnapshot({ meta: { term: previousTerm, index, time, configuration }, data })
+  const foundation = { ...raft.fork(term), previousTerm, members: 1 }
+
+  const forkId = randomText()
+  const epoch = ended.lineage.epoch + 1
+  const seconds = Math.floor(baseAt(now.wall) / tokensPerSecond)
+  const instructions: Instruction[] = [{ type: 'fork', epoch, forkId, seconds, members: 1 }]
+  // Otherwise the page would wait a lease for the locks that it has held itself.
+  for (const { peerId, incarnation } of sessions.values())
+    if (records?.current.archived?.includes(peerId)) instructions.push({ type: 'close', peerId, incarnation })
+  raft.propose(time, instructions.map(encodeInstruction))
+  // The carry finds nothing to do and drops the saved store, but the next merge needs its ties.
+  keepTies(new Set(ended.ties), records)
+  return { roomId: ended.lineage.roomId, epoch, forkId, foundation }
+}
