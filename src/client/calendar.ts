@@ -149,12 +149,16 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
   async move(key: string, to: Slot, options?: BookOptions): Promise<Booking<A>> {
     this.#checkKey(key)
     const slot = checkSlot(to, 'to')
+    let attempts = 0
     return this.#inTurn(options, async (bounds) => {
+      // The room compares the revision, so the first attempt saves a round trip by reading this peer's copy.
+      const isLocal = attempts++ === 0 && this.#scope.connection.status?.phase === 'ready'
       const { entries } = await this.#scope.writing.ask(
-        { type: 'store.entries', prefix: key, consistency: 'linearizable' },
+        { type: 'store.entries', prefix: key, consistency: isLocal ? 'local' : 'linearizable' },
         bounds.whenNoQuorum,
       )
       const old = entries.find((entry) => entry.key === key)
+      if (!old && isLocal) return null
       if (!old) throw new ComityError('conflict', `the booking ${JSON.stringify(key)} does not exist`)
       const value = checkValue({ ...(decodeValue(old.value) as object), ...slot }, 'booking')
       const stored = { key, value, ephemeral: old.ephemeral }

@@ -259,7 +259,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return openVariable<T>(this.#scope, this.#shared.variables, name, options)
   }
 
-  variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T> {
+  variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict' | 'until'>): VariableMap<T> {
     return openVariableMap<T>(this.#scope, this.#shared.variables, prefix, options)
   }
 

@@ -279,7 +279,7 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * for example as a list that several people edit. `conflict` applies to each of them. Throws on
    * wrong arguments, and sends nothing.
    */
-  variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict'>): VariableMap<T>
+  variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict' | 'until'>): VariableMap<T>
   /**
    * Returns the channel of that name, for messages between pages: the same object for each call.
    * Throws `TypeError`, and `LimitExceededError` for a name of more than 256 code units.

@@ -67,6 +67,8 @@ export interface Claimed {
   readonly hasOtherLogs: boolean
   /** This tab is in memory, and its browser has the room on a disk that the tab does not open (N1). */
   readonly ignoresDisk: boolean
+  /** The storage in use has the room from an earlier page or another tab. */
+  readonly hadRoom?: boolean
 }
 
 export interface BeginRequest {

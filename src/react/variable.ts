@@ -1,4 +1,5 @@
 import { useMemo, useReducer } from 'react'
+import { findPeer } from '../client/entry-peer.js'
 import type { ConflictStrategy } from '../client/variables/conflict.js'
 import type { Variable, VariableOptions, VariableSaved } from '../client/variables/variable.js'
 import { useRoomFor } from './context.js'
@@ -11,7 +12,8 @@ type Functions = Record<string, (...parts: unknown[]) => unknown>
 /**
  * A variable of the provider's room, used like `useState`. The value is `initial` until `isLoaded`.
  * `set` resolves and rejects as that of a variable does. A function given to it runs once the
- * variable has loaded, so that it does not replace a saved value by one computed from `initial`.
+ * variable has loaded, so that it does not replace a saved value by one computed from `initial`. With
+ * `until: 'synced'` a new browser loads the room's value first.
  *
  * Throws `MissingProviderError`, and as `room.variable` does.
  */
@@ -24,7 +26,7 @@ export function useVariable<T>(
   const variable = room.variable<T>(name, conflict === undefined ? options : { ...options, conflict })
   // Subscribers hear of a write in a microtask. By then React has put a controlled field back.
   const [, renderNow] = useReducer((renders: number) => renders + 1, 0)
-  const set = useMemo(() => setterOf(variable, renderNow), [variable])
+  const set = useMemo(() => setterOf(room, variable, renderNow), [room, variable])
   return [useObservable(variable), set, variable.isLoaded]
 }
 
@@ -46,16 +48,18 @@ function useSteadyStrategy<T>(name: string, given: ConflictStrategy<T> | undefin
   return steady ?? given
 }
 
-function setterOf<T>(variable: Variable<T, T>, onSet: () => void): Setter<T> {
+function setterOf<T>(room: unknown, variable: Variable<T, T>, onSet: () => void): Setter<T> {
   /** The calls that wait for the variable to load. Later ones must not overtake them. */
   let waiting = 0
   return async (next) => {
     if (waiting > 0 || (typeof next === 'function' && !variable.isLoaded)) {
       waiting += 1
+      const settled = findPeer(room)?.connection.unsaved.add()
       try {
         await variable.loaded
       } finally {
         waiting -= 1
+        if (settled) queueMicrotask(settled)
       }
     }
     const before = variable.current

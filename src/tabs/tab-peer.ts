@@ -85,9 +85,11 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       lock.onlost = () => this.lose()
       this.#endAwake = showAwake(this.#platform.locks, this.#room, peerId)
       this.#startVariables(storage)
-      const hasOtherLogs = (await this.#tab.identities.list()).length > 1
-      const ignoresDisk = storage === 'memory' && (await this.#tab.identities.roomId()) !== null
-      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs, ignoresDisk }
+      const [logs, roomId] = await Promise.all([this.#tab.identities.list(), this.#tab.identities.roomId()])
+      const hasOtherLogs = logs.length > 1
+      const ignoresDisk = storage === 'memory' && roomId !== null
+      const hadRoom = storage !== 'memory' && roomId !== null
+      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs, ignoresDisk, hadRoom }
     })
   }
 

@@ -1,8 +1,9 @@
 /** People who use one key as fast as they click, in virtual time. The bench and the tests share these stories. */
 
-import { peerOf } from '../../src/client/entry-peer.js'
+import { setImmediate } from 'node:timers/promises'
 import type { Room } from '../../src/index.js'
-import { createNetwork } from '../../src/testing/index.js'
+import { fairWeather } from '../../src/simulation/doubles/network.js'
+import { Story } from './story.js'
 
 /** Between any two people, ms. */
 export const roundTrip = 80
@@ -17,7 +18,6 @@ export interface Audience {
   time(calls: () => Promise<unknown>): Promise<number>
   /** Each person clicks ten times. Resolves with the mean wait of the first, the second and each later click, ms. */
   clicks(click: Click): Promise<number[]>
-  close(): Promise<void>
 }
 
 export function mean(values: readonly number[]): number {
@@ -25,31 +25,24 @@ export function mean(values: readonly number[]): number {
 }
 
 export async function audienceOf(people: number, seed = 'applause'): Promise<Audience> {
-  const network = createNetwork({ seed, latency: roundTrip / 2 })
-  const run = async <T>(promise: Promise<T>): Promise<T> => {
-    let isOver = false
-    void Promise.allSettled([promise]).then(() => {
-      isOver = true
-    })
-    while (!isOver) await network.advance(clickEvery)
-    return promise
-  }
-  const rooms: Room[] = []
-  while (rooms.length < people) rooms.push(await run(network.page().join('room')))
-  await network.settle()
-  const clock = peerOf(rooms[0]).connection.clock
+  const story = new Story(seed, { registrar: true, weather: { ...fairWeather, remoteDelay: roundTrip / 2 } })
+  const rooms = (await story.open(...Array<number>(people).fill(1))).map(({ page }) => page.room)
+  // The voters are chosen, and the time-outs follow the distance.
+  await story.pass(5_000)
+  const run = <T>(promise: Promise<T>): Promise<T> => story.settle(promise, 120_000)
   const timed = async (calls: () => Promise<unknown>): Promise<number> => {
-    const start = clock.now().monotonic
+    const start = story.now
     await calls()
-    return clock.now().monotonic - start
+    return story.now - start
   }
   const clicks = async (click: Click): Promise<number[]> => {
     const rounds: Promise<number>[] = []
     for (let round = 0; round < 10; round++) {
       rounds.push(Promise.all(rooms.map((room, person) => timed(() => click(room, person, round)))).then(mean))
-      await network.advance(clickEvery)
+      await setImmediate()
+      await story.pass(clickEvery)
     }
     return run(Promise.all(rounds))
   }
-  return { rooms, time: (calls) => run(timed(calls)), clicks, close: network.close }
+  return { rooms, time: (calls) => run(timed(calls)), clicks }
 }

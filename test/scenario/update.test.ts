@@ -1,4 +1,5 @@
 /** `store.update` among browsers at different distances from their leader. */
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { protocol } from '../../src/host/wire/versions.js'
 import { LimitExceededError, OutcomeUnknownError, type Store, UpdateRefusedError } from '../../src/index.js'
@@ -192,7 +193,7 @@ describe('options', () => {
     await story.pass(roundTrip / 4)
     stop.abort('enough')
     const late = start()
-    await story.pass(1)
+    await setImmediate()
     expect([sent.error, waiting.error, late.error]).toEqual([expect.any(OutcomeUnknownError), 'enough', 'enough'])
     await story.pass(5 * roundTrip)
     expect(await stored()).toBe(1)

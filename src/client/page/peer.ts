@@ -350,6 +350,7 @@ export class PagePeer implements SharedRoom {
       const { port, claimed } = started
       const isFirst = !this.#claimed
       this.#claimed = claimed
+      if (isFirst) this.variables.hadRoom = Boolean(claimed.hadRoom)
       life.members = []
       this.waiting.workerStarted()
       this.#startLinks(life, started, waitsForServers)

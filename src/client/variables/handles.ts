@@ -30,15 +30,17 @@ let lastId = 0
  * options with an inline function are new at each render. Throws for wrong options.
  */
 export function handleOf<H extends object>(scope: Scope, name: string, options: unknown, make: () => H): H {
-  const { initial, conflict } = optionsOf(
-    options,
-    'a variable',
-    name.startsWith('*') ? 'conflict' : 'initial, conflict',
-  )
+  const {
+    initial,
+    conflict,
+    until = 'local',
+  } = optionsOf(options, 'a variable', name.startsWith('*') ? 'conflict, until' : 'initial, conflict, until')
+  if (until !== 'local' && until !== 'synced')
+    throw new TypeError(`options.until: expected 'local' or 'synced', got ${String(until)}`)
   const { identity, resolve, isRejecting } = checkStrategy(conflict)
   if (identity && !ids.has(identity)) ids.set(identity, ++lastId)
   const bytes = initial === undefined ? '' : checkValue(initial, 'options.initial')
-  const key = `${bytes} ${identity && ids.get(identity)} ${!resolve} ${isRejecting} ${name}`
+  const key = `${bytes} ${identity && ids.get(identity)} ${!resolve} ${isRejecting} ${until} ${name}`
   const handles = scope.once('variable handles', () => new Map<string, WeakRef<H>>())
   const known = handles.get(key)?.deref()
   if (known) return known

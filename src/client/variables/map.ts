@@ -19,7 +19,7 @@ import { WatchedValue } from './watched-value.js'
 export interface VariableMap<T> extends Loadable<ReadonlyMap<string, T>> {
   readonly prefix: string
   /**
-   * Resolves when `current` has what this browser has saved. Rejects when the room has failed or
+   * Resolves when `current` has what this browser has saved, or what `until` asks for. Rejects when the room has failed or
    * the page has left it.
    */
   readonly loaded: Promise<void>
@@ -56,7 +56,7 @@ export class RoomVariableMap<T> implements VariableMap<T> {
   readonly #scope: Scope
   readonly #page: PageVariables
   readonly #value: WatchedValue<ReadonlyMap<string, T>>
-  readonly #options: Pick<VariableOptions<T>, 'conflict'>
+  readonly #options: Pick<VariableOptions<T>, 'conflict' | 'until'>
   #names: readonly string[] | null = null
   /** The variables of `#names`, by name without the prefix. */
   #items: ReadonlyMap<string, Item<T>> = new Map()
@@ -66,10 +66,10 @@ export class RoomVariableMap<T> implements VariableMap<T> {
     this.#scope = scope
     this.#page = page
     this.prefix = checkText(prefix, 'prefix', 'variableName', nameMax)
-    const { conflict } = checkMembers(options, 'options')
+    const { conflict, until } = checkMembers(options, 'options')
     checkStrategy(conflict)
-    this.#options = { conflict } as Pick<VariableOptions<T>, 'conflict'>
-    this.#value = new WatchedValue(scope, page, `*${this.prefix}`, () => this.#read())
+    this.#options = { conflict, until } as Pick<VariableOptions<T>, 'conflict' | 'until'>
+    this.#value = new WatchedValue(scope, page, `*${this.prefix}`, () => this.#read(), until)
     this.#value.keep()
     this.subscribe = this.subscribe.bind(this)
   }

@@ -112,6 +112,11 @@ export class PageVariables {
   /** Null until the page asks. */
   #isSynced: boolean | null = null
 
+  /** This browser had the room before this page joined it. */
+  hadRoom = false
+  /** The result of `hasSynced` in `first-sync.ts`, which is never undone. */
+  hasSynced = false
+
   /** Which updates of this page the other peers have saved. */
   readonly savedByPeers = new SavedByPeers((notice) => this.#port?.post(notice))
 
@@ -275,6 +280,11 @@ export class PageVariables {
   /** How many updates of each author this page has seen. A copy. */
   get clock(): ReadonlyMap<string, number> {
     return new Map(this.#clock)
+  }
+
+  /** True if this page has seen an update of any variable. */
+  get hasUpdates(): boolean {
+    return this.#clock.size > 0
   }
 
   /** True if a page of this browser set the version. */

@@ -73,6 +73,7 @@ describe('a variable', () => {
     expect(posted).toEqual([
       { type: 'watch', name: 'x' },
       { type: 'watch', name: 'y' },
+      { type: 'watch-sync' },
       { type: 'set', batch: expect.objectContaining({ author: 'me1', number: 1, after: [] }) },
     ])
     page.hear({ versions: [], prefixes: [], clock: [], saved: 2, size: { variables: 2, bytes: 10 } })

@@ -8,6 +8,7 @@ import { checkValue } from '../store/arguments.js'
 import { type Acks, checkAcks, whenAcknowledged } from './acknowledgements.js'
 import { type ConflictStrategy, checkStrategy, type Strategy } from './conflict.js'
 import { ConflictEvents } from './conflict-events.js'
+import { watchEarlySet } from './first-sync.js'
 import { handleOf } from './handles.js'
 import type { PageVariables } from './page-variables.js'
 import { Question } from './question.js'
@@ -23,6 +24,12 @@ export interface VariableOptions<T> {
    * Default: `'last-writer-wins'`, the newest version.
    */
   conflict?: ConflictStrategy<T>
+  /**
+   * When the variable or list counts as loaded. `local` (the default): when this browser's disk was
+   * read. `synced`: a browser that is new to the room also waits for the room's values, unless it has
+   * a value of that single variable.
+   */
+  until?: 'local' | 'synced'
 }
 
 export interface VariableEventMap<T> {
@@ -80,7 +87,7 @@ export interface VariableSaved {
 export interface Variable<T, C = T | undefined> extends Loadable<C>, EventTarget {
   readonly name: string
   /**
-   * Resolves when `current` is what this browser has saved. Rejects if the room fails or the page
+   * Resolves when `current` is what this browser has saved, or what `until` asks for. Rejects if the room fails or the page
    * leaves it before.
    */
   readonly loaded: Promise<void>
@@ -168,6 +175,8 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
   readonly #page: PageVariables
   readonly #initial: Uint8Array
   readonly #strategy: Strategy<T>
+  /** The app has chosen neither how to load the variable nor how to settle its conflicts. */
+  readonly #hasDefaults: boolean
   readonly #value: WatchedValue<T | undefined>
   readonly #question: Question<T> | undefined
   #reading: Reading<T> = { value: undefined, bytes: undefined, payloads: [] }
@@ -182,12 +191,13 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     this.#scope = scope
     this.#page = page
     this.name = checkName(name)
-    const { initial, conflict } = checkMembers(options, 'options')
+    const { initial, conflict, until } = checkMembers(options, 'options')
     this.#initial = checkValue(initial, 'options.initial')
     this.#strategy = checkStrategy<T>(conflict)
+    this.#hasDefaults = !conflict && !until
     // An item of a loaded list lasts as long as that list, unless the app uses it.
     const isKnown = page.isLoaded(`=${this.name}`)
-    this.#value = new WatchedValue(scope, page, `=${this.name}`, () => this.read().value)
+    this.#value = new WatchedValue(scope, page, `=${this.name}`, () => this.read().value, until)
     if (!isKnown) this.#value.keep()
     this.subscribe = this.subscribe.bind(this)
     const { resolve } = this.#strategy
@@ -325,7 +335,9 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
   #set(bytes: Uint8Array | null, replaced?: readonly ShownVersion[]) {
     this.#scope.check()
     this.#value.keep()
+    const isNew = this.#page.versions(this.name).length === 0
     const written = this.#page.set(this.name, bytes, replaced)
+    if (isNew && this.#hasDefaults) watchEarlySet(this.#scope.connection, this.#page, this.name)
     // React resets a controlled field that has no new value by the end of its event, and the caret
     // jumps. Lists are told only once so early, since each call costs a pass over their items.
     const event = globalThis.event as InputEvent | undefined

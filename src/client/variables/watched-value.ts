@@ -2,6 +2,7 @@ import type { Timer } from '../../shared/instant.js'
 import { RoomLeftError } from '../errors.js'
 import { type Loadable, ObservableValue, type Unsubscribe } from '../observable.js'
 import type { Scope } from '../scope.js'
+import { hasSynced } from './first-sync.js'
 import { whenCollected } from './handles.js'
 import type { PageVariables, Target } from './page-variables.js'
 
@@ -24,14 +25,18 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   #loaded: Promise<void> | undefined
   #synced: Promise<void> | undefined
   #wasSynced = false
+  /** With `until: 'synced'`, true until the value has loaded. */
+  #awaitsSync: boolean
 
-  constructor(scope: Scope, page: PageVariables, target: Target, read: () => T) {
+  constructor(scope: Scope, page: PageVariables, target: Target, read: () => T, until?: unknown) {
     super(undefined as T)
     this.hasValue = false
     this.#scope = scope
     this.#page = page
     this.#target = target
     this.#read = read
+    this.#awaitsSync = until === 'synced'
+    if (this.#awaitsSync) page.followSync()
     this.#kept = scope.once('kept variables', () => new Map())
     whenCollected(page, this, page.hold(target))
   }
@@ -42,11 +47,20 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   }
 
   get isLoaded(): boolean {
-    return this.#page.isLoaded(this.#target)
+    const [page, target, { connection }] = [this.#page, this.#target, this.#scope]
+    if (!page.isLoaded(target)) return false
+    this.#awaitsSync &&= !hasSynced(connection, page) && !(target[0] === '=' && page.versions(target.slice(1))[0])
+    // The console then says why the page waits.
+    if (this.#awaitsSync && !page.hadRoom && connection.status?.phase !== 'ready') connection.isWanted = true
+    return !this.#awaitsSync
+  }
+
+  get #topics(): readonly (Target | 'sync')[] {
+    return this.#awaitsSync ? [this.#target, 'sync'] : [this.#target]
   }
 
   get loaded(): Promise<void> {
-    this.#loaded ??= this.#until(() => this.isLoaded, [this.#target])
+    this.#loaded ??= this.#until(() => this.isLoaded, this.#topics)
     return this.#loaded
   }
 
@@ -95,7 +109,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     this.keep()
     if (this.isWatched) {
       this.#unwatch ??= this.#watch(
-        [this.#target],
+        this.#topics,
         () => this.refresh(),
         () => this.end(),
       )
@@ -138,7 +152,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
       if (isBegun) look()
       ended(this.#page.ended ?? connection.ended ?? new RoomLeftError())
     }
-    if (topics.includes('sync')) stops.push(connection.listen({ status: look }))
+    if (topics.includes('sync')) stops.push(connection.listen({ status: look, members: look }))
     stops.push(this.#page.watch('end', end))
     stops.push(this.#scope.whenLeft(end))
     if (this.#page.ended) end()

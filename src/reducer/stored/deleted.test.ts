@@ -186,6 +186,8 @@ it('[G9] 40 games that a page deletes at once take one transaction each, and are
   const [, { room }] = await table.seat(['ada', 'ben'], list)
   const games = words(40).map((name) => replicate(room, name, list))
   await table.run(Promise.all(games.map((game) => game.dispatch('move'))))
+  // A checkpoint is a transaction too.
+  await table.network.settle()
   const transact = vi.spyOn(writesOf(room).store, 'transact')
 
   await table.run(Promise.all(games.map((game) => game.delete())))
