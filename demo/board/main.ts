@@ -75,11 +75,6 @@ class BoardPage {
     })
   }
 
-  /** All that the person did is on the disk. */
-  get saved(): Promise<unknown> {
-    return this.#list.saved
-  }
-
   #render(): void {
     const { status } = this.#page.room
     const isWritable = status !== 'left' && status !== 'failed'
@@ -181,7 +176,9 @@ void openRoomPage({
   rooms: 'board/',
   show: (page) => {
     board = new BoardPage(page)
-    return () => board?.saved ?? Promise.resolve()
+    return async () => {
+      for await (const count of page.room.unsaved) if (count === 0) return
+    }
   },
   render: () => board?.refresh(),
   describe: () => null,

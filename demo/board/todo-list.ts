@@ -28,7 +28,6 @@ export class TodoList {
   readonly #ticks: VariableMap<Value>
   readonly #places: VariableMap<Value>
   #items: readonly Item[] | null = null
-  #saving: Promise<unknown> = Promise.resolve()
 
   constructor(room: Pick<Room<Person>, 'variables'>, self: Person, events: TodoListEvents) {
     this.#self = self
@@ -47,11 +46,6 @@ export class TodoList {
   /** What this browser has saved is there. */
   get loaded(): Promise<unknown> {
     return Promise.all([this.#texts.loaded, this.#ticks.loaded, this.#places.loaded])
-  }
-
-  /** Resolves when all that was changed is on the disk of this browser. */
-  get saved(): Promise<unknown> {
-    return this.#saving
   }
 
   get items(): readonly Item[] {
@@ -139,10 +133,9 @@ export class TodoList {
   #keep(saving: Promise<unknown>): void {
     // Subscribers are called after this task.
     this.#items = null
-    const settled = saving.then(
+    saving.then(
       () => this.#events.settled(null),
       (error: unknown) => this.#events.settled(error),
     )
-    this.#saving = Promise.all([this.#saving, settled])
   }
 }

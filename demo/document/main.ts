@@ -49,7 +49,6 @@ function showDocument(page: RoomPage): () => Promise<unknown> {
   setInterval(render, renderEvery)
   table.refresh()
   connectViewLink(page)
-  warnOfUnsaved(() => paragraphs.some(({ unsaved }) => unsaved))
   return () => Promise.all(paragraphs.map((paragraph) => paragraph.done()))
 }
 
@@ -89,15 +88,6 @@ function showSkeletons(): void {
     return view.element
   })
   byId('paragraphs', HTMLElement).replaceChildren(...cards)
-}
-
-/** Only while something is unsaved: a page that always asks is never kept by the back/forward cache. */
-function warnOfUnsaved(isUnsaved: () => boolean): void {
-  const warn = (event: BeforeUnloadEvent) => event.preventDefault()
-  setInterval(() => {
-    if (isUnsaved()) addEventListener('beforeunload', warn)
-    else removeEventListener('beforeunload', warn)
-  }, renderEvery)
 }
 
 /** The keyboard of a phone covers the lower half of the page: the field that has the focus moves above it. */

@@ -55,6 +55,7 @@ export class Paragraph {
   #doing: Doing = { type: 'nothing' }
   /** What the person has typed without the lock. It stays in the field until a lock takes it or the person discards it. */
   #draft: Draft | null = null
+  readonly #warnOfDraft = (event: Event): void => event.preventDefault()
   /** The person has finished before the lock has come. */
   #isDoneEarly = false
   #notice: Notice | null = null
@@ -100,18 +101,14 @@ export class Paragraph {
     return this.#view.element
   }
 
-  /** Typed, and not confirmed by the room. */
-  get unsaved(): boolean {
-    const doing = this.#doing
-    return this.#draft !== null || ('writer' in doing && doing.writer.unsaved !== null)
-  }
-
-  /** Also called by the clock: the certainty of a lock ends without an event. */
   render(): void {
     const { room, isPresent } = this.#context
     // A newcomer's store is empty until it has the room, and with it the members' names.
     const hasRoom = room.members.current.some(({ self, state }) => !self && state !== undefined)
     this.#isLoaded ||= this.#isRead && (hasRoom || isPresent())
+    // A draft that waits for its lock is no write yet, so `warnOfUnsaved` does not know it.
+    if (this.#draft) addEventListener('beforeunload', this.#warnOfDraft)
+    else removeEventListener('beforeunload', this.#warnOfDraft)
     const card = this.#card()
     this.#view.render(card)
     if (this.#isLoaded) this.#conflict.render(this.#stored, card.mode === 'free')

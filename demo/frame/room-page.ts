@@ -80,6 +80,7 @@ export async function openRoomPage(content: Content): Promise<void> {
       links,
       state: self,
       until: 'local',
+      warnOfUnsaved: true,
       partition,
       onWaiting: (why) => status.wait(why),
     })

@@ -61,6 +61,7 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
    * more than 56 KiB, a state of more than 200 KiB, more than 10,000 pending actions, or a full store.
    * None of these changes the state. Rejects with `RoomLeftError` after `close()` or `leave()`, or
    * with `OutcomeUnknownError` if the action was on its way then, or at a split after which this group has refused it.
+   * An action from before `leave()` goes on for 5 s. If it then rejects with `OutcomeUnknownError`, it stays saved.
    */
   dispatch(action: A): Promise<void>
   /**
@@ -88,6 +89,6 @@ export interface Replicated<S, A> extends Loadable<S>, Disposable {
   onAction(listener: (confirmed: ConfirmedAction<S, A>) => void, options?: { signal?: AbortSignal }): Unsubscribe
   /** The states of this game that merges could not join with the room's. `writes` is the list of `room.unmerged`. */
   unmergedStates(writes: readonly Unmerged[]): S[]
-  /** Stops following the room, and ends all subscriptions. `leave()` does the same. The state stays in the room. */
+  /** Stops following the room, and ends all subscriptions. Unlike `leave()`, it discards unsent actions. The state stays in the room. */
   close(): void
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { compile } from 'svelte/compiler'
 import { root } from '../../scripts/tree.js'
+import { blockOf } from '../recipes/blocks.js'
 import { expect, test } from './kit.js'
 
 const svelte = `<script>
@@ -88,4 +89,61 @@ test('a page without a majority shows its status, and the last known holder as n
   await expect(shown).toHaveText(['no-quorum', `${leader.peerId} false`])
   await expect(() => lone.page.evaluate(() => window.kit.room.recover({ acceptDataLoss: true }))).toPass()
   await expect(shown).toHaveText(['ready', / true$/])
+})
+
+const svelteBoard = `<script>
+  import { onDestroy } from 'svelte'
+  const { room, asStore } = $props()
+  const order = asStore(room.store.observe('order'))
+  const cards = asStore(room.store.observeAll('card/'))
+  onDestroy(() => {
+    room.store.update('closed', (count = 0) => count + 1)
+    room.leave()
+  })
+</script>{#each $order?.value ?? [] as key}{$cards.get(key).value}{/each}`
+
+const boards = `
+  import { mount, unmount } from 'svelte'
+  import { createApp, onUnmounted } from 'vue'
+  ${blockOf('docs/guide/react.md', 'shallowRef').text.replace(/const title.*/, '')}
+  const { room: { name }, comity: { asStore, join } } = window.kit
+  const target = () => document.body.appendChild(document.createElement('output'))
+  Promise.all([join(name), join(name)]).then(([room, ofSvelte]) => {
+    const component = mount(Board, { target: target(), props: { room: ofSvelte, asStore } })
+    const app = createApp({ setup() {
+      const order = useObservable(() => room.store.observe('order'))
+      const cards = useObservable(() => room.store.observeAll('card/'))
+      onUnmounted(() => {
+        room.store.update('closed', (count = 0) => count + 1)
+        room.leave()
+      })
+      return () => order.value?.value.map((key) => cards.value.get(key).value).join('')
+    } })
+    app.mount(target())
+    window.unmountAll = () => [unmount(component), app.unmount()]
+  })`
+
+test("the guide's recipes for Svelte and Vue draw whole transactions, and an unmount loses no update", async ({
+  meet,
+}) => {
+  const tab = await (await meet('one browser')).open()
+  const { page } = tab
+  const errors: string[] = []
+  page.on('pageerror', ({ message }) => errors.push(message))
+  const contents = compile(svelteBoard, { name: 'Board' }).js.code + boards
+  const { outputFiles } = await build({
+    stdin: { contents, loader: 'ts', resolveDir: root },
+    bundle: true,
+    write: false,
+  })
+  await page.addScriptTag({ content: outputFiles[0]?.text ?? '' })
+  await expect(page.locator('output')).toHaveCount(2)
+  for (let n = 1; n <= 10; n++) {
+    const then = [{ delete: `card/${n - 1}` }, { set: `card/${n}`, value: n }, { set: 'order', value: [`card/${n}`] }]
+    await page.evaluate(`kit.room.store.transact(${JSON.stringify({ then })})`)
+    await expect(page.locator('output')).toHaveText([`${n}`, `${n}`])
+  }
+  await page.evaluate('unmountAll()')
+  await expect.poll(() => page.evaluate(`kit.room.store.get('closed')`)).toMatchObject({ value: 2 })
+  expect(errors).toEqual([])
 })

@@ -8,14 +8,17 @@ import { root } from '../../scripts/tree.js'
 import { type Project, plainEnvironment } from '../tools/project.js'
 
 /** Runs `comity create` of `consumer` while npm is offline. The app then gets its own tarball, and this repository's tools. */
-export async function createOffline(consumer: Project, app: Project): Promise<void> {
+export async function createOffline(consumer: Project, app: Project, ...flags: string[]): Promise<void> {
   rmSync(app.folder, { recursive: true })
   const env = {
     ...plainEnvironment(),
     npm_config_offline: 'true',
     npm_config_cache: join(consumer.folder, '.no-cache'),
   }
-  const made = spawnSync(process.execPath, [consumer.own('comity'), 'create', app.folder], { env, encoding: 'utf8' })
+  const made = spawnSync(process.execPath, [consumer.own('comity'), 'create', app.folder, ...flags], {
+    env,
+    encoding: 'utf8',
+  })
   expect(made).toMatchObject({ status: 1, stderr: expect.stringContaining('The app is written: run npm install') })
 
   const { dependencies } = JSON.parse(app.read('package.json'))

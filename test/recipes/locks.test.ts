@@ -26,7 +26,15 @@ describe.each([
   it.each(endings)('holds its locks during the work, and none after %s', async (ending) => {
     const { story, a, b } = await threeTabs(quote + ending)
     const work = new Work()
-    const given = { read: nothing, editOne: nothing, isStale: () => true, from: 'a', to: 'b', [callback]: work.run }
+    const given = {
+      showPaused: nothing,
+      read: nothing,
+      editOne: nothing,
+      isStale: () => true,
+      from: 'a',
+      to: 'b',
+      [callback]: work.run,
+    }
     const started = story.start(a, block(quote), given)
     await story.until(() => work.isBegun)
     expect(await heldNames(story, b)).toEqual(holds)
@@ -37,20 +45,34 @@ describe.each([
 
 it('joins, saves under the lock, and gives the result of the callback', async () => {
   const { story, a, b } = await threeTabs('plain')
-  expect(await story.run(a, block('const saved'), { edit: () => 'edited' }, 'saved')).toBe('edited')
+  expect(await story.run(a, block('const saved'), { edit: () => 'edited', showPaused: nothing }, 'saved')).toBe(
+    'edited',
+  )
   expect(await story.settle(b.page.room.store.get('paragraph-3'))).toMatchObject({ value: 'edited' })
 })
 
 it('a callback that has lost its lock hears that, and saves nothing', async () => {
   const { story, a, b } = await threeTabs('late')
   const edit = vi.fn((signal: AbortSignal) => new Promise((resolve) => (signal.onabort = () => resolve('late'))))
-  const started = story.start(a, block('const saved'), { edit })
+  const started = story.start(a, block('const saved'), { edit, showPaused: nothing })
   await story.until(() => edit.mock.calls.length > 0)
   await story.acquire(b, 'paragraph-3', { steal: true })
   await expect(story.end(started)).rejects.toMatchObject({ name: 'AbortError' })
   await story.pass(500)
   expect(edit).toHaveResolvedWith('late')
   expect(await story.settle(b.page.room.store.get('paragraph-3'))).toBeUndefined()
+})
+
+it('a holder that is cut off pauses before the next one gets the lock', async () => {
+  const story = new RecipeStory('unsure', { registrar: true })
+  const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+  await story.pass(3_000)
+  const [edit, showPaused] = [vi.fn(() => new Promise(nothing)), vi.fn()]
+  story.start(a, block('const saved'), { edit, showPaused })
+  await story.until(() => edit.mock.calls.length > 0)
+  story.cutOff(a, [b, c])
+  await story.settle(b.page.room.locks.acquire('paragraph-3'), 30_000)
+  expect(showPaused.mock.calls).toEqual([[true]])
 })
 
 it('each variant of a request runs its callback, and leaves nothing held', async () => {

@@ -85,4 +85,12 @@ it('a spectator gives up its vote, and takes it again', async () => {
   expect(showVote.mock.calls).toEqual([[false], [true]])
 })
 
+it('says "Saving…" until a write has settled', async () => {
+  const { story, a } = await threeTabs('saving')
+  const shown: string[] = []
+  await story.run(a, blockOf('docs/guide/room.md', 'room.unsaved'), { show: (text: string) => shown.push(text) })
+  await story.settle(a.page.room.store.set('k', 1))
+  expect(shown).toEqual(['', 'Saving…', ''])
+})
+
 itRunsEveryBlock(manual)

@@ -1,6 +1,7 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { WatchPosition } from '../../src/index.js'
-import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
+import { createNetwork } from '../../src/testing/index.js'
+import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
 const manual = ['docs/guide/store.md', 'docs/reference/store.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -76,6 +77,26 @@ it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async 
   await story[ending](a)
   await story.pass(500)
   expect(await story.settle(b.page.room.store.entries())).toEqual([])
+})
+
+it('an ephemeral key comes back after each sleep of its page, and ends with leave()', async () => {
+  const network = createNetwork()
+  onTestFinished(network.close)
+  const other = await network.page().join('r')
+  const page = network.page()
+  const room = await page.join('r', { role: 'learner' })
+  const online = other.store.observe('online/ann')
+  const seen: unknown[] = []
+  online.subscribe((found) => seen.push(Boolean(found)))
+  await online.loaded
+  const loop = evaluate(block('online/ann'), { room })
+  await vi.waitUntil(() => online.current, 60_000)
+  for (const ms of [30_000, 15_000]) {
+    page.freeze(ms)
+    await network.advance(ms + 5_000)
+  }
+  await Promise.all([room.leave(), loop, network.advance(3_000)])
+  expect(seen).toEqual([false, true, false, true, false, true, false])
 })
 
 it('the transfer loses no deposit that came after its reads', async () => {

@@ -14,6 +14,7 @@ it('shows a lone visitor all paragraphs before the search for the others ends, a
   await set(story, a, 'colors', 'of Ann')
   await story.pass(3_000)
   await night(story, b, a)
+  vi.stubGlobal('removeEventListener', () => {})
   vi.stubGlobal('document', new JSDOM().window.document)
   onTestFinished(() => void vi.unstubAllGlobals())
   const { room } = visit(story, { until: 'local' }, b).page

@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/tree.js'
+import { playBoardAtDesk } from '../package/board.js'
 import { followTutorial } from '../package/tutorial.js'
 import { expect } from './desk.js'
 import { Project, run } from './project.js'
@@ -38,5 +39,17 @@ export const reactStarter: Tool = {
     } finally {
       await clone.remove()
     }
+  },
+}
+
+/** The stories of `test/package/board.test.ts`, with the oldest major version of React that the hooks support. */
+export const react18Board: Tool = {
+  packages: [],
+  async check(project) {
+    const app = new Project(project.folder)
+    rmSync(app.folder, { recursive: true })
+    await project.run(project.own('comity'), 'create', app.folder, '--react')
+    await app.install('react@18.3.1', 'react-dom@18.3.1')
+    await playBoardAtDesk(app)
   },
 }

@@ -9,7 +9,7 @@ import type { Project } from './project.js'
 import { ours } from './project.js'
 import { nextApp, react18 } from './react.js'
 import { site } from './site.js'
-import { reactStarter, starter } from './starter.js'
+import { react18Board, reactStarter, starter } from './starter.js'
 import { jest, vitest } from './test-runners.js'
 import { compilePage, compileServer, resolutions } from './types.js'
 
@@ -139,6 +139,7 @@ export const tools = {
   site,
   starter,
   'starter-react': reactStarter,
+  'board-react-18': react18Board,
   'sveltekit-guide': svelteKitGuide,
   'next-guide': nextGuide,
   'typescript5.6': typescript('5.6.3', 'nodenext', 'bundler', 'node10'),

@@ -47,7 +47,8 @@ export interface Lock extends HoldEvents, AsyncDisposable {
   readonly state: HoldState
   /**
    * Aborts with a `LockLostError` when the lock is lost, up to one task later than `state`. Also
-   * aborts at `room.leave()`, with the reason `left`, but not after its own release.
+   * aborts at `room.leave()`, with the reason `left`, but not after its own release. An offline holder
+   * hears of no loss: its `state` is `unsure`.
    */
   readonly signal: AbortSignal
   /**
@@ -86,8 +87,8 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    */
   downgrade(): Promise<void>
   /**
-   * Gives the lock back. Resolves when the room has agreed. Does nothing if the lock was already
-   * released or lost.
+   * Gives the lock back, after the updates that it fences. Resolves when the room has agreed.
+   * Does nothing if the lock was already released or lost.
    */
   release(): Promise<void>
 }

@@ -34,6 +34,7 @@ export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text
     // With a signaling server, links begin on its relay while WebRTC connects.
     relayFirst: true,
     until: 'local',
+    warnOfUnsaved: true,
     onWaiting: (why) => onWaiting(why),
   })
   onWaiting = watchStatus(room, showStatus)

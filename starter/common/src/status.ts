@@ -1,4 +1,4 @@
-import { type Room, RoomAuthError, SignalingError, type Waiting } from 'comity'
+import { type LockObservation, type Room, RoomAuthError, SignalingError, type Waiting } from 'comity'
 
 const reasons: Record<Waiting['reason'], string> = {
   loading: 'Connecting…',
@@ -36,10 +36,12 @@ export function watchStatus(room: Room, show: (text: string) => void): (why: Wai
 }
 
 /** Which page holds the microphone, and how many wait for it. */
-export function describeMicrophone(room: Room, holder: string | null, waiters: number): string {
+export function describeMicrophone(room: Room, { holder, waiters, mine }: LockObservation): string {
+  // A holder that is cut off cannot hear that another page has got the lock.
+  if (mine === 'unsure') return 'Please pause: this page has lost touch with the room'
   if (holder === null) return 'Free'
   const speaker = holder === room.peerId ? 'You speak' : 'Another page speaks'
-  return waiters > 0 ? `${speaker}, ${waiters} waiting` : speaker
+  return waiters.length > 0 ? `${speaker}, ${waiters.length} waiting` : speaker
 }
 
 /** Why the room cannot be opened. */

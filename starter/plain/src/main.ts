@@ -8,8 +8,8 @@ const element = <T extends HTMLElement>(id: string): T => document.getElementByI
 
 /** A lock: one page holds it, and the others wait in line. */
 function showMicrophone(room: Room): void {
-  room.locks.observe('microphone').subscribe(({ holder, waiters }) => {
-    element('microphone').textContent = describeMicrophone(room, holder, waiters.length)
+  room.locks.observe('microphone').subscribe((view) => {
+    element('microphone').textContent = describeMicrophone(room, view)
   })
   const button = element('speak')
   button.onclick = async function speak() {
@@ -47,6 +47,7 @@ function showStatus(text: string): void {
 async function start(): Promise<void> {
   const room = await joinRoom(await readLink(), showStatus)
   showNote(room, element('note'))
+  room.unsaved.subscribe((count) => (element('saving').hidden = count === 0))
   showMicrophone(room)
   showInvite()
 }

@@ -1,5 +1,5 @@
 import type { Room } from 'comity'
-import { RoomProvider, useLock, useRoom } from 'comity/react'
+import { RoomProvider, useLock, useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
 import { showNote } from './note.ts'
@@ -31,11 +31,12 @@ export function App({ room, status }: { room: Room | null; status: string }): Re
 /** A shared text: all pages may type at once, also offline. */
 function Note(): ReactNode {
   const room = useRoom()
+  const isSaving = useObservable(room.unsaved, (count) => count > 0)
   const parent = useRef<HTMLDivElement>(null)
   useEffect(() => showNote(room, parent.current as HTMLElement), [room])
   return (
     <section>
-      <h2>Note</h2>
+      <h2>Note {isSaving && <small>Saving…</small>}</h2>
       <div id="note" ref={parent} />
     </section>
   )
@@ -53,7 +54,7 @@ function Microphone(): ReactNode {
       <h2>Microphone</h2>
       <div className="row">
         <p id="microphone" role="status">
-          {view && describeMicrophone(room, view.holder, view.waiters.length)}
+          {view && describeMicrophone(room, view)}
         </p>
         <button type="button" onClick={() => setWant(!want)}>
           {hold ? 'Done' : want ? 'Cancel' : 'Speak'}

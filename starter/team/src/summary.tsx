@@ -18,7 +18,7 @@ export function Summary({ markUnsent }: { markUnsent(): void }): ReactNode {
   const summary = textOf(useObservable(room.store.observe('summary'))?.value)
   const draft = useNotes(() => readNote(key))
   const [request, setRequest] = useState<{ takesOver: boolean } | null>(null)
-  const { hold, error } = useHold(request && acquire, [room, request])
+  const { hold, state, error } = useHold(request && acquire, [room, request])
   const view = useObservable(room.locks.observe('summary'))
   const holder = useObservable(room.members, (members) => members.find(({ peerId }) => peerId === view.holder)?.state)
   const isTaken = view.isLive && view.holder && view.holder !== room.peerId
@@ -73,7 +73,7 @@ export function Summary({ markUnsent }: { markUnsent(): void }): ReactNode {
           aria-label="Summary"
           rows={3}
           maxLength={4000}
-          readOnly={!hold || isBusy}
+          readOnly={state !== 'held' || isBusy}
           value={draft ?? summary}
           onChange={({ target }) => writeNote(key, target.value)}
         />
@@ -87,6 +87,7 @@ export function Summary({ markUnsent }: { markUnsent(): void }): ReactNode {
         </div>
       )}
       {request && !isAsking && !alert && <p role="alert">Your lock has ended. Lock the summary again to go on.</p>}
+      {state === 'unsure' && <p role="status">Editing is paused, since your lock may have ended. Your draft stays.</p>}
       {request && <Waiting />}
       {alert}
       <Unmerged onEdit={editAgain} />
