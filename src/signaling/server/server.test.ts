@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -7,7 +8,7 @@ import type { SignalingLimits } from './limits.js'
 import { createSignalingServer } from './server.js'
 
 const bench = new Bench()
-afterEach(() => bench.dispose())
+afterEach(() => bench.dispose().finally(() => vi.useRealTimers()))
 
 describe('a room', () => {
   it('reports present, new and leaving peers, and passes signals on with the true sender', async () => {
@@ -256,21 +257,26 @@ describe('limits', () => {
     const idle = await bench.raw(url)
     expect(await idle.take('error')).toMatchObject({ code: 'idle' })
     expect((await within(idle.closed, 'close')).code).toBe(4004)
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     const pinging = await bench.server({ limits: { pingMs: 30 } })
     const alice = await bench.entered(pinging.url, 'room', 'alice')
     const frozen = await bench.entered(pinging.url, 'room', 'frozen')
     frozen.socket.pause()
+    vi.advanceTimersByTime(30)
+    await once(alice.socket, 'ping')
+    await alice.settle()
+    vi.advanceTimersByTime(30)
     expect(await alice.take('peer-left')).toMatchObject({ peerId: 'frozen' })
   })
 
   it('pings every one of more connections than a batch has', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     const pinging = await bench.server({ limits: { pingMs: 200, enterMs: 1e6, connectionsPerAddress: 100 } })
-    for (let count = 0; count < 100; count++) {
-      // The first ones answer and stay, so the last ones are never in the first batch.
-      const { socket } = await bench.raw(pinging.url)
-      if (count >= 64) socket.pause()
-    }
-    await expect.poll(() => pinging.metrics().connections, { timeout: 20_000 }).toBeLessThanOrEqual(64)
+    const pings: Promise<unknown>[] = []
+    for (let count = 0; count < 100; count++) pings.push(once((await bench.raw(pinging.url)).socket, 'ping'))
+    vi.advanceTimersByTime(200)
+    await within(Promise.all(pings), 'the pings')
+    expect(pinging.metrics().connections).toBe(100)
   })
 
   it.each([

@@ -1,5 +1,5 @@
 /** Rooms that share a socket, at a real server. */
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { SocketPool } from '../client/socket-pool.js'
 import { type RoutedPacket, writePacket } from '../packet.js'
@@ -177,11 +177,16 @@ describe('limits', () => {
   })
 
   it('closes a socket without rooms, and cuts one that answers no ping', async () => {
-    const server = await bench.server({ limits: { enterMs: 1_000, pingMs: 1_000 } })
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const server = await bench.server({ limits: { enterMs: 1_000, pingMs: 2_000 } })
     // The second replaces the first in its only room.
     const [empty, frozen] = [await openRaw(server.url), await openRaw(server.url)]
     frozen.socket.pause()
-    expect((await within(empty.closed, 'the close')).reason).toBe('idle')
+    vi.advanceTimersByTime(1_000)
+    expect((await empty.closed).reason).toBe('idle')
+    vi.advanceTimersByTime(3_000)
+    vi.useRealTimers()
     await eventually(() => expect(server.metrics()).toMatchObject({ connections: 0, peers: 0 }))
   })
 })
