@@ -22,9 +22,9 @@ const never = new Promise<never>(() => {})
 const pass = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 async function append({ document }: ServedRoom, more: string): Promise<void> {
-  const held = await document<Y.Doc>('text')
-  held.doc.getText().insert(held.doc.getText().length, more)
-  await held.flush()
+  const { doc, flush } = await document<Y.Doc>('text')
+  doc.getText().insert(doc.getText().length, more)
+  await flush()
 }
 
 describe('[W1] a keeper runs the code of the app', slow, () => {

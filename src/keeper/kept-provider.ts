@@ -82,8 +82,8 @@ export class KeptProvider {
     return awareness
   }
 
-  /** As `ServedDocument.flush`. */
-  async flush(): Promise<void> {
+  /** As `ServedDocument.flush`. Apps take it out of the object, as they do with `document`. */
+  readonly flush = async (): Promise<void> => {
     const fault = await this.#held.stored()
     if (fault === 'dropped') throw this.#dropped()
     if (fault?.code === 'storage') throw new StorageError(fault.message, fault.reason)

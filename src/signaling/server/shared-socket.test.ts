@@ -5,7 +5,7 @@ import { SocketPool } from '../client/socket-pool.js'
 import { type RoutedPacket, writePacket } from '../packet.js'
 import { closeCodes } from '../protocol.js'
 import { writeControl, writeStreamFrame } from '../stream-frame.js'
-import { Bench, enterMessage, Inbox, type TestClient, within } from '../test-kit.js'
+import { Bench, enterMessage, Inbox, type TestClient } from '../test-kit.js'
 
 const bench = new Bench()
 afterEach(() => bench.dispose())
