@@ -3,6 +3,7 @@ import type { RoomKeys } from '../shared/secret.js'
 import type { Value } from '../shared/value.js'
 import { whenAborted } from './aborted.js'
 import { ComityError, OptionsMismatchError } from './errors.js'
+import { type Login, noting, tokenOf } from './login.js'
 import { checkJoin, type Joining, type JoinOptions, localNameOf, warnOnce } from './options.js'
 import type { PagePeer } from './page/peer.js'
 import { untilReady } from './page/waiting/until-ready.js'
@@ -42,6 +43,7 @@ interface Shared {
   readonly joining: Joining
   readonly peer: PagePeer
   readonly opened: Promise<void>
+  readonly login: Login
 }
 
 /** Makes `join` and `forget` for a page that has no room yet. */
@@ -64,17 +66,25 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     joining.signal?.throwIfAborted()
     platform.require(joining)
     if (secret === null) refuseDowngrade(room)
-    else {
-      const asked = joining
-      unlocking.add(asked)
-      try {
+    const asked = joining
+    let token: string | undefined
+    try {
+      if (secret !== null) {
+        unlocking.add(asked)
         joining = { ...asked, keys: await platform.keysOf(room, secret) }
-      } finally {
-        unlocking.delete(asked)
       }
-      joining.signal?.throwIfAborted()
+      const known = shared.get(localNameOf(joining))
+      if (known && hasLogin(known)) {
+        // A `leave()` that was not awaited gives up its handle a microtask later.
+        await Promise.resolve()
+        const { isIdle, leaving, connection } = known.peer
+        if (isIdle && !leaving && !joining.user) token = await tokenOf(joining, connection.clock)
+      }
+    } finally {
+      unlocking.delete(asked)
     }
-    const { peer, opened } = shareWith(joining, options)
+    joining.signal?.throwIfAborted()
+    const { peer, opened } = shareWith(joining, options, token)
     const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting, joining.merge)
     peer.hold(handle as unknown as RoomHandle<Value>)
     try {
@@ -93,7 +103,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
       throw new OptionsMismatchError('secret')
   }
 
-  function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>): Shared {
+  function shareWith(joining: Joining, options: Omit<JoinOptions, 'state'>, token: string | undefined): Shared {
     const name = localNameOf(joining)
     const known = shared.get(name)
     if (known && !known.peer.leaving) {
@@ -102,8 +112,10 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
         known.peer.addOptions(joining)
         return known
       }
-      if (canContinue(known, joining)) {
-        known.peer.updateOptions(joining)
+      // The server has authorized the earlier login, and the same token function or cookie may stand for another one now.
+      const isSameLogin = !hasLogin(known) || joining.user || (token && token === known.login.token)
+      if (isSameLogin && canContinue(known, joining)) {
+        known.peer.updateOptions(noting(joining, known.login))
         const entry = { ...known, joining }
         shared.set(name, entry)
         return entry
@@ -111,13 +123,14 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
       known.peer.leaveNow()
     }
     const leaving = known || forgetting.has(name) ? Promise.all([known?.peer.leaving, forgetting.get(name)]) : null
-    const peer = platform.createPeer(joining, () => {
+    const login = {}
+    const peer = platform.createPeer(noting(joining, login), () => {
       if (shared.get(name)?.peer === peer) shared.delete(name)
     })
     // The leaving peer may be the only one that has the room, and it uses the identity of this tab.
     // So the new peer starts after it.
     const opened = leaving ? peer.openAfter(leaving) : peer.open()
-    const entry = { joining, peer, opened }
+    const entry = { joining, peer, opened, login }
     shared.set(name, entry)
     opened.catch(() => {})
     return entry
@@ -148,6 +161,10 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
   return { join, forget }
 }
 
+function hasLogin({ joining, peer }: Shared): boolean {
+  return joining.admission === 'server' || Boolean(joining.token && joining.urls[0] && peer.storage !== 'memory')
+}
+
 /**
  * Whether an idle peer can continue with new options. Only the options that cannot change while it
  * runs are compared. A peer that stores the room in memory may be the only one that has it, so a
@@ -172,9 +189,6 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       more.admission,
     ])
   }
-  // The server has authorized the earlier login, and the same token function or cookie may stand for another one now.
-  const hasLogin = joining.admission === 'server' || (joining.token && joining.urls[0] && peer.storage !== 'memory')
-  if (hasLogin && !joining.user) return false
   // After `setRole` both the role of the first `join` and the present one fit.
   if (joining.learnerOnly !== first.learnerOnly && joining.learnerOnly !== peer.learnerOnly) return false
   if (first.transports.some((transport, i) => transport !== joining.transports[i]) && peer.storage !== 'memory')

@@ -1,5 +1,7 @@
 /** One page, whose user logs out. */
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { peerOf } from '../client/entry-peer.js'
+import { createSignalingServer } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
 import { createSecret, RemovedError, RoomAuthError } from './index.js'
 import { createNodeRooms } from './rooms.js'
@@ -27,6 +29,43 @@ it('[W5] a join within `linger` is authorized anew, also with the same token fun
   await cy.store.set('title', 'by Cy')
   await office.hurry(office.remove('cy'))
   expect(cy.error).toBeInstanceOf(RemovedError)
+})
+
+/** An open room, whose `join` has no step before it looks for a peer. The server refuses the token `eve`. */
+async function startApp() {
+  const server = await createSignalingServer({
+    port: 0,
+    host: '127.0.0.1',
+    settleMs: 0,
+    authorize: ({ token }) => token !== 'eve',
+  })
+  const [page, directory] = [createNodeRooms(), temporaryPath()]
+  onTestFinished(() => page.forget(name, { directory, acceptDataLoss: true }).finally(() => server.close()))
+  const options = { signaling: server.url, directory, linger: 60_000, onWaiting: ignore }
+  return { server, join: (token: () => string | Promise<string>) => page.join(name, { ...options, token }) }
+}
+
+it('the same token keeps the peer, also without the server', async () => {
+  const { server, join } = await startApp()
+  const first = await join(() => 'ann')
+  await first.leave()
+  const second = await join(async () => 'ann')
+  await server.close()
+  void second.leave()
+  const third = await join(() => 'ann')
+  await third.leave()
+  expect(new Set([first, second, third].map(peerOf)).size).toBe(1)
+})
+
+it.each<[string, () => string | Promise<string>]>([
+  ['differs', () => 'eve'],
+  ['fails', () => Promise.reject(new Error('no login'))],
+  ['never comes', () => new Promise(ignore)],
+])('[W5] a join right after the call of leave() is authorized anew if its token %s', async (_, first) => {
+  const { join } = await startApp()
+  void (await join(() => 'ann')).leave()
+  const token = vi.fn<typeof first>(() => 'eve').mockImplementationOnce(first)
+  await expect(join(token).then((room) => room.leave())).rejects.toBeInstanceOf(RoomAuthError)
 })
 
 it('forget() warns of a missing secret only if it finds nothing', async () => {
