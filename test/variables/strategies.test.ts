@@ -5,6 +5,7 @@ import { Scope } from '../../src/client/scope.js'
 import { RoomVariable } from '../../src/client/variables/variable.js'
 import type { ConflictStrategy, Variable } from '../../src/index.js'
 import { defaultTiming } from '../../src/machine/settings.js'
+import { encodeValue } from '../../src/shared/value.js'
 import { isThorough } from '../thorough.js'
 import { Browser, Page, Room, Tab } from './world.js'
 
@@ -56,7 +57,7 @@ async function offline(seed: string, count: number, conflict: ConflictStrategy<I
     }
     await meet(all, 20_000)
   }
-  return { world, lists, added, meet, mingle }
+  return { world, tabs, lists, added, meet, mingle }
 }
 
 it('two pairs resolve apart, and one device of each meets the other', async () => {
@@ -65,6 +66,54 @@ it('two pairs resolve apart, and one device of each meets the other', async () =
   await meet([2, 3])
   await meet([1, 2])
   for (const list of lists.slice(1, 3)) expect(list.current.slice().sort()).toEqual(added)
+})
+
+describe('a function that joins all versions', () => {
+  /** Puts its own text first, so that no two devices give the same answer. */
+  const joining: ConflictStrategy<Items> = {
+    resolve: ({ versions }) => [...versions].sort((a, b) => +b.mine - +a.mine).flatMap(({ value }) => value),
+  }
+  const expectEachOnce = ({ lists, added }: Awaited<ReturnType<typeof offline>>) => {
+    expect(lists[0]?.current.slice().sort()).toEqual(added)
+    for (const list of lists) expect(list.current).toEqual(lists[0]?.current)
+  }
+
+  it.each(Array.from({ length: isThorough ? 100 : 12 }, (_, seed) => seed))(
+    'has each of three texts once: seed %i',
+    async (seed) => {
+      const devices = await offline(`three ${seed}`, 3, joining)
+      await devices.meet([0, 1, 2], 20_000)
+      expectEachOnce(devices)
+    },
+  )
+
+  it('has each text once if the third device comes later', async () => {
+    const devices = await offline('later', 3, joining)
+    await devices.meet([0, 1])
+    await devices.meet([1, 2])
+    await devices.meet([0, 1, 2])
+    expectEachOnce(devices)
+  })
+
+  it('has each of two texts once while another variable changes, and leaves nothing after the next set', async () => {
+    const devices = await offline('busy', 2, joining)
+    const { world, tabs, lists } = devices
+    for (const { page } of tabs) page.variables.hold('=cursor')
+    await devices.meet([0, 1], 0)
+    for (let step = 0; step < 200; step++) {
+      for (const { page } of tabs) page.variables.set('cursor', encodeValue(step))
+      await Promise.resolve()
+      await world.run(5)
+    }
+    expectEachOnce(devices)
+
+    void lists[0]?.set([])
+    const page = tabs[1]?.page.variables
+    page?.hold('*')
+    await Promise.resolve()
+    await world.run(3_000)
+    expect(page?.names('')).toEqual(['cursor', 'x'])
+  })
 })
 
 describe.each(Array.from({ length: isThorough ? 200 : 12 }, (_, seed) => seed))('seed %i', (seed) => {

@@ -25,6 +25,7 @@ beforeEach(() => {
   const defaults = { whenNoQuorum: 'wait', timing: () => defaultTiming } as const
   scope = new Scope(new RoomConnection(new TestClock()), defaults)
   page.begin({ mark: 'me', post: (notice) => posted.push(notice), leftovers: null })
+  page.hear({ isSynced: true })
 })
 
 afterEach(() => vi.unstubAllGlobals())
@@ -130,7 +131,7 @@ describe('resolve', () => {
     asked[0]?.answer('ab')
     await quiet()
     expect([x.current, x.versions.length]).toEqual(['ab', 1])
-    expect(sets()).toMatchObject([{ over: ['ann:1', 'me0:1'] }])
+    expect(sets()).toMatchObject([{ over: ['ann:1', 'me0:1'] }, { name: 'comity:guests/answers/x' }])
   })
 
   it('asks no page of a browser that set none of the versions', async () => {
@@ -178,8 +179,17 @@ describe('resolve', () => {
       ...theirs,
       value: Uint8Array.of(...(answer?.value?.subarray(0, 3) ?? []), ...encodeValue('theirs')),
     }
-    const clock = Object.entries({ me: 1, ann: 1 })
-    page.hear({ versions: [['x', [mine, other] as never]], prefixes: [], clock, saved: 1, size })
+    const clock = Object.entries({ me: 2, ann: 1 })
+    page.hear({
+      versions: [
+        ['x', [mine, other] as never],
+        ['comity:guests/answers/x', []],
+      ],
+      prefixes: [],
+      clock,
+      saved: 2,
+      size,
+    })
     await quiet()
     expect([x.current, x.versions.length, asked.length]).toEqual(['mine', 2, 1])
   })

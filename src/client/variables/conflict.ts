@@ -27,8 +27,7 @@ export interface VariableConflict<T> {
  *   replaces all versions.
  * - `resolve`: the newest version until the function has answered. Pages of browsers that set one
  *   of the versions are asked, once for each conflict, and the first answer is set for all peers.
- *   Different answers are a new conflict. But a page that has received nothing except the other
- *   answers to its own conflict is not asked again, and the newest answer counts.
+ *   An answer that is made of all edits of the other answers ends the conflict. Other answers are a new conflict.
  *
  * If a function throws, rejects or returns undefined, this is reported as an uncaught error of the
  * page, and the newest version counts.

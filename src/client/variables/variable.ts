@@ -311,12 +311,14 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
 
   #beginToAsk(resolve: NonNullable<Strategy<T>['resolve']>): Question<T> {
     const question = new Question(this.#page, this.name, this.#scope.connection.clock, resolve, (value) => {
-      this.#set(asAnswer(checkValue(value, 'options.conflict.resolve')))
+      return this.#set(asAnswer(checkValue(value, 'options.conflict.resolve'))).dot
     })
     const look = () => question.look()
-    const unwatch = this.#page.watch(`=${this.name}`, look)
+    const notes = `=${question.notes.name}` as const
+    const ends = ([`=${this.name}`, notes, 'sync'] as const).map((topic) => this.#page.watch(topic, look))
+    ends.push(this.#page.hold(notes))
     this.#scope.whenLeft(() => {
-      unwatch()
+      for (const end of ends) end()
       question.abort()
     })
     // In a later microtask, since the caller does not have the variable yet.
