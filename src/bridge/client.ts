@@ -4,9 +4,9 @@
  */
 
 import type { Reply } from '../contract/messages.js'
+import type { LossListener } from '../shared/data-loss.js'
 import { chunk } from './chunk.js'
 import type { WorkerPort } from './port.js'
-import { noteStorageLoss } from './storage-loss.js'
 
 export type { WorkerPort } from './port.js'
 
@@ -23,6 +23,7 @@ export async function startWorker(
   locks: LockManager,
   make?: () => Worker,
   needsAll = false,
+  onDataLoss?: LossListener,
 ): Promise<Reply<WorkerPort>> {
   // After a failure the worker asks for the script, and that load reports the cause.
   if (needsAll && !make)
@@ -32,7 +33,7 @@ export async function startWorker(
   try {
     const [module, from] = await Promise.all([loadStart(), make ?? loadSource()])
     starter = module
-    return await module.start(typeof from === 'function' ? from : from.default, locks, noteStorageLoss)
+    return await module.start(typeof from === 'function' ? from : from.default, locks, onDataLoss)
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error)
     return { ok: false, failure: { code: 'worker-blocked', message, details: { directive: '' } } }

@@ -17,7 +17,7 @@ it('a loss of all databases keeps its time, and a later loss of one has its own'
   vi.spyOn(console, 'warn').mockImplementation(() => {})
   const times = [null, 'corrupt', null, null].map((cause, i) => {
     vi.spyOn(Date, 'now').mockReturnValue(i + 1)
-    noteStorageLoss(cause, cause ? 'comity' : 'comity:minutes:variables')
+    noteStorageLoss(cause, cause ? 'comity' : 'comity:minutes:variables', [0, 0, 1, 3][i])
     return storageLostAt()
   })
   expect(times).toEqual([null, 2, 2, 4])

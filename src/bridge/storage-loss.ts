@@ -3,12 +3,10 @@
  * `localStorage`, which has files of its own.
  */
 import type { Failure } from '../shared/failure.js'
-import { variablesName, yjsPrefix } from '../shared/life.js'
+import { yjsPrefix } from '../shared/life.js'
 import { registryName } from '../shared/registry-name.js'
 
 const key = 'comity:storage-lost'
-/** Begins the key that says that a database of variables or of a Yjs document exists. The registry lists the logs. */
-const createdPrefix = 'comity:created:'
 
 /** The time of a loss that `localStorage` has not taken, ms since 1970. */
 let unsaved: number | null = null
@@ -23,33 +21,6 @@ export function whenStorageLost(room: string, tell: (failure: Failure) => void):
   return () => listeners.delete(tell)
 }
 
-/** The databases whose names begin with this were deleted on purpose. */
-export function noteDeleted(prefix: string): void {
-  try {
-    for (const one of Object.keys(localStorage))
-      if (one.startsWith(createdPrefix + prefix)) localStorage.removeItem(one)
-  } catch {
-    // The browser allows no storage, so nothing was stored.
-  }
-}
-
-/** All databases of the room with this local name were deleted on purpose. */
-export function noteRoomDeleted(room: string): void {
-  for (const prefix of [variablesName(room), yjsPrefix(room)]) noteDeleted(prefix)
-}
-
-/** Notes that the database was created `now`. Returns when that has last happened, ms since 1970, or 0. */
-function noteCreated(database: string, now: number): number {
-  let before = 0
-  try {
-    before = Number(localStorage.getItem(createdPrefix + database))
-    localStorage.setItem(createdPrefix + database, String(now))
-  } catch {
-    // Then a loss shows only if the browser reports it.
-  }
-  return before
-}
-
 function report(database: string, what: string, cause: string): void {
   if (reported.has(database)) return
   reported.add(database)
@@ -57,19 +28,17 @@ function report(database: string, what: string, cause: string): void {
   console.warn(`comity: ${message}`)
   for (const [tell, room] of listeners)
     if (
-      database === registryName ||
+      !database.includes(':') ||
       database.replace(/:[^:]*$/, '') === `comity:${room}` ||
       database.startsWith(yjsPrefix(room))
     )
       queueMicrotask(() => tell({ code: 'storage', message, details: { reason: 'cleared' } }))
 }
 
-/** A `LossListener` that records a loss at the present time. */
-export function noteStorageLoss(cause: string | null, database: string): void {
+/** Records a loss at the present time. `createdAt`: when the database was created before, ms since 1970, or 0. */
+export function noteStorageLoss(cause: string | null, database: string, createdAt = 0): void {
   const [, document] = /^comity-yjs:.*?":(".*)/.exec(database) ?? []
   const content = document ? `the Yjs document ${document}` : database.endsWith(':variables') && "a room's variables"
-  const now = Date.now()
-  const createdAt = content ? noteCreated(database, now) : 0
   if (!createdAt && cause === null) return
   const other = database.includes(':') ? "a room's log and store" : 'unsaved variables'
   report(
@@ -79,7 +48,7 @@ export function noteStorageLoss(cause: string | null, database: string): void {
   )
   // A loss of all databases keeps its time while they are found missing one by one.
   if (cause === null && createdAt < (storageLostAt() ?? 0)) return
-  unsaved = now
+  unsaved = Date.now()
   try {
     localStorage.setItem(key, String(unsaved))
     unsaved = null

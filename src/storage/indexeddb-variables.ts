@@ -57,10 +57,10 @@ export class IndexedDbVariables implements VariableStorage {
     })
   }
 
-  /** Rejects with a `StorageFault`. The database closes when `signal` is aborted. */
-  static async open(room: string, signal?: AbortSignal): Promise<IndexedDbVariables> {
+  /** Rejects with a `StorageFault`. The database closes when `signal` is aborted. `suffix` ends its name. */
+  static async open(room: string, signal?: AbortSignal, suffix = ''): Promise<IndexedDbVariables> {
     const database = await openDatabase<Schema>(
-      variablesName(room),
+      variablesName(room) + suffix,
       schemaVersion,
       (database) => {
         for (const store of stores) database.createObjectStore(store)

@@ -18,7 +18,9 @@ const blockedFor = 5_000
 const slowFor = 20_000
 
 /** Ends the name of a database that stands in for an unusable one. No other name of Comity ends with it. */
-const spareSuffix = '~'
+export const spareSuffix = '~'
+/** The pauses before further tries to open an unusable file, ms. A virus scanner holds one briefly, and a damaged one delays each visit. */
+const retryPauses = [100, 500]
 
 export let tellDataLoss: LossListener = () => {}
 
@@ -30,13 +32,14 @@ export function whenDataLost(listener: LossListener): void {
 /**
  * Rejects with a `StorageFault`: `blocked`, `slow`, `newer-schema`, `quota`, or `unavailable` for
  * any other error of the browser. The connection closes when `signal` is aborted.
- * A file that the browser cannot open is replaced by an empty database.
+ * A file that the browser cannot open in three tries is replaced by an empty database.
  */
 export async function openDatabase<S extends DBSchema>(
   name: string,
   version: number,
   upgrade: NonNullable<OpenDBCallbacks<S>['upgrade']>,
   signal?: AbortSignal,
+  [pause, ...later]: readonly number[] = retryPauses,
 ): Promise<IDBPDatabase<S>> {
   refuseIfAborted(signal)
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -70,6 +73,10 @@ export async function openDatabase<S extends DBSchema>(
     return database
   } catch (error) {
     if (isUnusable(error) && !name.endsWith(spareSuffix)) {
+      if (pause) {
+        await new Promise((resolve) => setTimeout(resolve, pause))
+        return openDatabase(name, version, upgrade, signal, later)
+      }
       const create: typeof upgrade = (...given) => {
         tellDataLoss(String(error), name)
         return upgrade(...given)
@@ -91,7 +98,7 @@ export function refuseIfAborted(signal: AbortSignal | undefined): void {
 
 /**
  * Rejects with a `StorageFault`: `blocked` if another tab keeps the database open. The browser then
- * deletes it later.
+ * deletes it later. The spare goes too, and an unusable file stays.
  */
 export async function deleteDatabase(name: string): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -100,10 +107,9 @@ export async function deleteDatabase(name: string): Promise<void> {
     timer = setTimeout(() => reject(fault), blockedFor)
   })
   try {
-    await Promise.race([deleteDB(name), late])
+    await Promise.race([deleteDB(name + spareSuffix).finally(() => deleteDB(name)), late])
   } catch (error) {
-    if (isUnusable(error) && !name.endsWith(spareSuffix)) return deleteDatabase(name + spareSuffix)
-    throw storageFaultOf(error, 'unavailable')
+    if (!isUnusable(error)) throw storageFaultOf(error, 'unavailable')
   } finally {
     clearTimeout(timer)
   }

@@ -2,8 +2,9 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { blockOf } from '../recipes/blocks.js'
-import { expect, onlyInAll, type Tab, unless } from './kit.js'
+import { expect, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { type Profile, test } from './profiles.js'
+import { loadBuild } from './released.js'
 
 const sqlite = '--enable-features=IdbSqliteBackingStore'
 /** The size of a page in Chromium's SQLite files, bytes. The first page has the list of tables. */
@@ -34,7 +35,7 @@ function fileWith(profile: Profile, text: string): string {
 }
 
 /** Opens the room and its document. `errors` are the messages of the room's `error` events. */
-async function visit(profile: Profile) {
+async function visit(profile: Pick<Profile, 'open'>) {
   const tab = await profile.open()
   await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
   const errors = await tab.page.evaluateHandle(async () => {
@@ -147,4 +148,77 @@ test("the manual's logout deletes a private room, and neither that nor clearData
   await open()
   expect(await read({ page })).toEqual({ text: '', isLost: false })
   expect(warnings).toEqual([expect.stringContaining('pass its secret')])
+})
+
+/** Joins with that build, and sets these variables. Resolves with all variables of the room. */
+async function setVariables(tab: Tab, build: '0.8.0' | 'present', values: Record<string, string> = {}) {
+  await loadBuild(tab, build)
+  return tab.page.evaluate(async (values) => {
+    const room = await window.kit.comity.join('minutes', { linger: 0 })
+    const all = room.variables('')
+    await all.loaded
+    for (const [name, value] of Object.entries(values)) await all.get(name).set(value)
+    const found = Object.fromEntries(all.current)
+    await room.leave()
+    return found
+  }, values)
+}
+
+/** Deletes the databases whose names end so, as an app's own code does. */
+const deleteDatabases = ({ page }: Tab, end: string) =>
+  page.evaluate(async (end) => {
+    for (const { name } of await indexedDB.databases())
+      if (name?.endsWith(end)) await new Promise((resolve) => (indexedDB.deleteDatabase(name).onsuccess = resolve))
+  }, end)
+
+test('a logout that deletes all of IndexedDB is no loss, and no database has a key in localStorage', async ({
+  context,
+}) => {
+  const browser = { open: () => openTab(context) }
+  let tab = await browser.open()
+  await setVariables(tab, '0.8.0', { title: saved })
+  for (const last of ['0.8.0', 'present']) {
+    await tab.page.reload()
+    await deleteDatabases(tab, '')
+    const next = await visit(browser)
+    tab = next.tab
+    await write(tab)
+    expect([(await read(tab)).isLost, await next.errors()], `after ${last}`).toEqual([false, []])
+  }
+  await tab.page.reload()
+  await setVariables(tab, 'present')
+  expect(await tab.page.evaluate(() => Object.keys(localStorage))).toEqual([expect.stringContaining('comity:ended:')])
+})
+
+test('the loss of variables that 0.8.0 has stored is told', async ({ context }) => {
+  const tab = await openTab(context)
+  await setVariables(tab, '0.8.0', { title: saved })
+  await deleteDatabases(tab, ':variables')
+  const next = await visit({ open: () => openTab(context) })
+  await read(next.tab)
+  await expect.poll(next.errors).toEqual([expect.stringContaining("a room's variables")])
+})
+
+test('the spare database of 0.8.0 opens, and its variables stay when the first file opens again', async ({
+  profile,
+}) => {
+  const ann = profile(sqlite)
+  await setVariables(await ann.open(), '0.8.0', { title: saved, place: 'hall' })
+  await ann.quit()
+  const path = fileWith(ann, 'versions')
+  const bytes = readFileSync(path)
+  writeFileSync(path, Buffer.alloc(bytes.length, 7))
+  const locked = await ann.open()
+  await setVariables(locked, '0.8.0', { title: 'Tuesday' })
+  expect(await setVariables(locked, 'present', { time: 'noon' })).toEqual({ title: 'Tuesday', time: 'noon' })
+  await ann.quit()
+  writeFileSync(path, bytes)
+
+  const tab = await ann.open()
+
+  expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', time: 'noon', place: 'hall' })
+  await tab.page.evaluate(async () => (await window.kit.comity.join('minutes')).variable('time').delete())
+  expect(await setVariables(tab, 'present')).toEqual({ title: 'Tuesday', place: 'hall' })
+  await tab.page.evaluate(() => window.kit.comity.forget('minutes', { acceptDataLoss: true }))
+  expect(await setVariables(tab, 'present')).toEqual({})
 })

@@ -1,9 +1,9 @@
 /** Reads and adds to the databases in which `y-indexeddb` keeps the documents of a room, without loading that library. */
-import { noteDeleted, noteStorageLoss } from '../../bridge/storage-loss.js'
 import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
+import { noteCreated, noteDeleted } from '../page/created-databases.js'
 import { requireDatabaseList } from '../platform.js'
 import type { DocumentCopies } from './documents.js'
 
@@ -32,7 +32,7 @@ async function transact<T>(name: string, mode: IDBTransactionMode, use: (updates
   const database = await new Promise<IDBDatabase>((resolve, reject) => {
     const opening = indexedDB.open(name)
     opening.onupgradeneeded = (event) => {
-      checkDataLoss(event, noteStorageLoss)
+      checkDataLoss(event, noteCreated)
       opening.result.createObjectStore('updates', { autoIncrement: true })
       opening.result.createObjectStore('custom')
     }

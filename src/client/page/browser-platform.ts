@@ -2,7 +2,8 @@
 
 import { chunk } from '../../bridge/chunk.js'
 import { startWorker } from '../../bridge/client.js'
-import { noteRoomDeleted, storageLostAt, whenStorageLost } from '../../bridge/storage-loss.js'
+import { storageLostAt, whenStorageLost } from '../../bridge/storage-loss.js'
+import { variablesName, yjsPrefix } from '../../shared/life.js'
 import { systemClock } from '../../shared/system-clock.js'
 import { storedCopies } from '../documents/stored-copies.js'
 import { errorOf } from '../error-of.js'
@@ -12,6 +13,7 @@ import { requireDatabaseList } from '../platform.js'
 import { randomAuthor } from '../variables/author.js'
 import { BrowserBatons, forgetBaton } from '../variables/batons.js'
 import { Leftovers } from '../variables/leftovers.js'
+import { noteCreated, noteDeleted } from './created-databases.js'
 import { followCondition, isLoneVoter, keepBusy, lastWordTakes } from './life/condition.js'
 import { postTabGoodbyes } from './life/goodbye.js'
 import { beginLife, browserLocks, forgetIdentity, recallIdentity, rememberIdentity } from './life/identity.js'
@@ -91,7 +93,7 @@ export const browserPlatform: PagePlatform = {
         )
       })
       .catch(() => {})
-    const started = await startWorker(browserLocks, worker ?? undefined, isRelayFirst)
+    const started = await startWorker(browserLocks, worker ?? undefined, isRelayFirst, noteCreated)
     isLoading = false
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
@@ -150,13 +152,14 @@ export const browserPlatform: PagePlatform = {
 export async function forgetRoom(joining: Joining): Promise<boolean> {
   requireDatabaseList('forget()')
   const room = localNameOf(joining)
-  const started = await startWorker(browserLocks, joining.worker ?? undefined)
+  const started = await startWorker(browserLocks, joining.worker ?? undefined, false, noteCreated)
   if (!started.ok) throw errorOf(started.failure)
   const forgotten = await started.value.forget(room).finally(() => started.value.close())
   if (!forgotten.ok) throw errorOf(forgotten.failure)
   forgetIdentity(room)
   forgetBaton(room)
-  noteRoomDeleted(room)
+  noteDeleted(variablesName(room))
+  noteDeleted(yjsPrefix(room))
   for (const notes of [storedNotes(room), storedNotes(room, 'actions')]) notes.watch(notes.remove)()
   const leftovers = new Leftovers(room)
   await leftovers.opened

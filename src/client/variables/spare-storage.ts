@@ -1,5 +1,5 @@
 /**
- * Where leftovers go when `localStorage` is full: a database that only this file uses. A browser
+ * Where leftovers go when `localStorage` is full, and the marks of `created-databases.ts`. A browser
  * drops a write that still waits for another transaction when its page is gone, so the database of
  * the variables would not do.
  */
@@ -7,6 +7,8 @@ import { noteStorageLoss } from '../../bridge/storage-loss.js'
 import { checkDataLoss } from '../../shared/data-loss.js'
 
 const name = 'comity-leftovers'
+/** Begins the key of a database's mark. Its value is the time of the creation, ms since 1970. */
+export const createdPrefix = 'comity:created:'
 /** Longest delay of a `join` by this database, ms. Opening it takes a few. */
 const readWithin = 2_000
 
@@ -24,6 +26,8 @@ function open(): Promise<void> {
       resolve()
     }
     request.onupgradeneeded = (event) => {
+      // `database` is not set yet, so this drops the marks. They are of databases that have gone with this one.
+      moveOldMarks()
       checkDataLoss(event, noteStorageLoss)
       request.result.createObjectStore(name)
     }
@@ -32,10 +36,37 @@ function open(): Promise<void> {
       database = request.result
       database.onversionchange = close
       database.onclose = close
+      moveOldMarks()
       resolve()
     }
   })
   return opening
+}
+
+/** Release 0.8.0 keeps its marks in `localStorage`. */
+function moveOldMarks(): void {
+  try {
+    for (const [key, at] of Object.entries(localStorage)) {
+      if (!key.startsWith(createdPrefix)) continue
+      void withSpare('readwrite', (store) => store.put(Number(at), key))
+      localStorage.removeItem(key)
+    }
+  } catch {
+    // The browser allows no storage, so nothing was stored.
+  }
+}
+
+/** All keys with this prefix. */
+export function rangeOf(prefix: string): IDBKeyRange {
+  return IDBKeyRange.bound(prefix, `${prefix}\uffff`)
+}
+
+/** As `withSpare`, once the database is open. Never rejects. */
+export function useSpare(mode: IDBTransactionMode, use: (store: IDBObjectStore) => void): Promise<boolean> {
+  return open().then(
+    () => withSpare(mode, use),
+    () => false,
+  )
 }
 
 /** Starts a transaction within this call. Resolves with whether it completed; false if it cannot start. */
@@ -57,14 +88,12 @@ export function withSpare(mode: IDBTransactionMode, use: (store: IDBObjectStore)
 /** Calls `found` with each value whose key has the prefix. Resolves after that or after 2 s, and never rejects. */
 export function readSpare<T>(prefix: string, found: (value: T) => void): Promise<void> {
   const read = (store: IDBObjectStore) => {
-    const request = store.getAll(IDBKeyRange.bound(prefix, `${prefix}\uffff`))
+    const request = store.getAll(rangeOf(prefix))
     request.onsuccess = () => request.result.forEach(found)
   }
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, readWithin)
     const done = () => resolve(clearTimeout(timer))
-    open()
-      .then(() => withSpare('readonly', read))
-      .then(done, done)
+    void useSpare('readonly', read).then(done)
   })
 }
