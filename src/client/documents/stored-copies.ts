@@ -3,8 +3,8 @@ import { checkDataLoss } from '../../shared/data-loss.js'
 import { yjsPrefix } from '../../shared/life.js'
 import { storageFaultOf } from '../../shared/storage-fault.js'
 import { StorageError } from '../errors.js'
-import { noteCreated, noteDeleted } from '../page/created-databases.js'
 import { requireDatabaseList } from '../platform.js'
+import { noteCreated, noteDeleted } from '../variables/created-databases.js'
 import type { DocumentCopies } from './documents.js'
 
 /** `room` is the room's local name. */

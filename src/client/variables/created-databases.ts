@@ -3,7 +3,7 @@
  * in IndexedDB themselves: a logout that deletes all databases takes them along. The registry lists the logs.
  */
 import { noteStorageLoss } from '../../bridge/storage-loss.js'
-import { createdPrefix, rangeOf, useSpare } from '../variables/spare-storage.js'
+import { createdPrefix, rangeOf, useSpare } from './spare-storage.js'
 
 /** A `LossListener`. */
 export function noteCreated(cause: string | null, database: string): void {
