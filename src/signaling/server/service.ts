@@ -327,6 +327,8 @@ export class SignalingService implements ConnectionListener {
         reason === 'unauthorized' ? refuseAsUnauthorized(connection, message) : connection.refuse(reason, message),
       removed: (room, user) => void this.users?.removed(room, user),
       tell: ({ connection, knowsForgotten }, message) => {
+        // M10: the pages of a closing server are still there, and a page of 0.8.0 would drop its links to them.
+        if (this.#closing && message.type === 'peer-left') return
         if (message.type !== 'forgotten' || knowsForgotten) connection.send(message)
       },
       deliver: ({ connection }, packet) => connection.sendPacket(packet),

@@ -352,6 +352,9 @@ export class PageNetwork {
         break
       case 'down':
         this.#isSignalingUp = false
+        // M10: sockets close one by one, so the server may have reported these as gone. A fork would drop their links.
+        for (const { peerId, browserId, connected } of this.#members)
+          if (connected) this.#visible.set(peerId, browserId)
         this.#updateConnections()
         break
       case 'peer-entered':
