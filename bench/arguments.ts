@@ -48,6 +48,7 @@ const coreNames = [
   'guest-game',
   'guest-views',
   'hidden-member',
+  'large-store',
   'crowd',
   'crowd-simulated',
 ] as const

@@ -28,6 +28,7 @@ import { benchIdle } from './idle.js'
 import { benchJoining } from './joining.js'
 import { benchKeeper } from './keeper.js'
 import { benchKeptDocuments } from './kept-documents.js'
+import { benchLargeStore } from './large-store.js'
 import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
 import { openPlace, type Place } from './place.js'
@@ -67,9 +68,17 @@ const cache = join(root, 'node_modules/.cache/comity')
 async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
   const loadsApps = args.cores.some((name) =>
-    ['download', 'cold-start', 'reload', 'guests', 'returning', 'guest-game', 'guest-views', 'hidden-member'].includes(
-      name,
-    ),
+    [
+      'download',
+      'cold-start',
+      'reload',
+      'guests',
+      'returning',
+      'guest-game',
+      'guest-views',
+      'hidden-member',
+      'large-store',
+    ].includes(name),
   )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
   mkdirSync(cache, { recursive: true })
@@ -107,6 +116,7 @@ async function main(args: BenchArguments): Promise<void> {
     }
     if (args.cores.includes('returning')) add(await benchReturning(folder, args.rounds))
     if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
+    if (args.cores.includes('large-store')) add(await benchLargeStore(folder, args.rounds))
     if (args.cores.includes('guest-views')) add(await benchGuestViews(folder, args.rounds))
     if (args.cores.includes('hidden-member')) add(await benchHiddenMember(folder, args.rounds))
     if (args.cores.includes('crowd')) add(await benchCrowd(folder))

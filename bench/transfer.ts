@@ -5,7 +5,7 @@ import { BenchRoom } from './room.js'
 import { median } from './samples.js'
 import { reasonOf, sleep } from './waiting.js'
 
-/** Keys of the two stores. The large one is near a room's default limit of 4,096. */
+/** Keys of the two stores. The large one also fits a room of an earlier release. */
 const small = 400
 const large = 4_000
 /** The aim for the large store's time, as a multiple of the small one's: linear, plus a fifth for noise. */

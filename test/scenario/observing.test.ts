@@ -100,6 +100,18 @@ it('observeAll shows whole transactions, and keeps unchanged entries across a sn
   expect(new Set(seen.map((all) => all.get('d/kept'))).size).toBe(1)
 })
 
+it('observeAll gives a sorted Map for each change, and leaves the earlier ones as they were', async () => {
+  const { story, a } = await open('sorted')
+  const { store } = a.page.room
+  const seen = record(store.observeAll(''))
+  const expected: unknown[] = []
+  for (const [i, key] of [...'mazbm9Z😀\uffffzab'].entries()) {
+    await story.settle(store.transact({ then: [{ set: key, value: i }, { delete: i % 4 === 0 ? 'a' : 'none' }] }))
+    expected.push((await story.settle(store.entries())).map(({ key, value, revision }) => [key, { value, revision }]))
+  }
+  expect(seen.slice(-expected.length).map((all) => [...structuredClone(all)])).toEqual(expected)
+})
+
 it('keeps `missing`, `settings`, members and their states while they are unchanged', async () => {
   const { story, a } = await open('same objects')
   const { room } = a.page

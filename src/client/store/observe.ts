@@ -3,7 +3,7 @@ import type { StoreRecord } from '../../contract/messages.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
-import { isSameRecord, keepMap, memoize } from '../unchanged.js'
+import { isSameRecord, memoize } from '../unchanged.js'
 import type { Revised } from './store.js'
 
 export function observeKey<T>(scope: Scope, key: string): Loadable<Revised<T> | undefined> {
@@ -15,25 +15,55 @@ export function observeKey<T>(scope: Scope, key: string): Loadable<Revised<T> | 
   )
 }
 
+/**
+ * Each change gives a new `Map`, since programs keep and compare old ones. Filling it is most of a change's cost, and
+ * is fastest from two flat lists.
+ */
 export function observePrefix<T>(scope: Scope, prefix: string): Loadable<ReadonlyMap<string, Revised<T>>> {
-  let known = new Map<string, { readonly record: StoreRecord; readonly revised: Revised<T> }>()
-  let shown: ReadonlyMap<string, Revised<T>> = new Map()
-  return scope.observe(`entries ${prefix}`, shown, (value) =>
+  const records = new Map<string, StoreRecord>()
+  let keys: string[] = []
+  let values: Revised<T>[] = []
+  let shown = new Map<string, Revised<T>>()
+  return scope.observe<ReadonlyMap<string, Revised<T>>>(`entries ${prefix}`, shown, (value) =>
     scope.connection.watch({ type: 'entries', prefix }, (told) => {
       if (told.type !== 'entries') return
-      const before = known
-      if (told.isAll) known = new Map()
+      const gone = new Set(told.isAll ? keys : [])
+      let isChanged = false
       for (const [key, record] of told.records) {
-        const old = before.get(key)
-        if (!record) known.delete(key)
+        const old = records.get(key)
+        if (record) gone.delete(key)
+        else if (old) gone.add(key)
         // Bytes are compared too: after a merge, one revision can stand for another value.
-        else known.set(key, old && isSameRecord(old.record, record) ? old : { record, revised: revisedOf(record) })
+        if (!record || isSameRecord(old, record)) continue
+        const at = placeOf(keys, key)
+        values.splice(at, old ? 1 : 0, revisedOf(record))
+        if (!old) keys.splice(at, 0, key)
+        records.set(key, record)
+        isChanged = true
       }
-      const sorted = [...known].sort(([a], [b]) => (a < b ? -1 : 1))
-      shown = keepMap(shown, new Map(sorted.map(([key, { revised }]) => [key, revised])))
+      if (gone.size > 0) {
+        for (const key of gone) records.delete(key)
+        values = values.filter((_, i) => !gone.has(keys[i] as string))
+        keys = keys.filter((key) => !gone.has(key))
+      }
+      if (isChanged || gone.size > 0) {
+        shown = new Map()
+        for (let i = 0; i < keys.length; i++) shown.set(keys[i] as string, values[i] as Revised<T>)
+      }
       value.set(shown)
     }),
   )
+}
+
+/** The number of sorted keys before this one. */
+function placeOf(keys: readonly string[], key: string): number {
+  let [low, high] = [0, keys.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((keys[middle] as string) < key) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 function revisedOf<T>({ value, revision }: StoreRecord): Revised<T> {
