@@ -94,6 +94,8 @@ export const onlyInAllFiles: readonly string[] = [
   // The cards stand for the example games with the installed package.
   'test/package/chess.test.ts',
   'test/package/quiz.test.ts',
+  // Minutes of real work. `test/scenario/large-store.test.ts` passes the small limit in CI.
+  'test/node/large-store.test.ts',
   // Five whole browsers. The simulator runs its parts in CI.
   'test/package/offline-pairs.test.ts',
   // Further runs of a demo or an example that CI runs in a browser.

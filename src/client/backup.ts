@@ -20,6 +20,9 @@ export interface ImportResult {
 /** Largest export, bytes: above that of a store and variables at all their limits. Larger data is not sent to the worker. */
 export const exportBytesMax = 48 * 1024 * 1024
 
+/** Most commands of an import that are under way together: half of those that the worker lets wait. */
+const commandsAtOnce = 8_192
+
 export async function exportRoom(
   scope: Scope,
   all: VariableMap<Value>,
@@ -74,7 +77,8 @@ export async function importRoom(
       }
     }
   }
-  await Promise.all(plan.commands.map(write))
+  for (let i = 0; i < plan.commands.length; i += commandsAtOnce)
+    await Promise.all(plan.commands.slice(i, i + commandsAtOnce).map(write))
 
   const present = all.current
   await Promise.all(

@@ -121,6 +121,7 @@ it('[F5] move() is refused below machine version 4', async () => {
 })
 
 it('a booking that does not fit into the store changes nothing', async () => {
+  room = roomAt(6, 'ann', 'bob')
   store(...Array(4_095).fill(null))
   await expect(calendarOf().book(slot(0, 1))).rejects.toMatchObject({ name: 'LimitExceededError' })
   expect(room.script.state.store.items.size).toBe(4_095)

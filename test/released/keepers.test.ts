@@ -75,6 +75,32 @@ describe.runIf(keeping.every(isInHistory))('[M7] beside a released build', { tim
     },
   )
 
+  it('[F5] a room with 4,096 keys admits a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
+    const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
+    const old: typeof today = await import(/* @vite-ignore */ entry)
+    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+    onTestFinished(() => server.close())
+    const options = { signaling: server.url, webrtc: false, linger: 0 }
+    const ann = await today.join('hall', options)
+    onTestFinished(() => ann.leave())
+    const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
+    while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
+    const ben = await old.join('hall', options)
+    const full = { limit: 'storeKeys', value: 4_096 }
+    for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
+    const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')
+    await vi.waitFor(() => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader), patiently)
+    await ben.store.delete('k0')
+    await ann.store.set('last', 1)
+    await ben.leave()
+    await keeper.stop()
+    await vi.waitFor(() => expect(ann.members.current).toHaveLength(1), patiently)
+
+    await ann.store.set('more', 1)
+
+    await expect(old.join('hall', options)).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
+  })
+
   it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
     const where = ['--host', '127.0.0.1', '--port', '0']
     const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())

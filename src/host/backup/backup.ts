@@ -8,6 +8,7 @@ import {
   itemSize,
   storeBytesMax,
   storeKeysMax,
+  storeKeysMaxAt,
   transactionBytesMax,
   transactionOpsMax,
 } from '../../machine/store/limits.js'
@@ -51,7 +52,7 @@ export function planImport(
     const after = new Map(existing)
     const isSkipped = (name: string) => !overwrite && (after.has(name) || isLeftOut?.(name))
     const chosen = entries.filter(([name]) => !isSkipped(name))
-    skipped.push(...entries.map(([name]) => name).filter(isSkipped))
+    for (const [name] of entries) if (isSkipped(name)) skipped.push(name)
     for (const [name, value] of chosen) after.set(name, value)
     return { chosen, after: [...after] }
   }
@@ -81,6 +82,8 @@ export function planImport(
   for (const [name] of counters.chosen) check('counterName', name.length, counterNameMax)
   for (const [name] of variables.chosen) check('variableName', name.length, nameMax)
   for (const [, value] of [...keys.chosen, ...variables.chosen]) check('valueBytes', value.length, valueBytesMax)
+  // This comes last, so that the caller raises the machine version only for an export that fits then.
+  check('storeKeys', keys.after.length, storeKeysMaxAt(machine.version))
 
   // Values that shrink go first, so that a store that fits in the end fits on the way.
   const grows = ([key, value]: NamedValues[number]): number =>

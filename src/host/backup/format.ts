@@ -25,8 +25,8 @@ export interface Backup {
 
 const mark = 'comity'
 const format = 1
-/** Most CBOR items of an export, without those inside values: over four times those of a full room. */
-const itemsMax = 2 ** 17
+/** Most CBOR items of an export, without those inside values: a fifth more than those of a full room. */
+const itemsMax = 2 ** 18
 
 const values = v.array(v.strictTuple([v.string(), bytes]))
 const backupSchema = v.strictObject({

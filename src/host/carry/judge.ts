@@ -55,6 +55,8 @@ export class Judge {
   readonly #reducers: ReadonlySet<string | null>
   /** The writes that were to be carried while the room knew nothing of their keys. */
   readonly #created = new Set<CarriedChange>()
+  /** The result of `#differing`, as of that applied index. */
+  #differences: { readonly index: number; readonly keys: Map<string, Origin> } = { index: 0, keys: new Map() }
 
   constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges) {
     const { origins } = machine.store
@@ -182,7 +184,7 @@ export class Judge {
     const { clock, forgotten = new Map<string, number>() } = this.#ended
     this.#forgotten = forgottenOf(origins)
     const forgets = hasForgotten(
-      [...origins.deleted, ...origins.keys].map(([key, origin]) => ({
+      [...origins.deleted, ...this.#differing(machine)].map(([key, origin]) => ({
         isDeletion: origins.deleted.has(key),
         isShared: this.#had(key, origin),
       })),
@@ -191,6 +193,21 @@ export class Judge {
     for (const writer of doubtedWriters(forgets, origins.clock.keys(), this.#forgotten, isShared))
       this.#doubtedHere.add(writer)
     this.#revisions.push(...this.#revisionsOf(machine, this.#forgottenDeletions(machine), []))
+  }
+
+  /**
+   * The room's keys that the ended store lacks, or whose last write it did not have. Only new writes are compared, since
+   * a large store takes hundreds of rounds.
+   */
+  #differing({ store: { origins }, appliedIndex }: MachineState): ReadonlyMap<string, Origin> {
+    const { index, keys } = this.#differences
+    if (index === appliedIndex) return keys
+    for (const [key, { revision }] of keys) if (origins.keys.get(key)?.revision !== revision) keys.delete(key)
+    origins.keys.forEach((origin, key) => {
+      if (origin.revision > index && !(this.#dots.has(key) && this.#had(key, origin))) keys.set(key, origin)
+    })
+    this.#differences = { index: appliedIndex, keys }
+    return keys
   }
 
   /** The room's own write of this key, if both histories came to the same result apart. The room keeps it. */
@@ -232,12 +249,12 @@ export class Judge {
   }
 
   /** Whether the ended history had every write of the room outside reducers, so that its conditions hold here too. */
-  #knowsAllOf({ store }: MachineState): boolean {
-    const { keys, deleted, counters, clock } = store.origins
+  #knowsAllOf(machine: MachineState): boolean {
+    const { deleted, counters, clock } = machine.store.origins
     const others = [...counters.values(), ...[...clock].filter(isUndated)]
     return (
       others.every((dot) => clockCovers(this.#ended.clock, dot)) &&
-      this.#hadAll([...keys, ...[...deleted].filter(([key]) => !isMark(key))], null)
+      this.#hadAll([...this.#differing(machine), ...[...deleted].filter(([key]) => !isMark(key))], null)
     )
   }
 
@@ -251,12 +268,12 @@ export class Judge {
    * If it had only an earlier value, or may have had one, the deletion collides and is listed.
    * Each key is returned once.
    */
-  #forgottenDeletions({ store }: MachineState): CarriedChange[] {
+  #forgottenDeletions(machine: MachineState): CarriedChange[] {
     const { clock, forgotten } = this.#ended
     const last = [...clock].at(-1)
     const isDoubted = (dot: Dot): boolean =>
       this.#doubtedThere.has(dot[0]) || Boolean(forgotten && clockCovers(forgotten, dot))
-    return [...store.origins.keys].flatMap(([key, origin]): CarriedChange[] => {
+    return [...this.#differing(machine)].flatMap(([key, origin]): CarriedChange[] => {
       if (!last || this.#dots.has(key) || this.#found.has(key)) return []
       const had = this.#had(key, origin)
       if (!had && !this.#base?.has(key) && !origin.dots.some(isDoubted)) return []

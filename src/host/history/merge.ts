@@ -51,6 +51,8 @@ export class HistoryMerge {
   #known: Lineage | null = null
   /** The entry by which this leader ends its history. */
   #ending: EntryId | null = null
+  /** The claim of the whole log with that end. Making one copies the machine, which takes seconds with a large store. */
+  #logged: { readonly end: string; readonly claim: HistoryClaim } | null = null
   /** The voters that have left this history for another one. */
   readonly #archived = new Set<PeerId>()
 
@@ -189,7 +191,16 @@ export class HistoryMerge {
   }
 
   #claim(hasQuorum: boolean): HistoryClaim {
-    const { foundedAt, lastCommand, branches } = hasQuorum ? this.#context.machine : this.#actions.logged()
-    return { hasQuorum, foundedAt, lastCommand, branches }
+    const { machine, raft } = this.#context
+    const claimOf = ({ foundedAt, lastCommand, branches }: typeof machine): HistoryClaim => ({
+      hasQuorum,
+      foundedAt,
+      lastCommand,
+      branches,
+    })
+    if (hasQuorum) return claimOf(machine)
+    const end = `${raft.entryTerm(raft.lastIndex)} ${raft.lastIndex} ${machine.appliedIndex}`
+    if (this.#logged?.end !== end) this.#logged = { end, claim: claimOf(this.#actions.logged()) }
+    return this.#logged.claim
   }
 }

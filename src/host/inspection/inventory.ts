@@ -11,7 +11,7 @@ import { electionsMax } from '../../machine/election/limits.js'
 import type { MachineState } from '../../machine/machine.js'
 import { semaphoresMax } from '../../machine/semaphore/limits.js'
 import { settingsOf } from '../../machine/state.js'
-import { storeBytesMax, storeKeysMax } from '../../machine/store/limits.js'
+import { storeBytesMax, storeKeysMaxAt } from '../../machine/store/limits.js'
 import { compareStrings } from '../../shared/codec.js'
 import { listItems, listWaits, type WholeItem } from './items.js'
 
@@ -91,7 +91,7 @@ function listLimits(
     { limit: 'elections', used: election.in(machine).size, max: electionsMax },
     { limit: 'ballots', used: ballot.in(machine).open.size, max: ballotsMax },
     { limit: 'counters', used: counter.in(machine).size, max: countersMax },
-    { limit: 'storeKeys', used: machine.store.items.size, max: storeKeysMax },
+    { limit: 'storeKeys', used: machine.store.items.size, max: storeKeysMaxAt(machine.version) },
     { limit: 'storeBytes', used: machine.store.size, max: storeBytesMax },
     { limit: 'pendingProposals', used: metrics.pendingCommands, max: Math.max(waitingMax, limits.pendingProposals) },
   ]

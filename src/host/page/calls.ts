@@ -22,6 +22,7 @@ import type { Applied, LockView } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
 import { defaultSettings } from '../../machine/settings.js'
+import { isSmallStoreFull } from '../../machine/store/limits.js'
 import { originsSince } from '../../machine/store/origins.js'
 import { listStore } from '../../machine/store/view.js'
 import { viewWaits } from '../../machine/waits.js'
@@ -219,11 +220,18 @@ export class PageSide {
       case 'import.check':
         this.#read(answerTo<'import.check'>(reply), () => this.#late.decodeBackup(call.data) && null, call.consistency)
         break
-      case 'import.plan':
-        this.#read(answerTo<'import.plan'>(reply), (machine) =>
-          this.#late.planImport(machine, call.variables, this.#late.decodeBackup(call.data), call.overwrite),
-        )
+      case 'import.plan': {
+        const answer = answerTo<'import.plan'>(reply)
+        const plan = (machine: MachineState) =>
+          this.#late.planImport(machine, call.variables, this.#late.decodeBackup(call.data), call.overwrite)
+        this.#read((first) => {
+          if (first.ok || !isSmallStoreFull(first.failure.details)) return answer(first)
+          // The next read waits for this command, so it finds the larger limit if the room can have it (F5).
+          this.submit({ type: 'store.enlarge' })
+          this.#read(answer, plan)
+        }, plan)
         break
+      }
       default:
         unreachable(call)
     }

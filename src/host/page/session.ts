@@ -24,7 +24,7 @@ import { closeVersion, newcomerVersion } from '../wire/versions.js'
 /** Most commands that are sent and unanswered. The machine keeps no more answers (S2). */
 const windowSize = 128
 /**
- * Most commands that wait behind those in flight. It is four times the keys of a store, so only a
+ * Most commands that wait behind those in flight. As a rule only a
  * loop that never awaits its writes gets here.
  */
 export const waitingMax = 16_384
