@@ -12,6 +12,7 @@ import { Channels } from './channels/channels.js'
 import { Lookout } from './history/lookout.js'
 import { LostVotes } from './history/lost-votes.js'
 import { HistoryMerge } from './history/merge.js'
+import { judgeStandings } from './history/parting.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
 import { Inquiry } from './page/inquiry.js'
@@ -31,6 +32,7 @@ export const lateCode = {
   asFork,
   decodeBackup,
   exportOf,
+  judgeStandings,
   keepTies,
   planImport,
   takeInventory,

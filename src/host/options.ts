@@ -21,6 +21,8 @@ import type { Abilities } from './wire/abilities.js'
 import type { Peer, Self } from './wire/peers.js'
 
 export interface HostOptions {
+  /** For a keeper: a peer knows a life or an entry that this disk lacks (N10, N11). May be called in each turn. */
+  readonly outdated?: (() => void) | undefined
   readonly self: Self
   readonly storage: Storage
   /** What the storage contains, including a room that was founded just now. */
@@ -101,8 +103,11 @@ export interface HostListener {
   joined?(lineage: Lineage): void
   /** This host has founded the room anew, so the room that this browser knew is lost (N1). */
   foundedAnew?(lineage: Lineage): void
-  /** This host runs on a copied or restored disk. Resolves when the browser has stored that (N10). */
-  copied?(): Promise<void>
+  /**
+   * This host runs on a copied or restored disk. Resolves when the browser has stored that (N10). `hasParted`: only
+   * its log contradicts the room's, which the disk of another browser may have caused (N11).
+   */
+  copied?(hasParted: boolean): Promise<void>
   met?(peer: Peer): void
   /** A transfer of leadership to that better leader has begun (M4). */
   handedOver?(to: PeerId): void

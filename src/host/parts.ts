@@ -376,6 +376,8 @@ export class HostParts {
     const { self, late } = this.options
     // N10: members of release 0.7.0 name no life in their greetings, but their log does.
     this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
+    if (this.#copyWatch.standings.size > 0)
+      late.value?.judgeStandings(this.context, this.#copyWatch, this.stateMachine.standing(0))
     if (this.#copyWatch.isMarked) {
       if (late.value) this.historyActions.leaveCopy(late.value)
       else late.need(() => {})
@@ -395,6 +397,7 @@ export class HostParts {
       refused: (refusal) => this.inbox.refused(refusal),
       recordedLife: (peerId) => this.machine.peers.get(peerId)?.incarnation,
       copyWatch: this.#copyWatch,
+      standing: (verdict) => this.stateMachine.standing(verdict),
       dropped: (reason) => this.inbox.dropped(reason),
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),

@@ -26,6 +26,10 @@ const adviceWithoutQuorum = {
   keepers: "voters: 'keepers' takes effect when a keeper leads, so the room needs its earlier voters, or recover()",
 } as const
 
+/** What the log says of a directory that seems to come from a backup. */
+const adviceWhenOutdated =
+  'lacks what a page has seen. If the directory comes from a backup or a snapshot, stop the keeper and run `comity restore` on it'
+
 /** What the app's code gets of a peer that has its room. */
 export interface RunningPeer {
   /** A further handle of the peer. It has to be left before the room closes or starts again. */
@@ -67,6 +71,8 @@ export class KeptRoom {
   #isStored = false
   #isClosed = false
   #hasRead = false
+  /** True once the log has said that a page knows more than the directory. */
+  #isOutdated = false
   #failure: Error | null = null
   /** Ends the wait of `#follow`. A founder tells nothing for as long as the server objects to it. */
   #stopReading: () => void = () => {}
@@ -170,6 +176,10 @@ export class KeptRoom {
       webrtc: undefined,
       keeper: {
         ...(createSocket && { createSocket }),
+        outdated: () => {
+          if (!this.#isOutdated) log(adviceWhenOutdated)
+          this.#isOutdated = true
+        },
         onlyKeepers:
           voters === 'keepers' ? (context, submit) => new OnlyKeepers(context, submit, directory.openedAt) : undefined,
       },

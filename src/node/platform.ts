@@ -57,7 +57,7 @@ export interface NodeSettings {
   /** Undefined: if `node-datachannel` is installed, and this is the main thread. */
   readonly webrtc: boolean | undefined
   /** Set for a keeper (M7). `createSocket` reaches a server in its own process. */
-  readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>> & Pick<HostOptions, 'onlyKeepers'>
+  readonly keeper?: Partial<Pick<NetworkPlatform, 'createSocket'>> & Pick<HostOptions, 'onlyKeepers' | 'outdated'>
 }
 
 export class NodePlatform implements PagePlatform, ServingPlatform {

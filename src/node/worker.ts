@@ -16,6 +16,7 @@ import type {
   WorkerMessage,
 } from '../contract/protocol.js'
 import type { VariablesNotice } from '../contract/variables.js'
+import { withOwnTerm } from '../host/history/keeper-term.js'
 import { Host } from '../host/host.js'
 import { lateCode } from '../host/late-code.js'
 import type { HostOptions } from '../host/options.js'
@@ -44,7 +45,7 @@ export class NodeWorker implements PeerPort, LinksPort {
   /** After `close`: resolves when the last writes have ended. */
   closed: Promise<void> = Promise.resolve()
   readonly #place: Place
-  readonly #keeper: Pick<HostOptions, 'onlyKeepers'> | undefined
+  readonly #keeper: Pick<HostOptions, 'onlyKeepers' | 'outdated'> | undefined
   readonly #report: (error: unknown) => void
   readonly #tasks = new Tasks()
   readonly #locks = new LocalLocks()
@@ -64,7 +65,7 @@ export class NodeWorker implements PeerPort, LinksPort {
     place: Place,
     hasWebRtc: boolean,
     report: (error: unknown) => void,
-    keeper?: Pick<HostOptions, 'onlyKeepers'>,
+    keeper?: Pick<HostOptions, 'onlyKeepers' | 'outdated'>,
   ) {
     const post = (message: WorkerMessage): void => this.#tasks.soon(() => this.#receive(message))
     this.#place = place
@@ -184,8 +185,10 @@ export class NodeWorker implements PeerPort, LinksPort {
     if (this.#tasks.isOver) throw new Error('this worker has ended')
     const { peerId, incarnation, resident } = wiring.self
     const code = Late.of(relayCode)
+    const seed = crypto.getRandomValues(new Uint32Array(1))[0] ?? 1
     const host = new Host({
       ...wiring,
+      ...(this.#keeper && { stored: withOwnTerm(wiring.stored, peerId, seed), outdated: this.#keeper.outdated }),
       KeeperRest: this.#keeper && KeeperRest,
       onlyKeepers: this.#keeper?.onlyKeepers,
       late: Late.of(lateCode),
@@ -195,7 +198,7 @@ export class NodeWorker implements PeerPort, LinksPort {
       networks: this.#links.networksOf(room, peerId, incarnation, 'webrtc', resident ? [] : [this.#channels]),
       relays: relaysOf(code, peerId, incarnation, linkKey, resident ? residentPatienceMs : patienceMs),
       ...(!resident && { fallback: this.#serverRelay.open(code, peerId, incarnation, linkKey) }),
-      seed: crypto.getRandomValues(new Uint32Array(1))[0] ?? 1,
+      seed,
       randomText,
     })
     this.#hosts.add(host)

@@ -200,7 +200,10 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const context = this.#contextOf(tab)
     const { room, locks, clock } = context
     const createHost = (wiring: HostWiring) => {
-      const listener = { ...wiring.listener, copied: () => this.#markCopies(wiring.self.peerId, tab) }
+      const listener = {
+        ...wiring.listener,
+        copied: (hasParted: boolean) => this.#markCopies(wiring.self.peerId, tab, hasParted),
+      }
       return this.#platform.createHost({ ...wiring, listener, noted: () => this.#notes.lives }, room, request)
     }
     this.#watch = new DeathWatch(room, locks, clock, (life) => this.#died(life))
@@ -368,8 +371,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
    * N10: all identities of a copied disk are copies. Each open tab now gives up its own. The next lives claim those
    * of closed tabs, and give them up too.
    */
-  async #markCopies(peerId: PeerId, { identities }: TabStorage): Promise<void> {
-    await identities.renewBrowserId?.(peerId)
+  async #markCopies(peerId: PeerId, { identities }: TabStorage, keepsBrowserId: boolean): Promise<void> {
+    if (!keepsBrowserId) await identities.renewBrowserId?.(peerId)
     const all = (await identities.list()).map((identity) => identity.peerId)
     const copyId = this.#platform.randomText()
     await this.#merges?.update(({ copies }) => (copies?.includes(peerId) ? {} : { copies: all, copyId }))

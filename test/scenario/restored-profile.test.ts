@@ -148,3 +148,92 @@ describe('[N10] a restored profile', () => {
     expect(team.errors).toMatchObject([{ name: 'RoomAuthError', reason: 'identity', peerId: ann.page.peerId }])
   })
 })
+
+describe.each(Array.from({ length: isThorough ? 10 : 1 }, (_, i) => i))(
+  '[N11] a backup of an open room (%i)',
+  (seed) => {
+    /** All tabs have this store, and only one of them gets a lock. */
+    async function expectOneRoom(team: Team, tabs: readonly SimTab[], store: object): Promise<void> {
+      await team.pass(15_000)
+      for (const tab of tabs) expect(await storeOf(team, tab)).toEqual(store)
+      const asked = tabs.map((tab) => team.ask(tab, 'doc'))
+      await team.pass(2_000)
+      expect(asked.filter(({ at }) => at !== null)).toHaveLength(1)
+    }
+
+    it.each([
+      { tabs: 1, writesAlone: 0 },
+      { tabs: 1, writesAlone: 40 },
+      { tabs: 3, writesAlone: 1 },
+    ])(
+      'counts as a copy if its $tabs tabs were the only voters, after $writesAlone writes alone',
+      async ({ tabs, writesAlone }) => {
+        const team = new Team(`open ${seed}`)
+        team.allowSecondLog()
+        const ann = await team.visit()
+        const more: SimTab[] = []
+        while (more.length < tabs - 1) more.push(await team.visit(ann.browser))
+        await team.pass(6_000)
+        await set(team, ann, 'before', 'of Ann')
+        const copy = team.backUp(ann)
+        let bob = await team.visit()
+        await team.pass(6_000)
+        await set(team, ann, 'after', 'of Ann')
+        for (const tab of [...more, ann]) await team.close(tab)
+        await set(team, bob, 'later', 'of Bob')
+        if (writesAlone > 0) {
+          await team.close(bob)
+          const alone = await team.visit(copy)
+          for (let i = writesAlone; i > 0; i--) await set(team, alone, 'alone', `${i}`)
+          await team.close(alone)
+          bob = await team.visit(bob.browser)
+        }
+        const held = await team.acquire(bob, 'of Bob')
+
+        const restored = team.sim.openTab(copy)
+
+        await team.renewed(restored, ann)
+        const store = { before: 'of Ann', after: 'of Ann', later: 'of Bob', ...(writesAlone > 0 && { alone: '1' }) }
+        await expectOneRoom(team, [restored, bob], store)
+        expect(held.state).toBe('held')
+      },
+    )
+
+    it.each(['at once', 'later'])(
+      'loses no write by a majority with a voter that was behind: the third returns %s',
+      async (when) => {
+        const team = new Team(`three ${seed}`)
+        team.allowSecondLog()
+        const [ann, bob, cid] = (await team.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
+        const copy = team.backUp(ann)
+        cid.crash()
+        await set(team, bob, 'seat', 'of Bob')
+        await team.pass(1_000)
+        for (const tab of [ann, bob]) tab.crash()
+        const { user } = bob.page.room
+
+        const [restored, behind] = [team.sim.openTab(copy), team.sim.openTab(cid.browser)]
+        const written = team.watch(behind.page.room.store.set('note', 'of Cid'))
+        if (when === 'later') await team.until(() => written.at !== null, 30_000)
+        const third = team.sim.openTab(bob.browser)
+
+        await expectOneRoom(team, [restored, behind, third], { seat: 'of Bob', note: 'of Cid' })
+        expect(third.page.room.user).toBe(user)
+      },
+    )
+
+    it('catches up under its old id if it could commit nothing without a peer that knows more', async () => {
+      const team = new Team(`pair ${seed}`)
+      const [bob, ann] = (await team.open(1, 1)) as [SimTab, SimTab]
+      team.allowSecondLog()
+      const copy = team.backUp(ann)
+      await set(team, ann, 'after', 'of Ann')
+      ann.crash()
+
+      const restored = team.sim.openTab(copy)
+
+      await expectOneRoom(team, [restored, bob], { after: 'of Ann' })
+      expect(restored.page.peerId).toBe(ann.page.peerId)
+    })
+  },
+)

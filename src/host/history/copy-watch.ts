@@ -3,10 +3,14 @@ import type { Link } from '../../network/link.js'
 import type { Incarnation } from '../../raft/entry.js'
 import { isKeeperId } from '../../shared/keeper.js'
 import type { HostOptions } from '../options.js'
+import type { Connection } from '../wire/connections.js'
+import type { Standing } from '../wire/greeting.js'
 
-type Options = Pick<HostOptions, 'self' | 'storage' | 'merges' | 'listener'>
+type Options = Pick<HostOptions, 'self' | 'storage' | 'merges' | 'listener' | 'outdated'>
 
 export class CopyWatch {
+  /** What other peers of this history have said of their logs, until `judgeStandings` has compared it (N11). */
+  readonly standings: Map<Connection, Standing> = new Map()
   readonly #options: Options
   readonly #failed: (error: unknown) => void
   #hasNoticed = false
@@ -27,17 +31,25 @@ export class CopyWatch {
     return this.#hasNoticed || this.isMarked
   }
 
-  /** The room knows this life of this peer's identity. A keeper stays as it is, since its operator restores it. */
+  /** The room knows this life of this peer's identity. */
   compare(known: Incarnation | null | undefined): void {
-    const { self, storage, listener } = this.#options
-    if (!known || known.nonce === self.incarnation.nonce || this.#hasNoticed || isKeeperId(self.browserId)) return
+    const { self, storage } = this.#options
+    if (!known || known.nonce === self.incarnation.nonce) return
     const differs = ({ counter, nonce }: Incarnation): boolean => counter === known.counter && nonce !== known.nonce
     if (known.counter < self.incarnation.counter && !storage.earlierLives?.some(differs)) return
+    this.notice(false)
+  }
+
+  /** Gives up this disk's identities. A keeper stays as it is, and tells its operator. `hasParted`: see `copied`. */
+  notice(hasParted: boolean): void {
+    const { self, storage, listener, outdated } = this.#options
+    outdated?.()
+    if (this.#hasNoticed || isKeeperId(self.browserId)) return
     this.#hasNoticed = true
     // This fails if that life has begun on the same disk, in another tab (L4).
     storage
       .confirm()
-      .then(() => listener?.copied?.())
+      .then(() => listener?.copied?.(hasParted))
       .catch(this.#failed)
   }
 

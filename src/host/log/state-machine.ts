@@ -4,9 +4,10 @@ import { applyEntry, createMachine, decodeMachine, encodeMachine, type MachineSt
 import type { Applied } from '../../machine/outcome.js'
 import { defaultSettings } from '../../machine/settings.js'
 import { machineVersion, NewerMachineError } from '../../machine/version.js'
-import { type Configuration, type Entry, emptyConfiguration } from '../../raft/entry.js'
+import { type Configuration, type Entry, type EntryId, emptyConfiguration, noEntry } from '../../raft/entry.js'
 import type { Snapshot } from '../../raft/message.js'
 import { tieOf } from '../carry/ended-store.js'
+import type { Standing } from '../wire/greeting.js'
 import { Deletions } from './deletions.js'
 
 export interface SnapshotSizes {
@@ -17,6 +18,9 @@ export interface SnapshotSizes {
 }
 
 export const defaultSnapshotSizes: SnapshotSizes = { tailEntries: 256, chunkBytes: 64 * 1024 }
+
+/** Snapshots are another `snapshotEvery` apart for this many keys, so that their cost for each entry does not grow with the store. */
+const keysPerInterval = 8_192
 
 /** The replicated state machine, and what a snapshot contains besides it. */
 export class StateMachine {
@@ -29,6 +33,8 @@ export class StateMachine {
   /** The next snapshot, until its entries are durable. */
   #waiting: Snapshot | null = null
   #deletions: Deletions
+  /** The last entry under voters of several browsers, or else the snapshot that this machine began with (N11). */
+  #shared: EntryId
   readonly #tailEntries: number
 
   readonly #canApply: number
@@ -43,6 +49,7 @@ export class StateMachine {
     this.#machine = snapshot ? decodeMachine(snapshot.data, canApply) : createMachine()
     this.#configuration = snapshot?.meta.configuration ?? emptyConfiguration
     this.#snapshotIndex = snapshot?.meta.index ?? 0
+    this.#shared = snapshot?.meta ?? noEntry
     this.#deletions = new Deletions(this.#snapshotIndex + 1)
   }
 
@@ -58,6 +65,7 @@ export class StateMachine {
   apply(entry: Entry, decoded?: Instruction): Applied {
     if (entry.type === 'configuration') this.#configuration = entry.configuration
     const applied = applyEntry(this.#machine, entry, this.#canApply, decoded)
+    if (this.#hasSeveralBrowsers()) this.#shared = entry
     this.#deletions.note(applied, this.#machine)
     const tie = tieOf(applied, this.#machine)
     if (tie) this.ties.add(tie)
@@ -89,11 +97,28 @@ export class StateMachine {
     return { machine, deletions, ties }
   }
 
+  #hasSeveralBrowsers(): boolean {
+    const { sessions, peers } = this.#machine
+    let first: string | undefined
+    return this.#configuration.voters.some((peerId) => {
+      const browserId = sessions.get(peers.get(peerId)?.session ?? 0)?.browserId
+      first ??= browserId
+      return browserId && browserId !== first
+    })
+  }
+
+  /** What a greeting says of the applied log (N11). */
+  standing(verdict: number): Standing {
+    const { appliedTerm, appliedIndex, clusterTime } = this.#machine
+    return [this.#shared.term, this.#shared.index, appliedTerm, appliedIndex, clusterTime, verdict]
+  }
+
   /** A leader's snapshot replaces everything (S10). */
   install({ meta, data }: Snapshot): void {
     this.#machine = decodeMachine(data, this.#canApply)
     this.#configuration = meta.configuration
     this.#snapshotIndex = meta.index
+    this.#shared = meta
     this.#waiting = null
     this.#deletions = new Deletions(meta.index + 1)
   }
@@ -105,7 +130,8 @@ export class StateMachine {
    */
   compact(stableIndex: number): { readonly snapshot: Snapshot; readonly keepFrom: number } | null {
     const { limits } = this.#machine.settings ?? defaultSettings
-    if (this.#machine.appliedIndex - this.#snapshotIndex >= Math.min(limits.snapshotEvery, limits.logEntries))
+    const every = limits.snapshotEvery * (1 + Math.floor(this.#machine.store.items.size / keysPerInterval))
+    if (this.#machine.appliedIndex - this.#snapshotIndex >= Math.min(every, limits.logEntries))
       this.#waiting ??= this.snapshot()
     const snapshot = this.#waiting
     if (!snapshot || snapshot.meta.index > stableIndex) return null

@@ -198,7 +198,7 @@ describe('[F1] a greeting', () => {
 
   it('may have additional fields from a later version, which are skipped', () => {
     for (const knownLife of [null, { counter: 4, nonce: 'n' }]) {
-      const whole = { ...greeting(), items: [{ ...hello, knownLife }] }
+      const whole = { ...greeting(), items: [{ ...hello, knownLife, standing: [1, 2, 3, 400, 2 ** 40, 0] as const }] }
       expect(decodeFrame(Uint8Array.from([...encodeFrame(whole), 1, 2, 3]))).toEqual({ ok: true, frame: whole })
     }
   })

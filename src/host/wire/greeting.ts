@@ -4,7 +4,7 @@
  *   frame    = version, rest
  *   greeting = 0, oldest, newest, head, hello                the frame whose version is 0
  *   head     = length, lineage or 0, sender, its incarnation, receiver, its incarnation or 0
- *   hello    = browser id, founded, joined, resident, canApply, roomVersion, known life or 0, later additions
+ *   hello    = browser id, founded, joined, resident, canApply, roomVersion, known life or 0, standing, later additions
  *
  * All numbers are written in groups of seven bits (shared/bytes.ts), the head as in frame.ts.
  * `oldest` to `newest` are the versions that the sender supports. A later version may add fields to
@@ -28,6 +28,20 @@ import type { VersionRange } from './versions.js'
 
 /** The first number of a greeting, in every protocol version. */
 export const greetingVersion = 0
+
+/**
+ * How far a peer has applied its log (N11). Of two logs that have parted, the one with the higher numbers continues.
+ * `shared` is the last entry under voters of several browsers, or the snapshot. `time` is the cluster time of the last
+ * entry, in whole ms. `verdict` is one of `history/parting.ts`, or 0.
+ */
+export type Standing = readonly [
+  sharedTerm: number,
+  sharedIndex: number,
+  term: number,
+  index: number,
+  time: number,
+  verdict: number,
+]
 
 /** Sent as the first frame on a link, and again whenever one of its fields changes. */
 export interface HelloItem {
@@ -54,6 +68,8 @@ export interface HelloItem {
   readonly roomVersion: number
   /** The newest life of the receiver's identity that the sender knows, or null (N10). Releases up to 0.7.0 lack the field. */
   readonly knownLife?: Incarnation | null
+  /** Only after `knownLife`. Releases up to 0.8.0 lack the field. */
+  readonly standing?: Standing | undefined
 }
 
 export function writeRange(writer: ByteWriter, { oldest, newest }: VersionRange): void {
@@ -76,6 +92,7 @@ export function writeHello(writer: ByteWriter, hello: HelloItem): void {
   writeCount(writer, hello.roomVersion)
   if (hello.knownLife !== undefined) writeFlag(writer, hello.knownLife !== null)
   if (hello.knownLife) writeIncarnation(writer, hello.knownLife)
+  for (const count of hello.standing ?? []) writeCount(writer, count)
 }
 
 /** Does not read to the end: later versions may have added fields. */
@@ -87,5 +104,7 @@ export function readHello(reader: ByteReader, speaks: VersionRange): HelloItem {
   const canApply = readCount(reader)
   const roomVersion = readCount(reader)
   const added = hasContent(reader) && { knownLife: readFlag(reader) ? readIncarnation(reader) : null }
-  return { type: 'hello', speaks, browserId, founded, joined, resident, canApply, roomVersion, ...added }
+  const next = (): number => readCount(reader)
+  const newer = hasContent(reader) && { standing: [next(), next(), next(), next(), next(), next()] as const }
+  return { type: 'hello', speaks, browserId, founded, joined, resident, canApply, roomVersion, ...added, ...newer }
 }

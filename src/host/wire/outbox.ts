@@ -4,7 +4,7 @@ import type { Incarnation, PeerId } from '../../raft/entry.js'
 import type { Connection, Connections } from './connections.js'
 import { contentBytes, type Flow, flowOf, flows, laneOf } from './flows.js'
 import { emptyHeadCache, encodeFrame, type Frame, type Item } from './frame.js'
-import { greetingVersion } from './greeting.js'
+import { greetingVersion, type Standing } from './greeting.js'
 import type { Handshake } from './handshake.js'
 import { PartSender, partBytesMin } from './part-sender.js'
 import type { Peer, Self } from './peer.js'
@@ -121,10 +121,10 @@ export class FrameOutbox {
       if (link.kind === 'server-relay') sender?.moveTo(this.#senderOf(direct), 'variables')
   }
 
-  greet(connection: Connection): void {
+  greet(connection: Connection, standing?: Standing): void {
     const to = connection.link.peerId
     const toIncarnation = (connection.peer ?? connection.stranger)?.incarnation ?? null
-    const hello = { ...this.#handshake.hello(), knownLife: connection.knownLife ?? null }
+    const hello = { ...this.#handshake.hello(), knownLife: connection.knownLife ?? null, standing }
     this.#transmit(connection, 'control', this.#frame(greetingVersion, to, toIncarnation, [hello]))
   }
 

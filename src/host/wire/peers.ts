@@ -24,7 +24,7 @@ import {
   sameIncarnation,
   sameLineage,
 } from './frame.js'
-import { greetingVersion, type HelloItem } from './greeting.js'
+import { greetingVersion, type HelloItem, type Standing } from './greeting.js'
 import { Handshake, type Problem } from './handshake.js'
 import { FrameOutbox } from './outbox.js'
 import { endOf } from './part-sender.js'
@@ -61,7 +61,9 @@ export interface PeersListener {
   refused(refusal: Refusal): void
   /** The life of that peer's last session in the room. */
   recordedLife?(peerId: PeerId): Incarnation | undefined
-  readonly copyWatch?: Pick<CopyWatch, 'compare' | 'ignores'>
+  readonly copyWatch?: Pick<CopyWatch, 'compare' | 'ignores' | 'standings'>
+  /** This host's own standing, with that verdict (N11). */
+  standing?(verdict: number): Standing
   /** A frame was ignored. */
   dropped(reason: DropReason): void
 }
@@ -354,11 +356,18 @@ export class Peers {
     this.#connections.noteRtt(peerId, ms)
   }
 
+  /** N11: tells the other end that the two logs have parted, and what this peer does. */
+  tellVerdict(connection: Connection, verdict: number): void {
+    connection.verdict = verdict
+    this.#greet(connection)
+  }
+
   /** Does nothing if the link has gone down in the meantime. */
   #greet(connection: Connection): void {
     // N10: the other end could take this life for the successor of the original's.
     if (this.#listener.copyWatch?.ignores(connection.link)) return
-    if (this.#connections.get(connection.link) === connection) this.#outbox.greet(connection)
+    if (this.#connections.get(connection.link) === connection)
+      this.#outbox.greet(connection, this.#listener.standing?.(connection.verdict ?? 0))
   }
 
   #accept(connection: Connection, frame: Frame): Received | null {
@@ -472,6 +481,9 @@ export class Peers {
     this.#assign(connection, peer)
     // The life that a stranger shows says nothing about the members of this history.
     if (connection.peer) this.#handshake.remember(peer)
+    // N11: the tabs of one browser have one disk.
+    if (hello.standing && hello.browserId !== this.#self.browserId)
+      this.#listener.copyWatch?.standings.set(connection, hello.standing)
     this.#closeOlderLives(peer)
     // The peer can only address this life after a greeting that names it.
     if (frame.toIncarnation === null || !before) this.#greet(connection)

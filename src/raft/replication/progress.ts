@@ -127,8 +127,10 @@ export function acknowledge(progress: Progress, index: number): boolean {
  * ones, and only the first refusal tells something new.
  */
 export function backOff(progress: Progress, refused: number, hint: number): boolean {
-  if (progress.state === 'snapshot' || refused <= progress.match) return false
+  if (progress.state === 'snapshot' || (progress.state === 'replicate' && refused <= progress.match)) return false
   if (progress.state === 'probe' && progress.next - 1 !== refused) return false
+  // A restored disk lacks entries that it has acknowledged. If the refusal is only late, the leader sends some twice.
+  if (refused <= progress.match) progress.match = 0
   becomeProbe(progress, Math.min(refused, hint + 1))
   return true
 }
