@@ -41,6 +41,10 @@ export class StoredCopy {
   #saving: Promise<void> = Promise.resolve()
   /** The write of `close()`. */
   #lastWrite: Promise<void> = Promise.resolve()
+  /** Set while the document counts in `room.unsaved`. After a fault that lasts until `close()`. */
+  #uncount: (() => void) | null = null
+  /** False after `close()`. */
+  #isWanted = true
   #timer: Timer | null = null
 
   constructor(database: string, doc: Doc, peer: EntryPeer, fail: (fault: StorageFault) => void) {
@@ -72,7 +76,9 @@ export class StoredCopy {
 
   /** The page itself has changed the document. */
   edited(): void {
+    if (!this.#isWanted) return
     this.#edits.made += 1
+    this.#uncount ??= this.#peer.connection.unsaved.add()
     this.#saveIn(flushAfter)
   }
 
@@ -87,7 +93,15 @@ export class StoredCopy {
   /** Writes that have begun still finish, and are flushed. */
   close(): void {
     if (this.#lacks(this.#edits.made)) this.#lastWrite = this.#write()
+    this.#isWanted = false
     this.#end()
+    void this.#lastWrite.then(() => this.#endCount())
+  }
+
+  #endCount(): void {
+    const uncount = this.#uncount
+    this.#uncount = null
+    uncount?.()
   }
 
   #lacks(made: number): boolean {
@@ -129,6 +143,7 @@ export class StoredCopy {
       if (type === 'abort') return
       this.#aborts.mended = seen
       if (this.#aborts.seen === seen) this.#edits.saved = made
+      if (this.#edits.saved === this.#edits.made) this.#endCount()
     } catch (error) {
       this.#stop(storageFaultOf(error, 'closed'))
     }

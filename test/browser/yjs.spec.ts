@@ -10,6 +10,7 @@ const editorOf = ({ page }: Tab): Locator => page.locator('.cm-content').last()
 const cursorsOf = ({ page }: Tab): Locator => page.locator('.cm-ySelectionInfo')
 const textOf = ({ page }: Tab) => page.evaluate(() => window.notes.doc.getText('text').toString())
 const storedOf = ({ page }: Tab) => page.evaluate(() => window.notes.stored)
+const unsavedOf = ({ page }: Tab) => page.evaluate(() => window.kit.room.unsaved.current)
 const errorsOf = ({ page }: Tab) => page.evaluate(() => window.notes.errors)
 const databasesOf = ({ page }: Tab) =>
   page.evaluate(async () => (await indexedDB.databases()).flatMap(({ name }) => (name?.includes('yjs') ? name : [])))
@@ -123,6 +124,7 @@ test('a document outlives a reload, goes on without its database, and forget() d
   await expect.poll(() => errorsOf(tab)).toEqual(['StorageError cleared'])
   await type(tab, ' in memory')
   expect(await textOf(tab)).toBe('kept in memory')
+  expect(await unsavedOf(tab)).toBe(1)
 
   // A private room of the same name has a copy of its own.
   await openNotes(tab, 'Ann')
@@ -144,17 +146,19 @@ test('a document outlives a reload, goes on without its database, and forget() d
   expect([await databasesOf(tab), uncaught]).toEqual([[], []])
 })
 
-test('own edits are flushed, and those of another page are not', async ({ meet }) => {
+test('own edits are unsaved until their flush, and those of another page get none', async ({ meet }) => {
   const meadow = await meet('one browser')
   const [ann, bob] = [await meadow.open(), await meadow.open()]
   const flushesOf = ({ page }: Tab) => page.evaluate(() => window.disk.written.filter((one) => one === 'strict').length)
   for (const tab of [ann, bob]) await openNotes(tab, 'Ann')
   const atFlush = await ann.page.evaluate(async () => {
     window.notes.doc.getText('text').insert(0, 'a')
+    window.notes.doc.getMap('files').set('second', 'edit')
+    const before = window.kit.room.unsaved.current
     await window.notes.provider.flush()
-    return window.disk.written.at(-1)
+    return [before, window.disk.written.at(-1), window.kit.room.unsaved.current]
   })
-  expect(atFlush).toBe('strict')
+  expect(atFlush).toEqual([1, 'strict', 0])
   await type(ann, 'b')
   await expect.poll(() => flushesOf(ann), 'without a call').toBe(2)
   await ann.page.evaluate(() => {
@@ -163,6 +167,7 @@ test('own edits are flushed, and those of another page are not', async ({ meet }
   })
   await expect.poll(() => flushesOf(ann), 'at the end').toBe(3)
   await expect.poll(() => textOf(bob)).toBe('abc')
+  expect([await unsavedOf(ann), await unsavedOf(bob)]).toEqual([0, 0])
   await bob.page.evaluate(() => window.notes.provider.flush())
   expect(await flushesOf(bob)).toBe(0)
 })
@@ -182,6 +187,7 @@ test('after aborted writes the copy stores the whole document again', async ({ m
   await openNotes(tab, 'Ann')
   for (const aborts of [1, 2, 1_000]) {
     await write('aborted ', aborts)
+    expect(await unsavedOf(tab)).toBe(aborts > 2 ? 1 : 0)
     await write('later ', 0)
     expect(await errorsOf(tab)).toEqual(aborts > 2 ? ['StorageError failed'] : [])
     const text = await textOf(tab)
