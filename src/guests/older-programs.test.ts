@@ -1,6 +1,8 @@
 /** What programs for release 0.6.0 rely on. */
 import { expect, it, onTestFinished, vi } from 'vitest'
 import * as Y from 'yjs'
+import { peerOf } from '../client/entry-peer.js'
+import { deletionsMax } from '../machine/store/origins.js'
 import { GuestProvider } from '../yjs/index.js'
 import { createDesk } from './test-desk.js'
 import { createParty } from './test-party.js'
@@ -33,6 +35,42 @@ it('an import brings back the tickets that a room has lost, also beside new ones
 
   expect((await soon(room.import(backup))).written).toBe(5)
 })
+
+it('an import brings back the links of a room that has lost its data, and has made 60 tickets since', async () => {
+  const before = await createParty()
+  const ann = await before.member('ann')
+  const link = await before.soon(ann.guests.invite())
+  const backup = await before.soon(ann.room.export())
+  const { member, guest, soon } = await createParty()
+  const { guests, room } = await member('ann', { secret: before.secret })
+  const expires = Date.now() + 3_600_000
+  await soon(Promise.all(Array.from({ length: 60 }, () => guests.invite({ expires }))))
+
+  await soon(room.import(backup))
+
+  expect((await guest(link)).table.status).toBe('ready')
+})
+
+it.for([0, deletionsMax])(
+  '[U6] an import does not bring back a ticket that expired ones have pushed out, %i deletions later',
+  { timeout: 120_000 },
+  async (length) => {
+    const { member, soon, network } = await createParty()
+    const { guests, room } = await member('ann')
+    const revoked = await soon(guests.invite())
+    const backup = await soon(room.export())
+    await soon(guests.revoke(revoked))
+    const expires = peerOf(room).connection.clock.now().wall + 5_000
+    await soon(Promise.all(Array.from({ length: 50 }, () => guests.invite({ expires }))))
+    await network.advance(10_000)
+    expect(await soon(room.store.entries('comity:guests/'))).toHaveLength(100)
+    await soon(
+      Promise.all(Array.from({ length }, (_, i) => [room.store.set(`${i}`, i), room.store.delete(`${i}`)]).flat()),
+    )
+
+    expect((await soon(room.import(backup))).written).toBe(0)
+  },
+)
 
 it('[U8] a reader with a default in its Doc hears synced, and then of the refusal', async () => {
   const { ann, guest, soon, network } = await createDesk()

@@ -58,7 +58,7 @@ export function planImport(
   }
   const { items } = machine.store
   const stored = [...items].map(([key, { value }]) => [key, value] as const)
-  const skipsTickets = mayHaveDeletedTickets(stored, backup.keys)
+  const skipsTickets = mayHaveDeletedTickets(machine, stored, backup.keys)
   const keys = choose(backup.keys, stored, (key) => skipsTickets && key.startsWith('comity:guests/'))
   const counters = choose(backup.counters, counter.in(machine))
   const variables = choose(backup.variables, present)
