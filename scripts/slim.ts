@@ -1,4 +1,4 @@
-/** Makes a finished `dist/` small: shortens the worker's source map, and removes the files that no entry reaches. */
+/** Makes a finished `dist/` small: shortens the worker's source map, and removes repeated docstrings and the files that no entry reaches. */
 import { readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { decode, encode, type SourceMapSegment } from '@jridgewell/sourcemap-codec'
@@ -34,8 +34,22 @@ export async function slim(dist: string): Promise<void> {
   for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort().reverse()) {
     const path = join(dist, file)
     if (/\.(js|d\.ts)$/.test(path) && !kept.has(path)) removeTree(path)
+    else if (path.endsWith('.js')) dropDocstrings(path, shown)
     else if (statSync(path).isDirectory() && readdirSync(path).length === 0) rmdirSync(path)
   }
+}
+
+/** Empties the lines of each docstring that the module's declaration has too, or whose type was blanked. */
+function dropDocstrings(module: string, declarations: ReadonlySet<string>): void {
+  const flat = (text: string): string => text.trim().replace(/\s+/g, ' ')
+  const declaration = module.replace(/js$/, 'd.ts')
+  const declared = declarations.has(declaration) ? flat(readFileSync(declaration, 'utf8')) : ''
+  const code = readFileSync(module, 'utf8')
+  // The file's first comment stays, and so does one that a bundler reads.
+  const shorter = code.replace(/(?<=\n) *\/\*\*(?:(?!\*\/|[@#]__)[\s\S])*\*\/\n/g, (text, at: number) =>
+    code[at + text.length] === '\n' || declared.includes(flat(text)) ? text.replace(/./g, '') : text,
+  )
+  writeFileSync(module, shorter)
 }
 
 /**
