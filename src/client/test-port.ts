@@ -90,7 +90,7 @@ export class TestPort implements HostPort {
 
   notice(notice: Notice): void {
     if (notice.type === 'request' || notice.type === 'about') this.#requests.push(notice)
-    else this.notices.push(notice)
+    else if (notice.type !== 'showViews') this.notices.push(notice)
   }
 
   close(): void {

@@ -219,6 +219,8 @@ export type Notice =
         | InspectionWatch
     }
   | { readonly type: 'unwatch'; readonly id: WatchId }
+  /** Follows the watches of one task of the page. Their views wait for it, so that they load together (S13). */
+  | { readonly type: 'showViews' }
   /** The page has handled the last message of a watch of changes. The next one may be sent. */
   | { readonly type: 'taken'; readonly id: WatchId }
   /** The page has dropped the traces of its writes. */

@@ -87,3 +87,13 @@ it("Svelte's derived store of two views sees whole transactions", async () => {
   for (const id of [1, 2, 1]) await Promise.all([toggle(rooms[1], order, id), network.settle()])
   expect(seen).toEqual(['0 0', '1 1', '2 2', '1 1'])
 })
+
+it('[S13] the views that one render opens load together', async () => {
+  const { network, rooms } = await threePages('loading')
+  const { store } = rooms[0]
+  const views = Array.from({ length: 20 }, (_, i) => (i % 2 ? store.observe(`${i}`) : store.observeAll(`${i}`)))
+  const loaded = new Set<number>()
+  for (const view of views) view.subscribe(() => loaded.add(views.filter(({ isLoaded }) => isLoaded).length))
+  await network.advance(100)
+  expect([...loaded]).toEqual([20])
+})

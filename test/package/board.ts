@@ -22,8 +22,7 @@ function Cards() {
   const { store } = useRoom()
   const order = useKey('order') ?? []
   const cards = useObservable(store.observeAll('card/'))
-  const isLoaded = store.observe('order').isLoaded && store.observeAll('card/').isLoaded
-  if (isLoaded && order.length !== cards.size) reportError(new Error('a torn board'))
+  if (order.length !== cards.size) reportError(new Error('a torn board'))
   const key = 'card/' + order.length
   const add = () => store.transact({ then: [{ set: 'order', value: [...order, key] }, { set: key, value: 'new' }] })
   return <section><p id="cards">{order.map((key) => cards.get(key).value).join()}</p><button onClick={add}>Add</button></section>
@@ -122,6 +121,7 @@ export async function playBoard(url: string, ann: Page, ben: Page, cy: Page): Pr
 
   for (const layout of ['same', 'child', 'layout']) {
     for (const exit of ['Close', 'Away']) {
+      await allShow('names', 'Ann,Ben,Cy')
       await press(ben, layout)
       await ben.locator('#draft').fill(`${layout} ${exit}`)
       await press(cy, layout)

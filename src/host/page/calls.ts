@@ -268,7 +268,10 @@ export class PageSide {
         if (notice.what.type === 'changes') this.#storeWatches.watch(notice.id, notice.what)
         else if (notice.what.type === 'log') this.#options.log.watch(notice.id)
         else if (notice.what.type === 'inventory') this.#sendInventory(notice.id, notice.what)
-        else this.#watches.watch(notice.id, notice.what)
+        else this.#watches.watch(notice.id, notice.what, true)
+        break
+      case 'showViews':
+        this.#watches.show()
         break
       case 'unwatch':
         this.#watches.unwatch(notice.id)
@@ -357,8 +360,8 @@ export class PageSide {
     this.#carrier?.serve()
     if (this.#deferred && this.#carrier?.isDone) this.#resume()
     this.#reads.serve()
-    this.#watches.follow(this.#status.isReady)
     this.#lease.deliver()
+    this.#watches.follow(this.#status.isReady)
   }
 
   /** Called at the end of a turn. */

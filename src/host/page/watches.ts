@@ -33,6 +33,8 @@ export class Watches {
   readonly #waiting = new Map<WatchId, WatchTarget>()
   /** Watches of which the page has had a value from this host. */
   readonly #shown = new Set<WatchId>()
+  /** New watches that wait for `show`. */
+  readonly #opening = new Set<WatchId>()
   #isReady = false
   /** How often `isReady` has changed. */
   #changes = 0
@@ -52,9 +54,10 @@ export class Watches {
   /**
    * Begins a watch. A watch of lock events, or one with `current`, waits until this machine is up
    * to date. An earlier host of the page may have told it of later states, which must not be taken
-   * back and told again.
+   * back and told again. `isOpening`: its first view waits for `show`.
    */
-  watch(id: WatchId, what: WatchTarget): void {
+  watch(id: WatchId, what: WatchTarget, isOpening = false): void {
+    if (isOpening) this.#opening.add(id)
     if (what.type !== 'locks' && !what.current) {
       this.#begin(id, what)
       return
@@ -63,6 +66,11 @@ export class Watches {
     this.#whenCurrent(() => {
       if (this.#waiting.delete(id)) this.#begin(id, what)
     })
+  }
+
+  /** The page has opened all watches of its task. */
+  show(): void {
+    this.#opening.clear()
   }
 
   /**
@@ -154,7 +162,9 @@ export class Watches {
    */
   flush(hasRoom = true): void {
     const isLeaderless = this.#context.raft.leader === null
-    const views = this.#take((what) => hasRoom || (isLeaderless && hasKeys(this.#machine, what)))
+    const views = this.#take(
+      (what, id) => !this.#opening.has(id) && (hasRoom || (isLeaderless && hasKeys(this.#machine, what))),
+    )
     if (views.length > 0) this.#context.emit({ type: 'views', views })
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())

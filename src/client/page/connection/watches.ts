@@ -40,6 +40,7 @@ export class HostWatches {
     const id = this.#lastId
     this.#watches.set(id, { target, tell, restarted })
     this.#send({ type: 'watch', id, what: target() })
+    queueMicrotask(() => id === this.#lastId && this.#send({ type: 'showViews' }))
     return {
       stop: () => {
         this.#watches.delete(id)
@@ -55,6 +56,7 @@ export class HostWatches {
       restarted()
       this.#send({ type: 'watch', id, what: last ? asCurrent(target()) : target() })
     }
+    if (this.#watches.size > 0) this.#send({ type: 'showViews' })
   }
 
   /** The host has gone, so what it has sent as live no longer is. */
