@@ -31,6 +31,7 @@ const coreNames = [
   'raft',
   'replica',
   'testing',
+  'busy-key',
   'signaling',
   'node',
   'keeper',

@@ -13,6 +13,7 @@ import { isBefore } from '../test/released/builds.js'
 import { type BenchArguments, type PlaceName, readArguments } from './arguments.js'
 import { benchAudience } from './audience.js'
 import { beside } from './beside.js'
+import { benchBusyKey } from './busy-key.js'
 import { benchChannel } from './channel.js'
 import { benchColdStart, benchGuestStart } from './cold-start.js'
 import { benchContention } from './contention.js'
@@ -105,6 +106,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('serving')) add(await benchServing(folder, args.rounds))
     if (args.cores.includes('served-rooms')) add(await benchServedRooms(folder, args.seconds))
     if (args.cores.includes('room-cost')) add(await benchRoomCost(folder, args.seconds, args.beside))
+    if (args.cores.includes('busy-key')) add(await benchBusyKey(args.rounds))
     if (args.cores.includes('reducer')) add(await benchReducer(args.rounds))
     if (args.cores.includes('meeting')) add(await benchMeeting(args.rounds, args.seconds))
     if (args.cores.includes('download')) add(await benchDownload(folder))
