@@ -318,6 +318,20 @@ describe('[F5] the version of the machine', () => {
     expect(old.page.room.error).toMatchObject({ name: 'IncompatiblePeerError' })
   })
 
+  it("refuses merge: 'keys' by name beside a page of 0.8.0", async () => {
+    const codes = new Codes()
+    const story = new Story('narrow', codes.options)
+    await codes.open(story, {}, codeOf('0.8.0'))
+    const browser = story.sim.createBrowser()
+    browser.joinOptions = { merge: 'keys' }
+    const { room } = story.sim.openTab(browser).page
+    await expect(story.settle(room.store.update('k', () => 1))).rejects.toMatchObject({
+      name: 'IncompatiblePeerError',
+      message: expect.stringMatching(/^merge: 'keys' needs machine version 7, .* earlier release/),
+    })
+    expect(await story.settle(room.store.compareAndSet('k', { revision: 0 }, 1, { merge: 'store' }))).toBe(true)
+  })
+
   it('admits a page of 0.3.0 until a page names its user, and refuses that user beside such a page', async () => {
     const codes = new Codes()
     const story = new Story('on demand', codes.options)
