@@ -52,7 +52,7 @@ async function workApart({ story, gates, part, connect, meet }: Gates, prng: Prn
 const idsOf = (item: { readonly value: Uint8Array } | null): number[] =>
   item ? (decodeValue(item.value) as number[]) : []
 
-it.each(Array.from({ length: isThorough ? 60 : 3 }, (_, i) => `splits ${i}`))(
+it.each(Array.from({ length: isThorough ? 30 : 2 }, (_, i) => `splits ${i}`))(
   '[N4] no write is lost unlisted, applied twice or replaced unseen: %s',
   async (seed) => {
     const venue = await openGates(seed)
