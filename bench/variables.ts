@@ -43,7 +43,7 @@ export async function benchVariables(place: Place, count: number): Promise<Pick<
     const medianOf = (what: Measured, rest: number) => median(samples.get(`${what} ${rest}`) ?? [])
     const times = rests.map((rest) => (medianOf('variables', rest) / medianOf('yjs', rest)).toFixed(2))
     return {
-      rows: rests.flatMap((rest) => rowsOf(samples, rest)),
+      rows: [...rests.flatMap((rest) => rowsOf(samples, rest)), ...(await savingRows(room, count))],
       notes: [
         `a variable takes ${times.join(' and, after a rest, ')} times as long as y-webrtc`,
         ...(place.id === 'one-browser' ? [] : await traffic(room)),
@@ -92,6 +92,20 @@ function rowsOf(all: Samples, rest: number): Row[] {
     { id: `yjs-${rest}`, label: `y-webrtc: set to seen${after}`, samples: samples('yjs'), limit },
     { id: `variable-${rest}`, label: `variable: set to seen${after}`, samples: samples('variables'), limit, aim },
   ]
+}
+
+/** What the flush of `durability: 'strict'` costs. */
+async function savingRows({ tabs: [tab] }: BenchRoom, count: number): Promise<Row[]> {
+  if (!tab) throw new Error('an empty room')
+  const rows: Row[] = []
+  for (const durability of ['strict', 'relaxed'] as const) {
+    const { set, flush } = await tab.call('timeSaves', durability, count)
+    rows.push(
+      { id: `saved-${durability}`, label: `variable: set to saved, ${durability}`, samples: set },
+      { id: `flushed-${durability}`, label: `comity/yjs: edit to saved, ${durability}`, samples: flush },
+    )
+  }
+  return rows
 }
 
 /** What an update of a short text costs on all links of the room. */

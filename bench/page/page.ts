@@ -300,6 +300,11 @@ window.bench = {
   async openProvider() {
     provider = (await import('./yjs.js')).openProvider(room())
   },
+  async timeSaves(durability, count) {
+    const { timeSaves } = await import('./yjs.js')
+    const alone = await join(crypto.randomUUID(), { durability, linger: 0 })
+    return timeSaves(alone, count).finally(() => alone.leave())
+  },
   openChannel() {
     channel ??= channelOf(room())
     return room().channel('bench').peers.current.length

@@ -90,6 +90,8 @@ export interface BenchApi {
   yjsTraffic(): Promise<Traffic>
   /** Shares another Yjs document, by `comity/yjs` and without storing it. */
   openProvider(): Promise<void>
+  /** Measures saves in a new room that has only this page, ms. */
+  timeSaves(durability: Durability, count: number): Promise<Saves>
   /** Listens to a channel of the room, if this page does not yet. Returns the number of its peers. */
   openChannel(): number
   /** One step towards a bare data channel between two pages: null gives an offer, and an offer its answer. */
@@ -119,6 +121,10 @@ export type ClaimKind = 'lock' | 'leadership' | 'wait for lock' | 'wait for task
 export type LineName = 'channel' | 'bare'
 /** How pages share values: by variables, by a Yjs document over `y-webrtc` or `comity/yjs`, or as messages. `workers`: by the probes. */
 export type Means = 'variables' | 'yjs' | 'provider' | 'workers' | LineName
+
+export type Durability = 'strict' | 'relaxed'
+/** Until a variable's `set` resolves, and until `flush()` does after an edit of a Yjs document. */
+export type Saves = Record<'set' | 'flush', number[]>
 
 export interface Traffic {
   readonly messages: number

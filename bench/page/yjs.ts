@@ -6,7 +6,7 @@ import { WebrtcProvider } from 'y-webrtc'
 import { Doc } from 'yjs'
 import type { Room } from '../../src/index.js'
 import { ComityProvider } from '../../src/yjs/index.js'
-import type { Traffic } from './protocol.js'
+import type { Saves, Traffic } from './protocol.js'
 import type { SharedValues } from './shared-values.js'
 
 export interface YjsValues extends SharedValues {
@@ -29,6 +29,24 @@ function valuesOf(doc: Doc): SharedValues {
 /** Stores nothing, as `y-webrtc` does. */
 export function openProvider(room: Room): SharedValues {
   return valuesOf(new ComityProvider(room, 'bench', new Doc(), { persist: false }).doc)
+}
+
+/** Saves that many values in a variable and in a stored document, in turns. */
+export async function timeSaves(room: Room, count: number): Promise<Saves> {
+  const provider = new ComityProvider(room, 'saves', new Doc())
+  const variable = room.variable<number>('saves')
+  const saves: Saves = { set: [], flush: [] }
+  await Promise.all([variable.set(-1), provider.flush()])
+  for (let i = 0; i < count; i += 1) {
+    const begun = performance.now()
+    await variable.set(i)
+    const between = performance.now()
+    provider.doc.getArray().push([i])
+    await provider.flush()
+    saves.set.push(between - begun)
+    saves.flush.push(performance.now() - between)
+  }
+  return saves
 }
 
 /** `signaling`: addresses of servers. None: only the tabs of one browser find each other. */
