@@ -2,8 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { Room } from '../../src/index.js'
-import { fairWeather } from '../../src/simulation/doubles/network.js'
-import { Story } from './story.js'
+import { distantRoom } from './distant-room.js'
 
 /** Between any two people, ms. */
 export const roundTrip = 80
@@ -25,8 +24,10 @@ export function mean(values: readonly number[]): number {
 }
 
 export async function audienceOf(people: number, seed = 'applause'): Promise<Audience> {
-  const story = new Story(seed, { registrar: true, weather: { ...fairWeather, remoteDelay: roundTrip / 2 } })
-  const rooms = (await story.open(...Array<number>(people).fill(1))).map(({ page }) => page.room)
+  const { story, leader, followers } = await distantRoom(seed, Array<number>(people - 1).fill(roundTrip))
+  for (const one of followers)
+    for (const other of followers) story.sim.ether.slowDown(story.peerOf(one), story.peerOf(other), roundTrip / 2)
+  const rooms = [leader, ...followers].map(({ page }) => page.room)
   // The voters are chosen, and the time-outs follow the distance.
   await story.pass(5_000)
   const run = <T>(promise: Promise<T>): Promise<T> => story.settle(promise, 120_000)
