@@ -1,4 +1,4 @@
-/** Whether a page has had the room's variables, for `until: 'synced'` (V4). */
+/** Whether a page has had the room's variables, for `until: 'synced'`. */
 import { warnOnce } from '../options.js'
 import type { RoomConnection } from '../page/connection/connection.js'
 import type { PageVariables } from './page-variables.js'
