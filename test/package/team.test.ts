@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, it } from 'vitest'
+import { isDue } from '../released/builds.js'
 import { isThorough } from '../thorough.js'
 import { Project } from '../tools/project.js'
 import { createApp, refreshApp } from '../tools/team/install.js'
@@ -14,6 +15,7 @@ import { checkRoutes, checkSettings } from '../tools/team/routes.js'
 import { develop } from '../tools/team/starter.js'
 import { liveThroughAWeek, outliveAPowerCut } from '../tools/team/story.js'
 import { askTheNetworkFirst } from '../tools/team/updates.js'
+import { leaveDuringUploads } from '../tools/team/uploads.js'
 
 /** Bound for a step that takes about a minute on a quiet machine, ms. A busy one takes ten times as long. */
 const timeout = 600_000
@@ -47,7 +49,11 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     it('keeps each draft and summary', () => inOffice(app, keepEachSummary))
     it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
     it('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
-    it('opens the data folder of 0.7.0', () => inOffice(app, openReleasedData))
+    for (const release of ['0.7.0', '0.8.0'] as const)
+      it.runIf(isDue(release))(`opens the data folder of ${release}`, () =>
+        inOffice(app, (office) => openReleasedData(office, release)),
+      )
+    it('finishes the uploads of a document that the user has left', () => inOffice(app, leaveDuringUploads))
     it('checks the caller of each route', () => inOffice(app, checkRoutes))
     it('reads its settings, and serves brotli', () => inOffice(app, checkSettings))
     it.runIf(isThorough)('grants the lock after a power cut', () => inOffice(app, outliveAPowerCut))

@@ -34,20 +34,22 @@ const badFiles = [
 ] as const
 
 // `test/tools/team/refusals.ts` tests the routes themselves.
-it('the page lists a photo only once its server has stored it', async () => {
-  const [doc, fetch, file] = [new Doc(), vi.fn(), jpeg()]
+it('the page warns of closing until its server has answered an upload', async () => {
+  const [fetch, file, addEventListener, removeEventListener] = [vi.fn(), jpeg(), vi.fn(), vi.fn()]
   const album = await evaluate<{ uploadPhoto(file: Blob): Promise<void>; photoUrl(id: string, pass?: string): string }>(
     block('uploadPhoto'),
-    { album: 'anns', doc, pictureOf: (file: Blob) => file, fetch },
+    { album: 'anns', pictureOf: (file: Blob) => file, fetch, addEventListener, removeEventListener },
     '{ uploadPhoto, photoUrl }',
   )
   fetch.mockResolvedValueOnce(Response.json({ error: 'disk-full' }, { status: 507 }))
   await expect(album.uploadPhoto(file)).rejects.toThrow('disk-full')
   fetch.mockResolvedValueOnce(Response.json({ id: 'first' }))
-  await album.uploadPhoto(file)
+  const uploaded = album.uploadPhoto(file)
+  expect([addEventListener.mock.calls.length, removeEventListener.mock.calls.length]).toEqual([2, 1])
+  await uploaded
 
   expect(fetch).toHaveBeenLastCalledWith('/api/documents/anns/photos', { method: 'POST', body: file })
-  expect(doc.getArray('photos').toArray()).toEqual(['first'])
+  expect(removeEventListener.mock.calls).toEqual(addEventListener.mock.calls)
   expect(album.photoUrl('../first')).toBe('/api/documents/anns/photos/..%2Ffirst')
   expect(album.photoUrl('first', '1.ab')).toBe('/api/documents/anns/photos/first?pass=1.ab')
 })

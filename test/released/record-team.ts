@@ -11,6 +11,7 @@ import { expect } from '../tools/desk.js'
 import { inOffice } from '../tools/team/office.js'
 import {
   createDocument,
+  follow,
   invite,
   makeLink,
   press,
@@ -41,6 +42,15 @@ await inOffice(resolve(folder), async ({ app, data, start, stop, open }) => {
   await saveSummary(bob, 'The summary of the report')
   await press(ann, 'Remove Bob')
   await expect(ann.getByText('bob@example.org')).toBeHidden()
+
+  await createDocument(ann, 'Deleted')
+  await signUp(await open('cy', await invite(ann)), 'Cy')
+  await press(ann, 'Delete')
+  await shows(ann, 'This document was deleted')
+  await follow(ann, 'My documents')
+  await follow(ann, 'Accounts')
+  await press(ann.getByRole('group', { name: 'Cy', exact: true }), 'Suspend')
+  await shows(ann, 'Cy is suspended.')
 
   // The server and both members of this document vanish at once.
   await createDocument(ann, 'Meeting')

@@ -74,7 +74,10 @@ export function createApi(rooms: Rooms): Router {
     await asMember(request)
     const picture = await receivePhoto(request, response)
     // The membership or the document may have ended during the upload.
-    response.json({ id: await storePhoto((await asMember(request)).id, picture) })
+    const record = await asMember(request)
+    const id = await storePhoto(record.id, picture)
+    await rooms.addPhoto(record, id)
+    response.json({ id })
   })
   api.get('/documents/:id/photos/:photo', async (request, response) => {
     const { pass } = request.query

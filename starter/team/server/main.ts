@@ -28,7 +28,10 @@ if (isDevelopment) {
   app.use((await vite.createServer({ server: { middlewareMode: true, ws: { server: http } } })).middlewares)
 } else {
   const pages = fileURLToPath(new URL('../pages', import.meta.url))
-  app.use(serveCompressed(pages, { enableBrotli: true, orderPreference: ['br'] }))
+  const options = { enableBrotli: true, orderPreference: ['br'] }
+  // The name of each asset has a hash of its content.
+  app.use('/assets', serveCompressed(`${pages}/assets`, { ...options, serveStatic: { immutable: true, maxAge: '1y' } }))
+  app.use(serveCompressed(pages, options))
 }
 app.use(answerRefusal)
 http.listen(port, host, () => console.log(`Open ${origin}\nThe data is in ${dataFolder}`))

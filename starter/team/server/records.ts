@@ -87,6 +87,10 @@ export function finishDeletion(document: string): void {
   run('DELETE FROM documents WHERE id = ?', document)
 }
 
+export function deletedDocuments(): { id: string }[] {
+  return all('SELECT document AS id FROM endings EXCEPT SELECT id FROM documents')
+}
+
 /** The ids of the documents whose copies this user's browsers have to erase. */
 export function endingsOf(user: string): string[] {
   return all<{ id: string }>('SELECT document AS id FROM endings WHERE user = ?', user).map(({ id }) => id)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createSecret, roomAddress } from 'comity'
 import { guestAddress } from 'comity/guests'
 import { type AuthorizeRequest, createSignalingServer, type ServedRoom } from 'comity/signaling'
+import type { Doc } from 'yjs'
 import { loginOf } from './logins.ts'
 import { isSame, passFor, passMs } from './passes.ts'
 import { erasePhotos } from './photos.ts'
@@ -17,6 +18,7 @@ import {
   beginDeletion,
   begunDeletions,
   type DocumentRecord,
+  deletedDocuments,
   deleteMember,
   documentsOf,
   findDocument,
@@ -33,6 +35,8 @@ export interface Rooms {
   /** Returns the new document's id. Refuses with `room-waits` if the server cannot store its room. */
   create(title: string, owner: string): Promise<string>
   rename(record: DocumentRecord, title: string): Promise<void>
+  /** Resolves when the stored document lists the photo. The uploading page may have closed that document by now. */
+  addPhoto(record: DocumentRecord, photo: string): Promise<void>
   /** Deletes a document for good, with its room and its photos. */
   erase(record: DocumentRecord): Promise<void>
   /** Cuts off all pages of a user whose logins have ended, in about 4 s. A page with a newer login joins again. */
@@ -83,6 +87,8 @@ export async function openRooms(http: Server): Promise<Rooms> {
     finishDeletion(id)
   }
   for (const record of begunDeletions()) await erase(record).catch(console.error)
+  // A restore brings back each photo that any backup has had.
+  for (const { id } of deletedDocuments()) await erasePhotos(id).catch(console.error)
 
   return {
     async create(title, owner) {
@@ -109,6 +115,12 @@ export async function openRooms(http: Server): Promise<Rooms> {
       renameDocument(id, title)
       if (ticket) await withRoom(address, ({ guests }) => guests.refresh()).catch(console.warn)
     },
+    addPhoto: ({ address }, photo) =>
+      withRoom(address, async ({ document }) => {
+        const { doc, flush } = await document<Doc>('content')
+        doc.getArray('photos').push([photo])
+        await flush()
+      }),
     erase,
     async cutOff(user) {
       await Promise.all(documentsOf(user).map(({ address }) => server.removeUser(address, user)))

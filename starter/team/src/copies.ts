@@ -2,6 +2,7 @@
 import { type ComityError, forget } from 'comity'
 import type { Account, Entry } from '../server/shapes.ts'
 import { idsWith, readNote, writeNote } from './notes.ts'
+import { uploading } from './uploads.tsx'
 
 /** How many seconds an erasure waits for the tabs to leave the room, which takes about 5 s without a connection. */
 const eraseSeconds = 10
@@ -19,6 +20,7 @@ export function unsavedCopies(account: Account | null): { id: string; title: str
     const isLost = account?.documents.every((entry) => entry.id !== id) ?? false
     const why =
       (isLost && 'Only on this device') ||
+      (uploading.includes(id) && 'Uploading photos') ||
       (readNote(`unsent/${id}`) && 'Not sent yet') ||
       (readNote(`draft/${id}`) !== null && 'Has a draft') ||
       (readNote(`unmerged/${id}`) && 'Has two summaries')

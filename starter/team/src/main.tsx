@@ -1,6 +1,7 @@
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { ReloadOffer } from './updates.tsx'
+import { UploadFailures } from './uploads.tsx'
 
 const root = createRoot(document.querySelector('main') as HTMLElement)
 const readTicket = (): string | undefined => /^#view\/(.*)/.exec(location.hash)?.[1]
@@ -15,6 +16,7 @@ async function start(): Promise<void> {
     <StrictMode>
       {import.meta.env.PROD && <ReloadOffer />}
       <App />
+      <UploadFailures />
     </StrictMode>,
   )
 }

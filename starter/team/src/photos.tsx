@@ -1,37 +1,27 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import type { Doc } from 'yjs'
-import { Button, useAction } from './action.tsx'
-import { api } from './api.ts'
+import { Button } from './action.tsx'
+import { useNotes } from './notes.ts'
+import { upload, uploading } from './uploads.tsx'
 
 /** The time until a photo that has failed is fetched again, ms: soon after a restart of the server. */
 const retryMs = 5000
 
-/** A member's photos. The server stores each file, and then the document gets its id. */
+/** A member's photos. */
 export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
   const photos = usePhotos(doc)
   const picker = useRef<HTMLInputElement>(null)
-  const { run, isBusy, alert } = useAction()
+  const isBusy = useNotes(() => uploading.includes(id))
   const list = doc.getArray<string>('photos')
 
-  async function upload(files: File[]): Promise<void> {
-    const failures: string[] = []
-    for (const file of files) {
-      await api<{ id: string }>('POST', `/documents/${id}/photos`, file).then(
-        (photo) => list.push([photo.id]),
-        (error: Error) => failures.push(`${file.name} was not added. ${error.message}`),
-      )
-    }
-    if (failures.length > 0) throw new Error(failures.join('\n'))
-  }
-
   function pick(input: HTMLInputElement): void {
-    run(() => upload([...(input.files ?? [])]))
+    upload(id, input.files ?? [])
     input.value = ''
   }
 
   function remove(photo: string): void {
-    const index = list.toArray().indexOf(photo)
-    if (index >= 0 && confirm('Take this photo out of the document?')) list.delete(index)
+    if (!confirm('Take this photo out of the document?')) return
+    for (let index = list.length - 1; index >= 0; index--) if (list.get(index) === photo) list.delete(index)
   }
 
   useEffect(() => {
@@ -40,7 +30,7 @@ export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
       // Office programs put a picture of the copied text beside that text.
       if (!data?.files.length || (data.getData('text/plain') && data.getData('text/html'))) return
       event.preventDefault()
-      run(() => upload([...data.files]))
+      upload(id, data.files)
     }
     addEventListener('paste', paste, true)
     return () => removeEventListener('paste', paste, true)
@@ -60,7 +50,6 @@ export function Photos({ id, doc }: { id: string; doc: Doc }): ReactNode {
           onChange={({ target }) => pick(target)}
         />
       </div>
-      {alert}
       <div className="photos">
         {photos.map((photo) => (
           <figure key={photo}>
@@ -86,7 +75,7 @@ export function usePhotos(doc: Doc): string[] {
   return values.filter((value): value is string => typeof value === 'string' && /^[\w-]+$/.test(value))
 }
 
-/** One photo, by its path below `/api/documents`. A loaded photo is not fetched again when a guest's pass changes. */
+/** A photo's tile, by its path below `/api/documents`. A loaded photo is not fetched again when a guest's pass changes. */
 export function Photo({ path }: { path: string }): ReactNode {
   const [loaded, setLoaded] = useState<string>()
   const [attempt, setAttempt] = useState(0)
@@ -94,7 +83,8 @@ export function Photo({ path }: { path: string }): ReactNode {
     <a href={`/api/documents/${path}`} target="_blank" rel="noreferrer">
       <img
         key={attempt}
-        src={`/api/documents/${loaded ?? path}`}
+        loading="lazy"
+        src={`/api/documents/${(loaded ?? path).replace(/\?|$/, '_small$&')}`}
         alt="Attached to this document"
         onLoad={() => setLoaded(loaded ?? path)}
         onError={() => setTimeout(() => setAttempt(attempt + 1), retryMs)}

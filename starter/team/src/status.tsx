@@ -3,6 +3,7 @@ import type { ComityProvider } from 'comity/yjs'
 import { type ReactNode, useEffect, useLayoutEffect, useState } from 'react'
 import { wordsFor } from './action.tsx'
 import { readNote, useNotes } from './notes.ts'
+import { uploading } from './uploads.tsx'
 
 /** Whether this page is connected to the server's copy of the room. */
 export function useHasServer(): boolean {
@@ -13,7 +14,7 @@ export function useHasServer(): boolean {
 export function Status({ provider, markUnsent }: { provider: ComityProvider; markUnsent(): void }): ReactNode {
   const room = useRoom()
   const hasServer = useHasServer()
-  const isUnsent = useNotes(() => readNote(`unsent/${room.name}`) !== null)
+  const isUnsent = useNotes(() => readNote(`unsent/${room.name}`) !== null || uploading.includes(room.name))
   const hasDraft = useNotes(() => readNote(`draft/${room.name}`) !== null)
   const [failure, setFailure] = useState('')
   useEffect(() => {

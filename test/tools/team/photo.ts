@@ -21,3 +21,19 @@ export async function expectPictureAlone(app: string, bytes: Buffer): Promise<vo
   expect({ width, height, exif }).toEqual({ width: 40, height: 60, exif: undefined })
   expect(bytes.includes('private')).toBe(false)
 }
+
+/** A GIF of 100 frames with 2 megapixels each, and the same with a comment and an appended clip. */
+export async function screenRecording(app: string): Promise<{ plain: Buffer; upload: Buffer }> {
+  const still: Buffer = await sharpOf(app)({ create: { width: 1920, height: 1080, channels: 3, background: 'teal' } })
+    .gif()
+    .toBuffer()
+  const first = still.indexOf('21f904', 0, 'hex')
+  const loop = Buffer.from('\x21\xff\x0bNETSCAPE2.0\x03\x01\0\0\0', 'latin1')
+  const parts = [still.subarray(0, first), loop, ...Array<Buffer>(100).fill(still.subarray(first, -1))]
+  const endingWith = (end: string): Buffer => Buffer.concat([...parts, Buffer.from(end, 'latin1')])
+  return { plain: endingWith(';'), upload: endingWith('\x21\xfe\x07private\0;private clip') }
+}
+
+export function describePicture(app: string, bytes: Buffer): Promise<{ format: string; width: number }> {
+  return sharpOf(app)(bytes).metadata()
+}

@@ -1,11 +1,11 @@
 /** The server of a team's app without a browser: its settings, and what each route does and refuses. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { type APIRequestContext, type APIResponse, request } from '@playwright/test'
 import { expect } from '../desk.js'
 import type { Office } from './office.js'
 import { password } from './people.js'
-import { expectPictureAlone, phonePhoto } from './photo.js'
+import { describePicture, expectPictureAlone, phonePhoto, screenRecording } from './photo.js'
 
 type Caller = APIRequestContext & { id: string }
 
@@ -123,6 +123,14 @@ async function photos({ app, data, cy, path }: Scene): Promise<void> {
   const huge = await phonePhoto(app)
   huge.write('30003000', huge.lastIndexOf('ffc00011', undefined, 'hex') + 5, 'hex')
   await refused(cy.post(`${path}/photos`, { data: huge }), 413, 'too-large')
+
+  const { plain, upload } = await screenRecording(app)
+  const { id } = await granted(cy.post(`${path}/photos`, { data: upload }))
+  expect(plain.equals(await (await cy.get(`${path}/photos/${id}`)).body())).toBe(true)
+  const tile = await (await cy.get(`${path}/photos/${id}_small`)).body()
+  expect(await describePicture(app, tile)).toMatchObject({ format: 'webp', width: 400 })
+  for (const length of [6, 13, 100])
+    await refused(cy.post(`${path}/photos`, { data: upload.subarray(0, length) }), 415, 'not-a-photo')
 }
 
 async function suspension({ ann, bob, visitor, path }: Scene): Promise<void> {
@@ -147,7 +155,7 @@ async function succession({ ann, bob, visitor, path }: Scene): Promise<void> {
   expect(await granted(ann.get(`${path}/sharing`))).toMatchObject({ ticket: null })
 }
 
-async function endings({ data, ann, bob, cy, path }: Scene): Promise<void> {
+async function endings({ data, start, stop, ann, bob, cy, path }: Scene): Promise<void> {
   const id = basename(path)
   await granted(cy.delete(`${path}/people/${cy.id}`))
   expect(await accountOf(cy)).toMatchObject({ documents: [], ended: [id] })
@@ -160,6 +168,12 @@ async function endings({ data, ann, bob, cy, path }: Scene): Promise<void> {
   expect(existsSync(join(data, 'photos', id))).toBe(false)
   await refused(accept(bob, code), 403, 'no-invitation')
   await refused(ann.get(`${path}/sharing`), 403, 'no-access')
+
+  // A restore copies the photos of all backups, also those of a document that is newer than its archive.
+  await stop('SIGTERM')
+  for (const name of [id, 'newer']) mkdirSync(join(data, 'photos', name))
+  await start()
+  expect(readdirSync(join(data, 'photos'))).toEqual(['newer'])
 }
 
 /** Only the failed attempts of an address count. */
@@ -180,7 +194,7 @@ export async function checkSettings({ app, data, url, start, log }: Office): Pro
   try {
     writeFileSync(file, `\ufeffDATA=${data}`, 'utf16le')
     await expect(start()).rejects.toThrow('.env: expected a file in UTF-8')
-    writeFileSync(file, `\ufeffDATA=${data} \r\nPORT=overridden\r\n`)
+    writeFileSync(file, `\ufeffPORT=overridden\r\n  # a comment\r\n  \r\nDATA=${data} \r\nHOST=\r\n`)
     await start('start', { DATA: undefined })
   } finally {
     rmSync(file)
@@ -190,5 +204,8 @@ export async function checkSettings({ app, data, url, start, log }: Office): Pro
   const [script] = /\/assets\/.*?\.js/.exec(await (await fetch(url)).text()) ?? []
   const response = await fetch(url + script, { headers: { 'accept-encoding': 'gzip, deflate, br' } })
   expect(response.headers.get('content-encoding')).toBe('br')
+  expect(response.headers.get('cache-control')).toContain('immutable')
+  for (const path of ['/', '/sw.js', '/assets/gone.js'])
+    expect(String((await fetch(url + path)).headers.get('cache-control'))).not.toContain('immutable')
   expect(await response.text()).toBe(readFileSync(join(app, `dist/pages${script}`), 'utf8'))
 }
