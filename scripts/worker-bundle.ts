@@ -95,7 +95,11 @@ const emptyMap = '{"version":3,"sources":[],"names":[],"mappings":""}'
 /** Terser saves 3 KB after gzip, mostly by putting functions into their only callers. */
 function compress({ code: script, map: firstMap }: Script): Script {
   const sourceMap = firstMap !== undefined && { content: firstMap, includeSources: true }
-  const { code, map } = minify_sync(script, { ecma: 2020, compress: { passes: 2, sequences: false }, sourceMap })
+  const { code, map } = minify_sync(script, {
+    ecma: 2020,
+    compress: { passes: 3, keep_fargs: false, sequences: false },
+    sourceMap,
+  })
   if (code === undefined) throw new Error('terser gave no output for the worker')
   return { code, map: typeof map === 'string' ? map : undefined }
 }

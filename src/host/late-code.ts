@@ -5,10 +5,10 @@
 import { exportOf, planImport } from './backup/backup.js'
 import { decodeBackup } from './backup/format.js'
 import { Carrier } from './carry/carrier.js'
-import { aloneFrom, asFork } from './carry/copied-store.js'
 import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
+import { leaveCopy, leaveHistory } from './history/ending.js'
 import { Lookout } from './history/lookout.js'
 import { LostVotes } from './history/lost-votes.js'
 import { HistoryMerge } from './history/merge.js'
@@ -28,12 +28,12 @@ export const lateCode = {
   LostVotes,
   Presence,
   Recovery,
-  aloneFrom,
-  asFork,
   decodeBackup,
   exportOf,
   judgeStandings,
   keepTies,
+  leaveCopy,
+  leaveHistory,
   planImport,
   takeInventory,
 }

@@ -378,14 +378,12 @@ export class HostParts {
     this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
     if (this.#copyWatch.standings.size > 0)
       late.value?.judgeStandings(this.context, this.#copyWatch, this.stateMachine.standing(0))
-    if (this.#copyWatch.isMarked) {
-      if (late.value) this.historyActions.leaveCopy(late.value)
-      else late.need(() => {})
-      return !late.value
-    }
+    const { isMarked } = this.#copyWatch
     const { ending } = this.history
-    if (ending) this.historyActions.leave(ending)
-    return !ending
+    if (!isMarked && !ending) return true
+    if (late.value) this.historyActions.leave(late.value, isMarked ? null : ending)
+    else late.need(() => {})
+    return !late.value
   }
 
   /** The inbox needs the peers, so it is created after them. */

@@ -13,7 +13,7 @@ export const copyMutants: readonly RoomMutant[] = [
   },
   {
     ...restored,
-    file: 'host/history-actions.ts',
+    file: 'host/history/ending.ts',
     name: "a copy's writes keep dots that the room has used for others",
     find: 'machine, partsAt, copyId)',
     replace: 'machine, Infinity, copyId)',

@@ -90,7 +90,7 @@ it('gates that have worked apart keep all tickets and sales, and list the ticket
   const tabs: (typeof a)[] = []
   async function open(browser: typeof a): Promise<Calls> {
     const join = async (_name: string, options: JoinOptions) => {
-      const tab = visit(story, { ...options, signaling: 'wss://box.example/signal' }, browser)
+      const tab = visit(story, { ...options, signaling: 'wss://box.example/signal' } as JoinOptions, browser)
       tabs.push(tab)
       return tab.page.room
     }

@@ -116,6 +116,24 @@ describe('[N4] a carry', () => {
     expect(await get(story, a, 'note')).toBe('of b')
   })
 
+  it('a follower whose history ends asks for its second script, and then follows', async () => {
+    let isLate = false
+    const late: Surgery['late'] = (_self, thread) => {
+      const code: Late<LateCode> = new Late(() =>
+        thread.post(3_000, 'second script', () => code.value ?? code.arrive(lateCode)),
+      )
+      return isLate ? code : undefined
+    }
+    const { story, a, b, meet } = await twoRooms('late follower', { surgery: { late } })
+    isLate = true
+    const follower = story.sim.openTab(b.browser)
+    await set(story, follower, 'note', 'of the follower')
+    isLate = false
+    await meet()
+    await allInOne(story, [a, b, follower])
+    for (const tab of [a, follower]) expect(await get(story, tab, 'note')).toBe('of the follower')
+  })
+
   it('lists what a full store cannot take', async () => {
     const { story, a, b, meet } = await twoRooms('full', { surgery: { abilities: () => ({ canApply: 6 }) } })
     const fill = Array.from({ length: smallStoreKeysMax - 2 }, (_, i) => ({ set: `k${i}`, value: i }))

@@ -36,7 +36,7 @@ const backupSchema = v.strictObject({
   variables: values,
   documents: v.optional(values),
 })
-const headSchema = v.looseTuple([v.literal(mark), natural])
+const headSchema = v.tupleWithRest([v.literal(mark), natural], v.unknown())
 
 export function encodeBackup(backup: Backup): Uint8Array {
   const body = encode(backup)

@@ -12,7 +12,8 @@ import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
 import { Carrier } from './carrier.js'
-import { endedStoreOf, forkBaseOf, tieOf } from './ended-store.js'
+import { forkBaseOf, tieOf } from './ended-store.js'
+import { endedStoreOf } from './taken-along.js'
 
 const session = 3
 let ids = 0

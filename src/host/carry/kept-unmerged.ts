@@ -31,7 +31,7 @@ const copiesMax = listedMax / 2
 const repeatEvery = 30_000
 
 const ids = v.pipe(v.array(v.string()), v.maxLength(listedMax))
-const dot = v.tuple([id, positive])
+const dot = v.strictTuple([id, positive])
 const messageSchema = v.partial(
   v.object({
     listed: ids,

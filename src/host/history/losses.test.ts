@@ -2,7 +2,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Losses } from '../../contract/messages.js'
 import { MemoryHub } from '../../network/memory.js'
 import { foundRoom, joinRoom } from '../test-room.js'
-import { InheritedLosses, sharedWith } from './losses.js'
+import { sharedWith } from './ending.js'
+import { InheritedLosses } from './losses.js'
 
 const there = { roomId: 'room', epoch: 1, forkId: 'fork' }
 const before = { roomId: 'room', epoch: 0, forkId: '' }

@@ -64,19 +64,6 @@ function newest<T extends Dated>(own: readonly T[], shared: readonly T[], from: 
   return [...items.values()]
 }
 
-/** The part of `losses` that is older than the index at which the two histories part. */
-export function sharedWith(lineage: Lineage, left: readonly Lineage[], partsAt: number, losses: Losses): Shared {
-  const isOlder = ({ revision }: Dated) => revision < partsAt
-  return {
-    // A page that has left a history for a fork goes back to it if the fork ends.
-    ...{ lineage, left: left.filter((one) => !sameLineage(one, lineage)), upTo: partsAt - 1 },
-    store: losses.store.filter(isOlder),
-    deleted: losses.deleted.filter(isOlder),
-    counters: losses.counters.filter(isOlder),
-    complete: losses.complete,
-  }
-}
-
 function isNothing({ store, deleted, counters, complete }: Losses): boolean {
   return complete && store.length + deleted.length + counters.length === 0
 }

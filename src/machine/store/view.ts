@@ -1,17 +1,6 @@
 import { compareStrings } from '../../shared/codec.js'
 import type { MachineState } from '../state.js'
 
-/** The items that were written at this index or later and still exist, the oldest first. */
-export function storedSince(
-  state: MachineState,
-  index: number,
-): { key: string; value: Uint8Array; revision: number }[] {
-  return [...state.store.items]
-    .filter(([, { revision }]) => revision >= index)
-    .map(([key, { value, revision }]) => ({ key, value, revision }))
-    .sort((a, b) => a.revision - b.revision)
-}
-
 /** The encoded value. Do not write to it. */
 export function readStore(state: MachineState, key: string): { value: Uint8Array; revision: number } | undefined {
   const item = state.store.items.get(key)

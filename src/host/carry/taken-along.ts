@@ -1,0 +1,39 @@
+import type { Calls, EndedStore, Tie } from '../../contract/merges.js'
+import { counter, readCounter } from '../../machine/counter/counter.js'
+import type { MachineState } from '../../machine/machine.js'
+import { beginOrigins, lastChange, originsSince } from '../../machine/store/origins.js'
+import type { Lineage } from '../../storage/storage.js'
+import { forgottenOf } from './marks.js'
+
+/**
+ * What a peer takes along from a history that has ended (N4), or null if it has nothing to merge.
+ * `machine` has to be a copy, since a machine of an older version is changed. `isNeeded`: also an empty store counts.
+ */
+export function endedStoreOf(
+  machine: MachineState,
+  lineage: Lineage,
+  ties: readonly Tie[],
+  calls?: Calls,
+  isNeeded = false,
+): EndedStore | null {
+  const inUse = [...counter.in(machine).keys()]
+  if (machine.version < originsSince) beginOrigins(machine, inUse)
+  const { origins, items } = machine.store
+  const lastCall = calls && (calls.logged.at(-1)?.index ?? calls.firstIndex - 1)
+  const last = lastChange(origins) ?? (lastCall || isNeeded ? ([lineage.forkId || lineage.roomId, 0] as const) : null)
+  if (!last) return null
+  const all = [...origins.deleted, ...origins.keys]
+  const narrow = new Map(all.flatMap(([key, { narrow }]) => (narrow ? [[key, narrow] as const] : [])))
+  const changes = all
+    .sort(([, a], [, b]) => a.revision - b.revision)
+    .map(([key, { dots, guard }]) => {
+      const item = items.get(key)
+      // A copy, since a view would take its whole buffer to the disk.
+      return { key, value: item?.session === null ? item.value.slice() : null, dots, guard }
+    })
+  const counters = [...new Set([...origins.counters.keys(), ...inUse])].map((name) => {
+    return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
+  })
+  const id = [...last, lastCall].join('.')
+  return { id, lineage, clock: origins.clock, changes, narrow, forgotten: forgottenOf(origins), counters, ties, calls }
+}
