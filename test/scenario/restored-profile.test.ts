@@ -210,6 +210,8 @@ describe.each(Array.from({ length: isThorough ? 10 : 1 }, (_, i) => i))(
         await set(team, bob, 'seat', 'of Bob')
         await team.pass(1_000)
         for (const tab of [ann, bob]) tab.crash()
+        // A tab that opens before the crashed one has freed its identity gets a new one, without the log.
+        await team.pass(1_000)
         const { user } = bob.page.room
 
         const [restored, behind] = [team.sim.openTab(copy), team.sim.openTab(cid.browser)]
