@@ -8,13 +8,22 @@ import { type UserTools, waitOptions } from './user-tools.js'
 const marksMax = 40
 
 /** Each update appends its mark to a list that all pages share. No list may have a mark twice, or before an earlier one. */
-export async function updateAtOnce(world: World, page: SimPage, prng: Prng, tools: Pick<UserTools, 'value'>): Promise<void> {
+export async function updateAtOnce(
+  world: World,
+  page: SimPage,
+  prng: Prng,
+  tools: Pick<UserTools, 'value'>,
+): Promise<void> {
   const marks = Array.from({ length: prng.integer(2, 7) }, () => tools.value())
   const share = prng.pick([0, 0.6, 1])
   const results = await Promise.allSettled(
     marks.map(async (mark) => {
       const options = { batch: prng.chance(share), ...waitOptions(page, prng) }
-      const { value } = await page.room.store.update<string[]>('marks', (list = []) => [...list, mark].slice(-marksMax), options)
+      const { value } = await page.room.store.update<string[]>(
+        'marks',
+        (list = []) => [...list, mark].slice(-marksMax),
+        options,
+      )
       const own = value.filter((one) => marks.includes(one))
       if (value.at(-1) !== mark || own.join() !== marks.filter((one) => own.includes(one)).join())
         world.convict('update-order', `a page has called ${marks}, and ${mark} has resolved with ${value}`)

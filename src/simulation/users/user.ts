@@ -1,5 +1,4 @@
 import { ComityError } from '../../client/errors.js'
-import { updateAtOnce } from './update-users.js'
 import type { Lock, LockMode } from '../../client/locks/lock.js'
 import type { LockOptions } from '../../client/locks/options.js'
 import type { Expectation, Revised } from '../../client/store/store.js'
@@ -8,6 +7,7 @@ import type { Prng } from '../doubles/prng.js'
 import type { Recorded } from '../linearizability/recorder.js'
 import type { SimPage } from '../page.js'
 import type { Simulation } from '../simulation.js'
+import { updateAtOnce } from './update-users.js'
 import type { LockUserTools } from './user-tools.js'
 import type { Workload } from './workload.js'
 
@@ -273,7 +273,8 @@ export class User implements LockUserTools {
    * and only the last one is recorded. So a read shows it if an earlier one was written too.
    */
   async #updates(): Promise<void> {
-    if (this.#transactions.chance(0.4)) return updateAtOnce(this.#sim.world, this.#page, this.#transactions, this.#workload)
+    if (this.#transactions.chance(0.4))
+      return updateAtOnce(this.#sim.world, this.#page, this.#transactions, this.#workload)
     const [key] = keys
     for (let left = this.#transactions.integer(1, 6); left > 0 && !this.#workload.isOver; left--) {
       let last: Recorded | undefined

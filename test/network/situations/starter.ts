@@ -53,8 +53,11 @@ await situation(
 
     homes[2].line({ loss: 1 })
     for (let move = 0; move < 30; move++) await press(cy, 'Move')
-    const [dialog] = await Promise.all([cy.waitForEvent('dialog'), cy.close({ runBeforeUnload: true })])
-    expect(dialog.type() === 'beforeunload', 'the browser asks before it closes a page with unsaved moves')
+    const [dialog] = await Promise.all([
+      cy.waitForEvent('dialog'),
+      cy.evaluate('void setTimeout(() => location.reload())'),
+    ])
+    expect(dialog.type() === 'beforeunload', 'the browser asks before it unloads a page with unsaved moves')
     await dialog.dismiss()
     const givenUp = cy.waitForEvent('console', (message) => message.text().includes('may or may not'))
     await Promise.all([press(cy, 'Away'), givenUp])
