@@ -5,6 +5,14 @@ const restored = { tests: { files: ['test/scenario/restored-profile.test.ts'] },
 
 export const copyMutants: readonly RoomMutant[] = [
   {
+    file: 'host/history/parting.ts',
+    tests: { ...restored.tests, title: 'a backup of an open room' },
+    name: 'two logs that have parted both go on',
+    find: 'if (index === 0) return false',
+    replace: 'if (index >= 0) return false',
+    cites: ['N11'],
+  },
+  {
     ...restored,
     file: 'host/history/copy-watch.ts',
     name: 'a copy keeps its id once its counter has passed that of the original',

@@ -858,6 +858,14 @@ const secrets: readonly RoomMutant[] = [
 
 const updates: readonly RoomMutant[] = [
   {
+    file: 'client/scope.ts',
+    tests: { files: ['src/testing/leaving.test.ts'], title: 'are given up' },
+    name: 'the updates of a left handle go on behind its release',
+    find: 'if (isLeft && !this.writing.isLeft) this.writing.leave()',
+    replace: '',
+    cites: ['S15'],
+  },
+  {
     file: 'client/store/update.ts',
     tests: { files: ['test/scenario/update.test.ts'], title: '250 ms away is not starved' },
     name: 'an update that wins its races takes no turn',
