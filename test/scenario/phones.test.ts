@@ -281,7 +281,11 @@ describe('continueAfter in comity/testing', () => {
     const statuses: string[] = []
     awake.addEventListener('statuschange', () => statuses.push(awake.status))
     phone.freeze(away)
-    await network.advance(goesOnWithin)
+    await network.advance(hurried.continueAfter)
+    // The election time-out follows the drawn delays, and may be longer. No second wait may follow it.
+    for (let ms = 0; ms < goesOnWithin * 2 && statuses.length === 0 && awake.leader !== null; ms += 50)
+      await network.advance(50)
+    await network.advance(goesOnWithin - hurried.continueAfter)
     expect(statuses).toEqual(['no-quorum', 'ready'])
   })
 
