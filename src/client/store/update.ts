@@ -25,7 +25,7 @@ const conflictsBeforeTurn = 2
 /** Most writes in one turn. Passing a turn on costs about one write, and more of them keep the other pages waiting. */
 const writesInTurn = 4
 /** A line of so many updates, whose first has waited so many ms, falls behind its page's calls. A double click stays below both. */
-const behind = { updates: 8, ms: 1_000 }
+const behind = { updates: 5, ms: 1_000 }
 /**
  * A turn ends after this many ms plus the time of its writes and two more, so that a silent page delays the
  * others for less than its lease. Before the first write it covers a round trip of most links.
