@@ -97,7 +97,10 @@ describe('[N5] a resize in the history that ends', () => {
     await resize(office, 3)
     if (isCompacted) {
       await fillLog(office)
-      await set(story, office, 'title', 'old')
+      // Ann's log has just been compacted, so it keeps all entries from the split on.
+      const firstIndex = () => story.hostOf(ann).host.status.firstIndex
+      for (let [before, i] = [firstIndex(), 0]; firstIndex() === before; i++)
+        await set(story, office, 'title', `old ${i}`)
     }
     await part()
     await resize(office, 2)
