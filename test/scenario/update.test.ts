@@ -115,6 +115,13 @@ describe('with contention', () => {
 
   it('a page is back at one round trip once the other has stopped', async () => {
     const { story, near, far } = await nearAndFar('calm again')
+    // A turn's release follows its write, and may be applied later than the page's next read.
+    const { connection } = far.page
+    const call = connection.call.bind(connection)
+    vi.spyOn(connection, 'call').mockImplementation(async (one) => {
+      if (one.type === 'release') await far.page.thread.sleep(roundTrip / 10)
+      return call(one)
+    })
     const [nearLoop, farLoop] = [keepUpdating(story, near), keepUpdating(story, far)]
     await story.until(() => farLoop.count() >= 2)
     await nearLoop.stop()
