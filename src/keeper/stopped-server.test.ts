@@ -1,7 +1,9 @@
 /** The server of a room with `voters: 'keepers'` stops in order, and may come back with an older directory. */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import type { Room } from '../client/room.js'
+import { Peers } from '../host/wire/peers.js'
 import { startOffice, until } from './test-serving.js'
 
 it('[M10] all linked pages go on after recover()', { timeout: 60_000 }, async () => {
@@ -32,13 +34,24 @@ it('[M10] all linked pages go on after recover()', { timeout: 60_000 }, async ()
   expect(counts.sort()).toEqual([1, 2, 3])
 })
 
+/** The next host that comes uses no link to this page's leader, as if those links were slow to open. */
+function hideLeaderOf({ peerId, leader }: Room): void {
+  const { up } = Peers.prototype
+  let next: Peers | undefined
+  vi.spyOn(Peers.prototype, 'up').mockImplementation(function (this: Peers, link) {
+    if (link.peerId === peerId || link.peerId === leader) next ??= this
+    if (link.peerId !== leader || next !== this) up.call(this, link)
+  })
+}
+
 it.each([
-  ['while the room was open', 0],
-  ['before the room opened again', 1],
+  ['while the room was open', 0, false],
+  ['before the room opened again', 1, false],
+  ['an open room, if they meet before the keeper', 0, true],
 ])(
   '[N11] pages agree after a snapshot from %s, and the log names the command',
   { timeout: 90_000 },
-  async (_when, restarts) => {
+  async (_when, restarts, meetsPageFirst) => {
     const office = await startOffice({ voters: 'keepers' })
     const [directory, snapshot] = [join(office.folder, 'ann'), join(office.folder, 'snapshot')]
     const enter = async (options = {}) => (await office.edit('board', { linger: 0, ...options })).room
@@ -61,12 +74,13 @@ it.each([
     await bob.store.set('of bob', 1)
     const keys = [...(await bob.store.entries('')).map(({ key }) => key), 'of ann'].sort()
 
+    if (meetsPageFirst) hideLeaderOf(bob)
     ann = await enter({ directory })
 
     for (const { store } of [ann, bob])
       await until(async () => expect((await store.entries('')).map(({ key }) => key)).toEqual(keys))
     expect((await bob.store.get('of ann'))?.value).toBe(20)
-    expect(office.lines).toContainEqual(expect.stringContaining('comity restore'))
+    await until(() => expect(office.lines).toContainEqual(expect.stringContaining('comity restore')))
   },
 )
 

@@ -12,14 +12,18 @@ export function judgeStandings(context: HostContext, watch: CopyWatch, own: Stan
   const isKeeper = (peerId: PeerId | null): boolean =>
     isKeeperId((peerId === self.peerId ? self : peers.peer(peerId ?? ''))?.browserId)
   for (const [connection, other] of watch.standings) {
-    const { peer } = connection
+    const { peer, link } = connection
     const [, , , index, , verdict] = other
-    const hasParted = peer && (verdict !== verdicts.none || contradicts(context, other))
+    // A peer that leaves closes its link right after its verdict.
+    const hasParted = verdict !== verdicts.none || (peer && contradicts(context, other))
     if (!peer || hasParted || index <= context.machine.appliedIndex) watch.standings.delete(connection)
     if (!hasParted) continue
-    const loses = verdict === verdicts.none ? isKeeper(peer.peerId) || isBefore(own, other) : verdict === verdicts.stays
-    const leaves = loses && !isKeeper(self.peerId) && !isKeeper(raft.leader === peer.peerId ? null : raft.leader)
-    if (verdict === verdicts.none) peers.tellVerdict(connection, leaves ? verdicts.leaves : verdicts.stays)
+    const loses = verdict === verdicts.none ? isKeeper(link.peerId) || isBefore(own, other) : verdict === verdicts.stays
+    const keeper = raft.leader !== link.peerId && isKeeper(raft.leader) ? raft.leader : null
+    const leaves = loses && !isKeeper(self.peerId) && keeper === null
+    // The other page may leave before it has met the keeper, which has to tell its operator.
+    if (keeper !== null) peers.tellVerdict(keeper, verdicts.stays)
+    if (verdict === verdicts.none) peers.tellVerdict(link.peerId, leaves ? verdicts.leaves : verdicts.stays)
     if (leaves || isKeeper(self.peerId)) watch.notice(true)
   }
 }
