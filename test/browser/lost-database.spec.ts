@@ -186,7 +186,7 @@ test('a logout that deletes all of IndexedDB is no loss, and no database has a k
     expect([(await read(tab)).isLost, await next.errors()], `after ${last}`).toEqual([false, []])
   }
   await tab.page.reload()
-  await setVariables(tab, 'present')
+  await setVariables(tab, 'present', { title: 'Friday' })
   expect(await tab.page.evaluate(() => Object.keys(localStorage))).toEqual([expect.stringContaining('comity:ended:')])
 })
 

@@ -38,6 +38,8 @@ export class Leftovers {
     const key = this.#prefix + id
     try {
       localStorage.setItem(key, textOf(encodeValue(batches)))
+      // Open pages still get the event, and later ones read the disk anyway.
+      if (batches.length === 0) localStorage.removeItem(key)
       return true
     } catch {
       const stored = batches.length === 0 || withSpare('readwrite', (store) => store.put({ key, batches }, key))
