@@ -9,6 +9,7 @@ import { type GuestPlatform, installed as installedForGuests } from '../guests/p
 import type { SimGuests } from '../simulation/doubles/guests.js'
 import type { Thread } from '../simulation/doubles/thread.js'
 import type { World } from '../simulation/doubles/world.js'
+import { withAddress } from './address.js'
 import { checkDuration } from './duration.js'
 import type { Seat, TestRoom, Visitor } from './room.js'
 
@@ -67,7 +68,7 @@ export class MemoryPage implements TestPage {
         network.roomOf(joining).createPeer(visitor, joining, onClosed, this.#forGuests),
       forgetRoom: async (joining) => network.roomOf(joining).forget(visitor),
     })
-    this.join = this.#rooms.join
+    this.join = (name, options) => this.#rooms.join(name, withAddress(options))
     this.forget = this.#rooms.forget
     this.visit = async (ticket, options = {}) => {
       this.#requireOpen()
@@ -77,7 +78,7 @@ export class MemoryPage implements TestPage {
 
   install(): Subscription {
     if (this.#isDiscarded) this.#requireOpen()
-    const entry = { ...this.#rooms }
+    const entry = { ...this.#rooms, join: this.join }
     const forGuests = { ...this.#forGuests }
     installed.push(entry)
     installedForGuests.push(forGuests)
