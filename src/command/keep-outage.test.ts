@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { join as joinPath } from 'node:path'
+import process from 'node:process'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { forget, join, type Room } from '../node/index.js'
 import { createSignalingServer } from '../signaling/index.js'
@@ -45,8 +46,11 @@ async function waitingBen(signaling: string): Promise<{ booked: Promise<boolean>
   return { booked }
 }
 
+/** For tests that stop a command by a signal. Windows ends a process without telling it. */
+const withSignals = it.skipIf(process.platform === 'win32')
+
 describe('[M7] while `comity keep` is down', { timeout: 120_000 }, () => {
-  it('a newcomer waits, also after a restart of the server, and then finds the seat taken', async () => {
+  withSignals('a newcomer waits, also after a restart of the server, and then finds the seat taken', async () => {
     const signal = (port: string) =>
       keepers.run('signal', '--host', '127.0.0.1', '--port', port, '--state', joinPath(keepers.folder, 'state'))
     const server = await signal('0')
@@ -68,7 +72,7 @@ describe('[M7] while `comity keep` is down', { timeout: 120_000 }, () => {
     expect(await booked).toBe(true)
   })
 
-  it('a room that forget() deletes is free when the keeper has started, also without that room', async () => {
+  withSignals('a room that forget() deletes is free when the keeper has started, also without that room', async () => {
     const signaling = await serve()
     await desert(signaling, 'SIGTERM')
     await forget('hall', { directory: keepers.directory, acceptDataLoss: true })

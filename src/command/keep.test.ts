@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join as joinPath } from 'node:path'
+import process from 'node:process'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
@@ -34,7 +35,10 @@ function file(name: string, text: string): string {
 const isKept = (room: Room) =>
   vi.waitFor(() => expect(room.members.current.find(({ keeper }) => keeper)?.peerId).toBe(room.leader), 60_000)
 
-it('[M7] keeps an open and a private room behind tokens, and ends at SIGTERM', async () => {
+/** For tests that stop a command by a signal. Windows ends a process without telling it. */
+const withSignals = it.skipIf(process.platform === 'win32')
+
+withSignals('[M7] keeps an open and a private room behind tokens, and ends at SIGTERM', async () => {
   const [key, secret] = ['k'.repeat(32), await createSecret('the board')]
   const signaling = await serve({ authorize: requireToken(key) })
   const files = [
@@ -65,7 +69,7 @@ it('[M7] keeps an open and a private room behind tokens, and ends at SIGTERM', a
   for (const room of await visitBoth()) expect((await room.store.get('title'))?.value).toBe(room.name)
 })
 
-it.runIf(isThorough)(
+it.runIf(isThorough && process.platform !== 'win32')(
   '[M7] lets a silent voter go before it stops, so that it needs none after its restart',
   async () => {
     const signaling = await serve()

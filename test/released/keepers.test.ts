@@ -28,92 +28,106 @@ async function run(release: Release, ...args: string[]): Promise<{ line: string;
   return { line: String(await once(child.stdout, 'data')).trim(), stop: () => end('SIGTERM') }
 }
 
-describe.runIf(keeping.every(isInHistory))('[M7] beside a released build', { timeout: 120_000 }, () => {
-  beforeAll(async () => {
-    for (const release of keeping) await buildRelease(release)
-  }, 600_000)
+// Windows cannot stop a keeper by a signal.
+describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
+  '[M7] beside a released build',
+  { timeout: 120_000 },
+  () => {
+    beforeAll(async () => {
+      for (const release of keeping) await buildRelease(release)
+    }, 600_000)
 
-  it.each(keeping)('a peer of %s waits while the keeper of that release is down', async (release) => {
-    const entry = pathToFileURL(join(await buildRelease(release), 'node/index.js')).href
-    const old: typeof today = await import(/* @vite-ignore */ entry)
-    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', limits: { roomLeftMs: 1 } })
-    onTestFinished(() => server.close())
-    const options = { signaling: server.url, webrtc: false }
-    const directory = temporaryPath()
-    const keep = () => run(release, 'keep', directory, '--signaling', server.url, '--room', 'hall')
-    const keeper = await keep()
-    const ann = await old.join('hall', options)
-    await vi.waitFor(() => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader), patiently)
-    expect(await book(ann)).toBe(true)
-    await ann.leave()
-    await keeper.stop()
-
-    const onWaiting = vi.fn()
-    const booked = old.join('hall', { ...options, onWaiting }).then((ben) => book(ben).finally(() => ben.leave()))
-    const told = expect.objectContaining({ reason: 'no-member', ...(release !== '0.3.0' && { message: keptMessage }) })
-    const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
-    expect(await Promise.race([booked.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
-    await keep()
-    expect(await booked).toBe(false)
-  })
-
-  it.each(keeping)(
-    "[M9, W7] a peer of %s has no vote with voters: 'keepers', whichever side founds",
-    async (release) => {
+    it.each(keeping)('a peer of %s waits while the keeper of that release is down', async (release) => {
       const entry = pathToFileURL(join(await buildRelease(release), 'node/index.js')).href
       const old: typeof today = await import(/* @vite-ignore */ entry)
-      const keep = { directory: temporaryPath(), voters: 'keepers' } as const
-      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', keep })
+      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', limits: { roomLeftMs: 1 } })
       onTestFinished(() => server.close())
-      await server.withRoom('of the server', () => {}, { create: true })
-      for (const name of ['of the server', 'of the peer']) {
-        const ann = await old.join(name, { signaling: server.url, webrtc: false })
-        onTestFinished(() => ann.leave())
-        expect(await book(ann)).toBe(true)
-        await vi.waitFor(() => expect(ann.members.current.find(({ self }) => self)?.role).toBe('learner'), patiently)
+      const options = { signaling: server.url, webrtc: false }
+      const directory = temporaryPath()
+      const keep = () => run(release, 'keep', directory, '--signaling', server.url, '--room', 'hall')
+      const keeper = await keep()
+      const ann = await old.join('hall', options)
+      await vi.waitFor(
+        () => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader),
+        patiently,
+      )
+      expect(await book(ann)).toBe(true)
+      await ann.leave()
+      await keeper.stop()
+
+      const onWaiting = vi.fn()
+      const booked = old.join('hall', { ...options, onWaiting }).then((ben) => book(ben).finally(() => ben.leave()))
+      const told = expect.objectContaining({
+        reason: 'no-member',
+        ...(release !== '0.3.0' && { message: keptMessage }),
+      })
+      const heard = vi.waitFor(() => expect(onWaiting).toHaveBeenCalledWith(told), patiently)
+      expect(await Promise.race([booked.then(() => 'founded'), heard.then(() => 'waits')])).toBe('waits')
+      await keep()
+      expect(await booked).toBe(false)
+    })
+
+    it.each(keeping)(
+      "[M9, W7] a peer of %s has no vote with voters: 'keepers', whichever side founds",
+      async (release) => {
+        const entry = pathToFileURL(join(await buildRelease(release), 'node/index.js')).href
+        const old: typeof today = await import(/* @vite-ignore */ entry)
+        const keep = { directory: temporaryPath(), voters: 'keepers' } as const
+        const server = await createSignalingServer({ port: 0, host: '127.0.0.1', keep })
+        onTestFinished(() => server.close())
+        await server.withRoom('of the server', () => {}, { create: true })
+        for (const name of ['of the server', 'of the peer']) {
+          const ann = await old.join(name, { signaling: server.url, webrtc: false })
+          onTestFinished(() => ann.leave())
+          expect(await book(ann)).toBe(true)
+          await vi.waitFor(() => expect(ann.members.current.find(({ self }) => self)?.role).toBe('learner'), patiently)
+        }
+      },
+    )
+
+    it('[F5] a room with 4,096 keys admits a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
+      const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
+      const old: typeof today = await import(/* @vite-ignore */ entry)
+      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+      onTestFinished(() => server.close())
+      const options = { signaling: server.url, webrtc: false, linger: 0 }
+      const ann = await today.join('hall', options)
+      onTestFinished(() => ann.leave())
+      const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
+      while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
+      const ben = await old.join('hall', options)
+      const full = { limit: 'storeKeys', value: 4_096 }
+      for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
+      const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')
+      await vi.waitFor(
+        () => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader),
+        patiently,
+      )
+      await ben.store.delete('k0')
+      await ann.store.set('last', 1)
+      await ben.leave()
+      await keeper.stop()
+      await vi.waitFor(() => expect(ann.members.current).toHaveLength(1), patiently)
+
+      await ann.store.set('more', 1)
+
+      await expect(old.join('hall', options)).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
+    })
+
+    it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
+      const where = ['--host', '127.0.0.1', '--port', '0']
+      const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
+      const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
+        const room = await today.join(name, { signaling, webrtc: false, ...more })
+        const errors: string[] = []
+        room.addEventListener('error', ({ detail }) => errors.push(detail.message))
+        await room.store.set('title', 'Minutes')
+        await room.leave()
+        return errors
       }
-    },
-  )
-
-  it('[F5] a room with 4,096 keys admits a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
-    const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
-    const old: typeof today = await import(/* @vite-ignore */ entry)
-    const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
-    onTestFinished(() => server.close())
-    const options = { signaling: server.url, webrtc: false, linger: 0 }
-    const ann = await today.join('hall', options)
-    onTestFinished(() => ann.leave())
-    const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
-    while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
-    const ben = await old.join('hall', options)
-    const full = { limit: 'storeKeys', value: 4_096 }
-    for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
-    const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')
-    await vi.waitFor(() => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader), patiently)
-    await ben.store.delete('k0')
-    await ann.store.set('last', 1)
-    await ben.leave()
-    await keeper.stop()
-    await vi.waitFor(() => expect(ann.members.current).toHaveLength(1), patiently)
-
-    await ann.store.set('more', 1)
-
-    await expect(old.join('hall', options)).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
-  })
-
-  it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
-    const where = ['--host', '127.0.0.1', '--port', '0']
-    const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
-    const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
-      const room = await today.join(name, { signaling, webrtc: false, ...more })
-      const errors: string[] = []
-      room.addEventListener('error', ({ detail }) => errors.push(detail.message))
-      await room.store.set('title', 'Minutes')
-      await room.leave()
-      return errors
-    }
-    const [unkept, kept] = await Promise.all([errorsOf('with a user', { user: 'ann' }), errorsOf('plain', {})])
-    expect(unkept).toEqual([expect.stringMatching(/^a keeper does not keep this room: .*machine version 4/)])
-    expect(kept).toEqual([])
-  })
-})
+      const [unkept, kept] = await Promise.all([errorsOf('with a user', { user: 'ann' }), errorsOf('plain', {})])
+      expect(unkept).toEqual([expect.stringMatching(/^a keeper does not keep this room: .*machine version 4/)])
+      expect(kept).toEqual([])
+    })
+  },
+)

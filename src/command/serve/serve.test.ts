@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http'
 import { type RequestOptions, request } from 'node:https'
 import { type AddressInfo, connect, isIP } from 'node:net'
 import { dirname, join } from 'node:path'
+import process from 'node:process'
 import { text } from 'node:stream/consumers'
 import { decodeQR } from 'qr/decode.js'
 import { generate } from 'selfsigned'
@@ -95,6 +96,9 @@ afterAll(async () => {
   program.killAll()
   await program.remove()
 })
+
+/** For tests that stop a command by a signal. Windows ends a process without telling it. */
+const withSignals = it.skipIf(process.platform === 'win32')
 
 describe('comity serve', () => {
   it.each([
@@ -250,16 +254,19 @@ describe('comity serve', () => {
     expect(server.output.stdout).toContain('each device shows a warning once')
   })
 
-  it('has the same certificate at its next start, and ends at SIGTERM although clients are connected', async () => {
-    const before = kept()
-    const next = await start([], () => before)
-    const silent = connect(Number(new URL(next.url).port), '127.0.0.1').on('error', () => {})
-    await once(silent, 'connect')
-    await once(new WebSocket(`${next.url}signal`, { ca: before }), 'open')
-    expect(statSync(at('state/comity/certificate.pem')).mode & 0o077).toBe(0)
-    next.child.kill('SIGTERM')
-    expect(await next.exited()).toBe(0)
-  })
+  withSignals(
+    'has the same certificate at its next start, and ends at SIGTERM although clients are connected',
+    async () => {
+      const before = kept()
+      const next = await start([], () => before)
+      const silent = connect(Number(new URL(next.url).port), '127.0.0.1').on('error', () => {})
+      await once(silent, 'connect')
+      await once(new WebSocket(`${next.url}signal`, { ca: before }), 'open')
+      expect(statSync(at('state/comity/certificate.pem')).mode & 0o077).toBe(0)
+      next.child.kill('SIGTERM')
+      expect(await next.exited()).toBe(0)
+    },
+  )
 
   it('takes a certificate, and the flags of comity signal', async () => {
     const ca = readFileSync(at('own.pem'), 'utf8')
