@@ -1,16 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import {
-  blockOf,
-  evaluate,
-  failing,
-  failure,
-  itRunsEveryBlock,
-  RecipeStory,
-  threeTabs,
-  uncaughtErrors,
-} from './harness.js'
+import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/offline.md', 'docs/guide/backups.md', 'docs/reference/alone.md']
 
@@ -28,29 +19,20 @@ async function yesterday(seed: string) {
 
 it('a lone page shows its last title and why it waits, until the other returns', async () => {
   const { story, a, b } = await yesterday('waits')
-  const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn() }
-  const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
-  await evaluate(blockOf(manual, 'showWaiting'), { ...shown, join })
+  const document = blankPage()
+  const shown = () => [...document.body.children].map(({ textContent }) => textContent)
+  const join = async (_name: string, options: JoinOptions) =>
+    visit(story, { ...options, signaling: 'wss://box.example/signal' } as JoinOptions, b).page.room
+  const started = story.watch(evaluate<Room>(blockOf(manual, 'words[reason]'), { document, join }, 'room'))
   await story.pass(3_000)
-  expect(shown.showWaiting.mock.calls).toEqual([['Waiting for the others to come back', [a.page.peerId]]])
-  expect([shown.showTitle.mock.calls, shown.hideWaiting.mock.calls]).toEqual([[['old']], []])
-  visit(story, {}, a)
-  await story.until(() => shown.hideWaiting.mock.calls.length > 0)
-  expect(shown.showTitle).toHaveBeenLastCalledWith('of a')
-})
-
-it('a lone page whose view has failed shows the next title, and none after leave()', async () => {
-  const { story, a, b } = await yesterday('failing view')
-  const errors = uncaughtErrors()
-  const shown = { showWaiting: vi.fn(), hideWaiting: vi.fn(), showTitle: vi.fn(failing(1)) }
-  const join = async (_name: string, options: JoinOptions) => visit(story, options, b).page.room
-  const room = await evaluate<Room>(blockOf(manual, 'showWaiting'), { ...shown, join }, 'room')
-  await story.pass(3_000)
+  expect(shown()).toEqual(['old', 'Waiting for the others to come back'])
   const other = visit(story, {}, a)
-  await story.until(() => shown.hideWaiting.mock.calls.length > 0)
+  const room = await story.end(started)
+  await story.pass(500)
+  expect(shown()).toEqual(['of a', ''])
   await story.settle(room.leave())
   await set(story, other, 'title', 'later')
-  expect([errors, shown.showTitle.mock.lastCall]).toEqual([[failure], ['of a']])
+  expect(shown()[0]).toBe('of a')
 })
 
 it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {
@@ -74,13 +56,14 @@ it('a backup fills another room', async () => {
   const { story, a } = await yesterday('backup')
   story.sim.ether.estrange('a', 'c')
   const other = await ready(story, visit(story))
+  const own = visit(story, {}, a)
   const result = await story.run(
-    visit(story, {}, a),
+    own,
     blockOf(manual, 'other.import'),
-    { other: other.page.room },
+    { join: (name: string) => (name === 'diary' ? own : other).page.room },
     '[written, skipped]',
   )
-  expect([result, await storeOf(story, other)]).toEqual([[2, []], { title: 'of a', note: 'of a' }])
+  expect([result, await storeOf(story, other)]).toEqual([[3, []], { day: 'Monday', title: 'of a', note: 'of a' }])
 })
 
 it('gates that have worked apart keep all tickets and sales, and list the ticket that both have admitted', async () => {

@@ -9,14 +9,13 @@ afterEach(() => void vi.unstubAllGlobals())
 
 it('voters accept a budget and reject a higher one, also after a reload and leave()', async () => {
   const { story, a, b, c } = await threeTabs('budget')
-  const [block, show] = [blockOf(manual, 'budget/'), vi.fn()]
-  const ask = (question: string) => !question.includes('proposes 101')
-  await story.run(a, block, { ask, show })
-  await story.run(b, block, { ask, show })
+  const propose = (tab: typeof a) => story.run(tab, blockOf(manual, 'budget/'), {}, 'document.body.textContent')
+  await propose(a)
+  await propose(b)
   await story.leave(b)
   await story.reload(a)
-  expect(await story.run(a, block, { ask, show }, '[votes.length, silent]')).toEqual([1, []])
-  expect(show.mock.calls).toMatchObject(Array(3).fill([{ value: 80 }]))
+  expect(await propose(a)).toBe('The budget is accepted. Votes: 1')
+  expect(await story.settle(c.page.room.store.get('budget/may'))).toMatchObject({ value: 80 })
   expect(await story.settle(c.page.room.ballots.propose('budget/may', 101))).toMatchObject({ outcome: 'rejected' })
 })
 

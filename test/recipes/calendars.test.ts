@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import type { Booking } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { blankPage, blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/calendars.md', 'docs/reference/calendars.md']
 const atZero = { Date: { now: () => 0 } }
@@ -13,12 +13,13 @@ it('a booking outlives its page and is moved, and a display follows although it 
   vi.stubGlobal('reportError', reportError)
   const { story, a, b, c } = await threeTabs('telescope')
   const show = vi.fn()
-  await story.run(a, blockOf(manual, 'M31'), { show })
-  const booking: Booking = show.mock.lastCall?.[0]
+  const document = blankPage()
+  const booking = await story.run<Booking>(a, blockOf(manual, 'M31'), { document }, '(await telescope.list())[0]')
+  expect(document.body.textContent).toBe('Booked')
   await story.leave(a)
   await story.reload(b, c)
-  await story.run(b, blockOf(manual, 'M31'), { show })
-  expect(show).toHaveBeenLastCalledWith([booking])
+  await story.run(b, blockOf(manual, 'M31'), { document })
+  expect(document.body.textContent).toBe('Bookings in the way: 1')
   await story.run(b, blockOf(manual, 'observe()'), { show: failing(1, show), booking })
   await story.pass(500)
   const moved: Booking = show.mock.lastCall?.[0][0]

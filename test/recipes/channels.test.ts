@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
+import { blankPage, blockOf, itRunsEveryBlock, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/channels.md', 'docs/reference/channels.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -8,9 +8,8 @@ const block = (quote: string) => blockOf(manual, quote)
 it('each reaction is shown by the other page, until that one leaves', async () => {
   const { story, a, b } = await threeTabs('reactions')
   const open = async (tab: SimTab) => {
-    const given = { show: vi.fn(), button: { onclick() {} } }
-    await story.run(tab, block('reactions'), given)
-    return given
+    const document = blankPage()
+    return { document, button: await story.run<{ onclick(): void }>(tab, block('reactions'), { document }, 'button') }
   }
   const [ann, bob] = [await open(a), await open(b)]
   await story.pass(500)
@@ -20,8 +19,7 @@ it('each reaction is shown by the other page, until that one leaves', async () =
   ann.button.onclick()
   bob.button.onclick()
   await story.pass(500)
-  expect(bob.show.mock.calls).toEqual(Array(20).fill(['👏', a.page.peerId]))
-  expect(ann.show).not.toHaveBeenCalled()
+  expect([ann, bob].map(({ document }) => document.body.textContent)).toEqual(['Clap', `Clap${'👏'.repeat(20)}`])
   expect(story.logged).toMatchObject([[{ name: 'RoomLeftError' }]])
 })
 

@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
+import { Doc } from 'yjs'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { ComityProvider } from '../../src/yjs/index.js'
 import { codeIn, tableOf } from './blocks.js'
 import { RecipeStory } from './harness.js'
 
@@ -12,10 +14,19 @@ it('each call works or waits without a majority as its row says, and succeeds wh
   await story.settle(b.page.room.ballots.respond('budget', () => ({ vote: 'accept' })))
   story.cutOff(a, [b, c])
   await story.until(() => a.page.room.status === 'no-quorum')
-  const rows = tableOf(page, 'Find the call').map(([, call, withoutMajority]) => {
-    const text = `await ${codeIn(call)[0]}`
-    return { text, withoutMajority, started: story.start(a, { at: page, text, extension: 'ts' }) }
-  })
+  const doc = new Doc()
+  onTestFinished(() => doc.destroy())
+  const rows = [...tableOf(page, 'Choose a call'), ...tableOf(page, 'The other calls')].map(
+    ([, call, withoutMajority]) => {
+      // `lead` has succeeded once it calls `host`.
+      const text = `await new Promise((host, fail) => Promise.resolve(${codeIn(call)[0]}).then(host, fail))`
+      return {
+        text,
+        withoutMajority,
+        started: story.start(a, { at: page, text, extension: 'ts' }, { ComityProvider, doc }),
+      }
+    },
+  )
   await story.pass(3_000)
   expect(new Set(rows.map((row) => row.withoutMajority))).toEqual(new Set(['works', 'waits']))
   for (const { text, withoutMajority, started } of rows)

@@ -5,20 +5,18 @@ import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } f
 const manual = ['docs/guide/elections.md', 'docs/reference/elections.md']
 const leading = blockOf(manual, 'hardwareConcurrency')
 
-it('the first page hosts until it reloads, and the next one shows each host', async () => {
+it('the first page hosts until it reloads, and then the next one', async () => {
   const { story, a, b } = await threeTabs('no scores')
-  const block = blockOf(manual, 'election.observe()')
-  const [first, second, show] = [vi.fn(), vi.fn(), vi.fn()]
-  story.start(a, block, { host: first, show() {} })
-  await story.until(() => first.mock.calls.length > 0)
-  story.start(b, block, { host: second, show })
+  const block = blockOf(manual, 'Standing by')
+  const [first, second] = [vi.fn(), vi.fn()]
+  story.start(a, block, { show: first })
+  await story.until(() => first.mock.calls.length > 1)
+  story.start(b, block, { show: second })
   await story.pass(500)
-  expect(second).not.toHaveBeenCalled()
-  expect(show).toHaveBeenLastCalledWith(story.peerOf(a))
+  expect([first.mock.lastCall, second.mock.lastCall]).toEqual([['This page hosts'], ['Standing by']])
   await story.reload(a)
   await story.pass(500)
-  expect(second.mock.calls).toMatchObject([[{ aborted: false }]])
-  expect(show).toHaveBeenLastCalledWith(story.peerOf(b))
+  expect([first.mock.lastCall, second.mock.lastCall]).toEqual([['Standing by'], ['This page hosts']])
 })
 
 it('one page hosts at a time, through a handover, a cut, a reload and leave()', async () => {

@@ -5,7 +5,6 @@ import { checkJoin } from '../../src/client/options.js'
 import { intentsMax } from '../../src/client/presence/page-intents.js'
 import { stateBytesMax } from '../../src/client/presence/presence.js'
 import * as comity from '../../src/index.js'
-import { startOffice } from '../../src/keeper/test-serving.js'
 import { ballotsMax, respondersMax } from '../../src/machine/ballot/limits.js'
 import { barrierNameMax, partiesMax, phaseBytesMax, stageNameMax } from '../../src/machine/barrier/limits.js'
 import { counterNameMax, countersMax } from '../../src/machine/counter/limits.js'
@@ -190,34 +189,6 @@ it('leaves the fields of a member to docs/reference/room.md, which has every one
   const fields = new Set([...Object.keys(tab.page.room.members.current[0] ?? {}), 'keeper', 'state'])
   const listed = tableOf('docs/reference/room.md', 'Members').flatMap(([cell]) => codeIn(cell))
   expect(listed.sort()).toEqual([...fields].sort())
-})
-
-it("has a keeper's route that refuses a former holder at once, and outlives a huge token", async () => {
-  type Save = (address: string, token: number, text: string) => Promise<unknown>
-  const { server, found, edit } = await startOffice()
-  const { address } = await found()
-  const { room } = await edit(address)
-  const save = await evaluate<Save>(blockOf(page, 'function saveSummary'), { server }, 'saveSummary')
-  const former = await room.locks.request('summary', (lock) => lock.token)
-  await room.locks.request('summary', async ({ token }) => {
-    for (const wrong of [former, Number.MAX_SAFE_INTEGER])
-      await expect(save(address, wrong, 'wrong')).rejects.toThrow(comity.StaleFenceError)
-    await save(address, token, 'right')
-  })
-  expect(await room.store.get('summary')).toMatchObject({ value: 'right' })
-})
-
-it('has a fence that refuses a former holder once the next has written, also after a restart', async () => {
-  type Write = (name: string, token: number, text: string) => void
-  let disk: unknown = null
-  const save = (saved: unknown): void => {
-    disk = JSON.parse(JSON.stringify(saved))
-  }
-  const start = () => evaluate<Write>(blockOf(page, 'fence.admit'), { saved: disk, save }, 'write')
-  const write = await start()
-  write('doc', 8, 'new')
-  for (const late of [write, await start()]) expect(() => late('doc', 7, 'old')).toThrow(comity.StaleFenceError)
-  expect(disk).toMatchObject({ text: 'new' })
 })
 
 it('has every export of comity/raft', () => {

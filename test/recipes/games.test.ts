@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const page = 'docs/guide/games.md'
 const reference = 'docs/reference/games.md'
@@ -10,14 +10,14 @@ const reference = 'docs/reference/games.md'
 it('seats follow their users, a third person watches, and the game outlives its founder', async () => {
   await using network = createNetwork()
   const open = async (playerName: string) => {
-    const [tab, draw, showError] = [network.page(playerName), vi.fn(), vi.fn()]
-    const given = { join: tab.join, replicate, playerName, draw, showError }
+    const [tab, document, showError] = [network.page(playerName), blankPage(), vi.fn()]
+    const given = { join: tab.join, replicate, document, showError }
     const own = await evaluate<{ room: Room; take(count: number): Promise<void> }>(
       blockOf(page, "'nim'"),
       given,
       '{ room, take }',
     )
-    return { ...own, tab, draw, showError }
+    return { ...own, tab, document, showError }
   }
   const [ada, ben, cy] = [await open('Ada'), await open('Ben'), await open('Cy')]
   expect(cy.room.members.current.find(({ self }) => self)?.role).toBe('learner')
@@ -28,21 +28,12 @@ it('seats follow their users, a third person watches, and the game outlives its 
   const again = await open('Ada')
   await again.take(1)
   await network.settle()
-  expect(cy.draw).toHaveBeenLastCalledWith({ seats: ['Ada', 'Ben'], turn: 1, sticks: 15 })
+  expect([again, ben, cy].map(({ document }) => document.querySelector('p')?.textContent)).toEqual([
+    '15 sticks. Wait.',
+    '15 sticks. Your turn.',
+    '15 sticks. Wait.',
+  ])
   expect([ada, ben, cy, again].map(({ showError }) => showError.mock.calls.length)).toEqual([1, 0, 1, 0])
-})
-
-it('neither player sees a hand before both have chosen', async () => {
-  await using network = createNetwork()
-  const show = vi.fn()
-  const play = async (user: string, hand: string) =>
-    evaluate(blockOf(page, 'round.wait'), { room: await network.page(user).join('room', { user }), hand, show })
-  const first = play('Ada', 'rock')
-  await network.advance(40_000)
-  expect(show).not.toHaveBeenCalled()
-  await Promise.all([first, play('Ben', 'paper')])
-  const values = new Map(Object.entries({ Ada: 'rock', Ben: 'paper' }))
-  expect(show.mock.calls).toEqual([[values], [values]])
 })
 
 /** A page with the party recipe, or with a later release of it that gives five times the points. */

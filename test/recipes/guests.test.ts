@@ -6,30 +6,25 @@ import { relayedMax } from '../../src/guests/member/seats.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { tableOf } from './blocks.js'
-import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/guests.md', 'docs/reference/guests.md']
 
-/** A member that has run the first block, and a function that opens a link as the second one does. */
+/** A member that has run the first two blocks, and a function that opens a link with the first one. */
 async function share() {
   const party = await createParty()
   const { room } = await party.join('ann')
-  const made = await party.soon(
-    evaluate<{ guests: Guests; link: string }>(
-      blockOf(manual, 'serveGuests(room)'),
-      { room, serveGuests },
-      '{ guests, link }',
-    ),
-  )
+  const serve = vi.fn(serveGuests)
   async function open(link: string) {
-    const shown = { showTitle: vi.fn(), showNotes: vi.fn(), showError: vi.fn(), showWaiting: vi.fn() }
-    const given = { ...shown, visit: party.network.page().visit, location: new URL(link), signaling: '/signal' }
-    return {
-      ...shown,
-      visiting: await party.soon(evaluate<Visit>(blockOf(manual, 'location.hash'), given, 'visiting')),
-    }
+    const [document, visit] = [blankPage(), vi.fn(party.network.page().visit)]
+    const given = { document, visit, serveGuests: serve, join: () => room, location: new URL(link), localStorage: {} }
+    await party.soon(evaluate(blockOf(manual, "'/view'"), given))
+    return { text: () => document.body.textContent, visiting: (await visit.mock.results[0]?.value) as Visit }
   }
-  return { ...party, ...made, room, open }
+  const link = (await open('https://app.example.org/')).text().replace('Open ', '')
+  const guests: Guests = serve.mock.results[0]?.value
+  await evaluate(blockOf(manual, 'note.isPublic'), { room, guests })
+  return { ...party, guests, link, room, open }
 }
 
 it('a link shows the title and the public notes, also after a chat has put a full stop behind it', async () => {
@@ -38,14 +33,17 @@ it('a link shows the title and the public notes, also after a chat has put a ful
     await open(`${link}.`),
     await open(`https://app.example.org/view#${await soon(guests.invite({ role: 'staff' }))}`),
   ]
+  const [ofReader, ofStaff] = [vi.fn(), vi.fn()]
+  reader.visiting.observe('notes').subscribe(ofReader)
+  staff.visiting.observe('notes').subscribe(ofStaff)
 
   room.variable('title').set('Minutes')
   await soon(Promise.all([room.store.set('note/1', { isPublic: true }), room.store.set('note/2', { isPublic: false })]))
   await network.settle()
 
-  expect(reader.showTitle).toHaveBeenLastCalledWith('Minutes')
-  expect(reader.showNotes).toHaveBeenLastCalledWith([{ isPublic: true }])
-  expect(staff.showNotes).toHaveBeenLastCalledWith([{ isPublic: true }, { isPublic: false }])
+  expect(reader.text()).toBe('Minutes')
+  expect(ofReader).toHaveBeenLastCalledWith([{ isPublic: true }])
+  expect(ofStaff).toHaveBeenLastCalledWith([{ isPublic: true }, { isPublic: false }])
   await expect(open(link.slice(0, -1))).rejects.toMatchObject({ reason: 'damaged' satisfies TicketReason })
 })
 
@@ -76,7 +74,7 @@ it('the calls that end access tell a removed guest why, and leave the other tick
   await soon(evaluate(blockOf(manual, 'keepGuests'), { guests, user: removed.visiting.user, showGuests }))
   await network.settle()
 
-  expect(removed.showError).toHaveBeenCalledWith(expect.objectContaining({ name: 'TicketError', reason: 'removed' }))
+  expect(removed.text()).toContain('removed')
   expect(showGuests).toHaveBeenLastCalledWith([
     { user: other.visiting.user, role: 'reader', ticket: guests.tickets.current[0]?.id },
   ])

@@ -1,4 +1,5 @@
 /** Runs blocks of the documentation in simulated tabs. See README.md in this folder. */
+import { createRequire } from 'node:module'
 import { compileFunction } from 'node:vm'
 import { transformSync } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -7,16 +8,23 @@ import * as comity from '../../src/index.js'
 import type { Timer } from '../../src/shared/instant.js'
 import type { SimPage } from '../../src/simulation/page.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { withAddress } from '../../src/testing/address.js'
 import { Story, type Watched } from '../scenario/story.js'
 import { type Block, blockOf, blocksOf, type Pages } from './blocks.js'
 
 export { blockOf } from './blocks.js'
 
-/** The names that a block leaves to its reader. A name also replaces an import or a global. */
+/** The names that a block leaves to its reader. A name also replaces an import, a global or a function of one line. */
 export type Given = Readonly<Record<string, unknown>>
 
 /** The places of the blocks that have run. */
 const ran = new Set<string>()
+
+/** An empty page for a block to draw on. jsdom loads only here, since that takes a second. */
+export function blankPage(): Document {
+  const { JSDOM } = createRequire(import.meta.url)('jsdom') as typeof import('jsdom')
+  return new JSDOM().window.document
+}
 
 /**
  * Runs a block as the body of an async function, without a tab. Resolves with the expression
@@ -25,7 +33,11 @@ const ran = new Set<string>()
  */
 export function evaluate<T = unknown>(block: Block, given: Given, result = 'undefined'): Promise<T> {
   const names: Record<string, unknown> = { ...given }
-  const body = block.text.replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
+  if (block.text.includes('document.body')) names['document'] ??= blankPage()
+  const text = block.text.replace(/^const (\w+) = (async )?\(.*\) => .*[^{(\n]$/gm, (line, name) =>
+    name in given ? '' : line,
+  )
+  const body = text.replace(/^import (type )?\{([^}]*)\} from '.*$/gm, (_line, isType, list: string) => {
     for (const name of list.split(',').map((item) => item.trim())) {
       if (isType || !name || name.startsWith('type ')) continue
       names[name] ??= (comity as Given)[name]
@@ -94,8 +106,8 @@ export class RecipeStory extends Story {
       room,
       locks: room.locks,
       store: room.store,
-      join: async (name: unknown, options: unknown = {}) => {
-        if (checkJoin(name, options).until === 'ready') await room.ready
+      join: async (name: unknown, options: comity.JoinOptions = {}) => {
+        if (checkJoin(name, withAddress(options)).until === 'ready') await room.ready
         return room
       },
       console: { log, info: log, warn: log, error: log },

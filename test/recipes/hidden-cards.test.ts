@@ -10,7 +10,7 @@ import { eventually, render } from '../../src/react/test-render.js'
 import { type Replicated, replicate } from '../../src/reducer/index.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { tableOf } from './blocks.js'
-import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which the harness needs.
 await vi.hoisted(async () => {
@@ -19,7 +19,7 @@ await vi.hoisted(async () => {
   for (const name of ['window', 'document', 'navigator']) vi.stubGlobal(name, window[name])
 })
 
-const page = 'docs/guide/hidden-cards.md'
+const page = ['docs/guide/hidden-cards.md', 'docs/reference/guest-games.md']
 const rulesAndView = () => evaluate<object>(blockOf(page, 'const rules'), {}, '{ rules, view, isGuestAction }')
 
 interface Table {
@@ -35,6 +35,20 @@ interface Phone {
   readonly game: GuestGame<{ round: number; hand: number[]; top: number }, unknown>
   sit(): Promise<void>
 }
+
+it('a guest draws one card, and gets the same one in a second tab', async () => {
+  const { network, soon } = await createParty()
+  async function open(browser: string, link: string): Promise<string> {
+    const [{ join, visit }, document] = [network.page(browser), blankPage()]
+    const given = { join, visit, serveGuests, replicate, document, location: new URL(link), localStorage: {} }
+    await soon(evaluate(blockOf(page, "'/play'"), given))
+    return document.body.textContent
+  }
+  const link = (await open('laptop', 'https://app.example.org/')).replace('Open ', '')
+  const card = await open('phone', link)
+  expect(card).toMatch(/^Your card is [1-9]$/)
+  expect(await open('phone', link)).toBe(card)
+})
 
 /** The laptop has the table, and Ann has a seat. */
 async function openLobby(latency = 10) {

@@ -21,7 +21,8 @@ import {
 import { GuestProvider } from '../../src/yjs/index.js'
 import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
-const block = (quote: string) => blockOf('docs/servers/keeper.md', quote)
+const manual = ['docs/servers/keeper.md', 'docs/servers/backend.md']
+const block = (quote: string) => blockOf(manual, quote)
 const patiently = { timeout: 60_000 }
 
 function makeFolder(): string {
@@ -77,4 +78,4 @@ it('[W7] the backend creates a room, and a page finds it', async () => {
   expect([(await room.store.get('title'))?.value, room.settings.timing.lease]).toEqual(['Minutes', 20_000])
 })
 
-itRunsEveryBlock('docs/servers/keeper.md')
+itRunsEveryBlock(manual)

@@ -1,9 +1,11 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Lock } from '../../src/index.js'
+import { StaleFenceError } from '../../src/index.js'
+import { startOffice } from '../../src/keeper/test-serving.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { isThorough } from '../thorough.js'
 import { endings, Work } from './endings.js'
-import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 import { outage, takeTurnsThroughOutage, waiterOutages } from './outages.js'
 
 const manual = ['docs/guide/locks.md', 'docs/reference/locks.md']
@@ -15,7 +17,6 @@ async function heldNames(story: RecipeStory, tab: SimTab): Promise<string[]> {
 }
 
 describe.each([
-  { quote: 'const saved', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'steal: true', callback: 'edit', holds: ['paragraph-3'] },
   { quote: 'lockDelay', callback: 'write', holds: ['report'] },
   { quote: 'priority: 10', callback: 'print', holds: ['printer'] },
@@ -27,7 +28,6 @@ describe.each([
     const { story, a, b } = await threeTabs(quote + ending)
     const work = new Work()
     const given = {
-      showPaused: nothing,
       read: nothing,
       editOne: nothing,
       isStale: () => true,
@@ -43,23 +43,33 @@ describe.each([
   })
 })
 
-it('joins, saves under the lock, and gives the result of the callback', async () => {
+/** A page with the first sample, once it holds the lock. */
+async function openEditor(story: RecipeStory, tab: SimTab) {
+  const document = blankPage()
+  const started = story.start(tab, block('const labels'), { document })
+  await story.until(() => document.body.textContent === 'Save')
+  const [input, button] = [...document.body.children] as [HTMLInputElement, HTMLButtonElement]
+  return { started, input, button }
+}
+
+it('joins and saves under the lock, and the next holder begins with that text', async () => {
   const { story, a, b } = await threeTabs('plain')
-  expect(await story.run(a, block('const saved'), { edit: () => 'edited', showPaused: nothing }, 'saved')).toBe(
-    'edited',
-  )
-  expect(await story.settle(b.page.room.store.get('paragraph-3'))).toMatchObject({ value: 'edited' })
+  const { started, input, button } = await openEditor(story, a)
+  input.value = 'edited'
+  button.click()
+  await story.end(started)
+  expect([(await openEditor(story, b)).input.value, button.textContent]).toEqual(['edited', 'Done'])
 })
 
 it('a callback that has lost its lock hears that, and saves nothing', async () => {
   const { story, a, b } = await threeTabs('late')
-  const edit = vi.fn((signal: AbortSignal) => new Promise((resolve) => (signal.onabort = () => resolve('late'))))
-  const started = story.start(a, block('const saved'), { edit, showPaused: nothing })
-  await story.until(() => edit.mock.calls.length > 0)
+  const { started, button } = await openEditor(story, a)
   await story.acquire(b, 'paragraph-3', { steal: true })
   await expect(story.end(started)).rejects.toMatchObject({ name: 'AbortError' })
+  expect(button).toMatchObject({ textContent: 'Lock lost', disabled: true })
+  button.disabled = false
+  button.click()
   await story.pass(500)
-  expect(edit).toHaveResolvedWith('late')
   expect(await story.settle(b.page.room.store.get('paragraph-3'))).toBeUndefined()
 })
 
@@ -67,12 +77,10 @@ it('a holder that is cut off pauses before the next one gets the lock', async ()
   const story = new RecipeStory('unsure', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   await story.pass(3_000)
-  const [edit, showPaused] = [vi.fn(() => new Promise(nothing)), vi.fn()]
-  story.start(a, block('const saved'), { edit, showPaused })
-  await story.until(() => edit.mock.calls.length > 0)
+  const { input, button } = await openEditor(story, a)
   story.cutOff(a, [b, c])
   await story.settle(b.page.room.locks.acquire('paragraph-3'), 30_000)
-  expect(showPaused.mock.calls).toEqual([[true]])
+  expect([input.disabled, button.textContent]).toEqual([true, 'Paused: no connection'])
 })
 
 it('each variant of a request runs its callback, and leaves nothing held', async () => {
@@ -323,6 +331,34 @@ it('measures the locks of this page load', async () => {
   expect(await waits()).toBe(1)
   await story.reload(a)
   expect(await waits()).toBeUndefined()
+})
+
+it("has a keeper's route that refuses a former holder at once, and outlives a huge token", async () => {
+  type Save = (address: string, token: number, text: string) => Promise<unknown>
+  const { server, found, edit } = await startOffice()
+  const { address } = await found()
+  const { room } = await edit(address)
+  const save = await evaluate<Save>(block('function saveSummary'), { server }, 'saveSummary')
+  const former = await room.locks.request('summary', (lock) => lock.token)
+  await room.locks.request('summary', async ({ token }) => {
+    for (const wrong of [former, Number.MAX_SAFE_INTEGER])
+      await expect(save(address, wrong, 'wrong')).rejects.toThrow(StaleFenceError)
+    await save(address, token, 'right')
+  })
+  expect(await room.store.get('summary')).toMatchObject({ value: 'right' })
+})
+
+it('has a fence that refuses a former holder once the next has written, also after a restart', async () => {
+  type Write = (name: string, token: number, text: string) => void
+  let disk: unknown = null
+  const save = (saved: unknown): void => {
+    disk = JSON.parse(JSON.stringify(saved))
+  }
+  const start = () => evaluate<Write>(block('fence.admit'), { saved: disk, save }, 'write')
+  const write = await start()
+  write('doc', 8, 'new')
+  for (const late of [write, await start()]) expect(() => late('doc', 7, 'old')).toThrow(StaleFenceError)
+  expect(disk).toMatchObject({ text: 'new' })
 })
 
 itRunsEveryBlock(manual)

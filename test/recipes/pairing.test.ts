@@ -36,15 +36,15 @@ it('pairs two devices, which then share a lock and a value', async () => {
   onTestFinished(() => void vi.unstubAllGlobals())
   const join = (name: string, options: JoinOptions) => joinInNode(name, options as never)
   const [first, second] = [screen(), screen()]
-  const run = (quote: string, given: object) =>
+  const run = (link: string, given: object) =>
     evaluate<{ room: Room; pairing: Pairing }>(
-      blockOf(manual, quote),
-      { join, createPairing, ...given },
+      blockOf(manual, 'pairing.invite()'),
+      { join, createPairing, location: new URL(link), ...given },
       '{ room, pairing }',
     )
   const [a, b] = await Promise.all([
-    run('pairing.invite()', { show: first.show, scan: second.scan }),
-    run('pairing.answer(', { show: second.show, scan: first.scan }),
+    run('https://app.example.org/', { show: first.show, scan: second.scan }),
+    first.scan().then((text) => run(text.replace('Open ', ''), { show: second.show })),
   ])
   for (const { pairing } of [a, b]) pairing.close()
   await a.room.locks.request('turn', () => a.room.store.set('move', 'e4'))

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { endings, Work } from './endings.js'
-import { blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
+import { blankPage, blockOf, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
 const manual = ['docs/guide/presence.md', 'docs/reference/presence.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -10,21 +10,21 @@ it.each(['reload', 'leave'] as const)('a cursor moves after a failed drawing, an
   const { story, a, b } = await threeTabs('cursors')
   const errors = uncaughtErrors()
   const open = async (tab: SimTab) => {
-    const drawn: unknown[][] = []
-    const document = { onpointermove(_event: { pageX: number; pageY: number }) {} }
-    const drawCursor = (...parts: unknown[]) => drawn.push(parts)
-    const clearCursors = failing(1, () => drawn.splice(0))
-    await story.run(tab, block('drawCursor'), { document, drawCursor, clearCursors })
-    return { drawn, move: () => document.onpointermove({ pageX: 3, pageY: 4 }) }
+    const document = blankPage()
+    vi.spyOn(document.body, 'replaceChildren').mockImplementationOnce(failing())
+    await story.run(tab, block('onpointermove'), { document })
+    const drawn = () =>
+      [...document.querySelectorAll('p')].map(({ textContent, style }) => [textContent, style.left, style.top])
+    return { drawn, move: () => document.onpointermove?.({ pageX: 3, pageY: 4 } as PointerEvent) }
   }
   const [ann, bob] = [await open(a), await open(b)]
   ann.move()
   await story.pass(500)
-  expect(bob.drawn).toEqual([[a.page.peerId, 'Ann', 3, 4]])
+  expect(bob.drawn()).toEqual([['Ann', '3px', '4px']])
   await story[ending](a)
   if (ending === 'leave') ann.move()
   await story.pass(500)
-  expect([bob.drawn, errors]).toEqual([[], [failure, failure]])
+  expect([bob.drawn(), errors]).toEqual([[], [failure, failure]])
 })
 
 it.each(endings)('the other page is warned of an intent until %s', async (ending) => {

@@ -15,11 +15,16 @@ async function open(link: string) {
 }
 
 it('a link leads to the room of its maker, and each cut of it says so', async () => {
-  const made = await evaluate<{ room: string; link: string }>(
-    blockOf(manual, 'const link = `'),
-    { join, signaling },
-    '{ room, link }',
-  )
+  const made = { room: '', link: 'https://app.example.org/' }
+  await evaluate(blockOf(manual, 'replaceState'), {
+    location: new URL(made.link),
+    history: { replaceState: (_state: null, _title: string, hash: string) => (made.link += hash) },
+    addEventListener() {},
+    async join(name: string, options: { secret: string }) {
+      made.room = await join(name, options)
+      return { members: { subscribe() {} } }
+    },
+  })
   expect(new URL(made.link).search).toBe('')
   expect(await open(made.link)).toBe(made.room)
   for (let end = made.link.indexOf('#'); end < made.link.length; end += 1)

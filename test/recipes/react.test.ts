@@ -18,7 +18,7 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
 await vi.hoisted(async () => {
   const { JSDOM } = await import('jsdom')
-  const { window } = new JSDOM()
+  const { window } = new JSDOM('', { url: 'http://localhost/' })
   const names = ['window', 'document', 'navigator', 'Node', 'Element', 'Text', 'Comment', 'HTMLInputElement']
   for (const name of [...names, 'HTMLMediaElement']) vi.stubGlobal(name, window[name])
 })
@@ -33,12 +33,13 @@ beforeEach(async () => {
   const mine = network.page()
   mine.install()
   other = await network.page().join('r')
-  own = await mine.join('r', { signaling: 'wss://signal.example.com' })
+  own = await mine.join('r', { signaling: '/signal' })
 })
 afterEach(() => network.close())
 
 function component(name: string): Promise<React.FC<Record<string, unknown>>> {
-  return evaluate(blockOf(manual, `function ${name}(`), { ...hooks, React, useState: React.useState }, name)
+  const page = { createRoot: () => ({ render() {} }), location: window.location }
+  return evaluate(blockOf(manual, `function ${name}(`), { ...page, ...hooks, React, useState: React.useState }, name)
 }
 
 function renderIn(room: comity.Room, node: React.ReactNode): View {

@@ -20,7 +20,11 @@ afterEach(() => network.close())
 const enter = (user: string, options?: JoinOptions) => network.page(user).join('room', { user, ...options })
 async function race(user: string, options?: JoinOptions) {
   const [room, draw] = [await enter(user, options), vi.fn()]
-  const game = await evaluate<Race>(block('interface Race'), { room, replicate, draw }, 'game')
+  const game = await evaluate<Race>(
+    block('interface Race'),
+    { join: () => room, replicate, draw },
+    'await button.onclick(), game',
+  )
   return { room, game, draw }
 }
 
@@ -122,7 +126,7 @@ describe('after a merge', () => {
     await ada.game.dispatch('roll')
     // Cy also rolls in the other group, from a tab in Ben's browser.
     const room = await network.page('ben').join('room', { user: 'cy' })
-    await evaluate(block('interface Race'), { room, replicate, draw() {} })
+    await evaluate(block('interface Race'), { join: () => room, replicate }, 'button.onclick()')
     await meet()
     expect([showDropped.mock.calls, showError.mock.calls]).toEqual([[['late roll', 'It is not your turn']], []])
   })

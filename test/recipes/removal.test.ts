@@ -16,7 +16,7 @@ import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
 
 const manual = 'docs/servers/removal.md'
 
-it('[W6] the page of a removed colleague shows the cause and deletes its copy, also after a reload', async () => {
+it('[W6] the page of a removed colleague deletes its copy, also after a reload', async () => {
   const [name, directory, members] = ['plans', temporaryPath(), new Set(['bob'])]
   const secret = await createSecret(name)
   const app = {
@@ -37,16 +37,19 @@ it('[W6] the page of a removed colleague shows the cause and deletes its copy, a
     signaling: server.url,
     token: () => 'bob',
     showError: vi.fn(),
+    showRoom: vi.fn(),
+    fetchAccess: async () => (members.has('bob') ? 'member' : 'no-member'),
     join: (room: string, options: object) => join(room, { ...options, directory }),
     forget: vi.fn((room: string, options: NodeForgetOptions) => forget(room, { ...options, directory })),
   }
-  await evaluate(blockOf(manual, 'onError'), page)
+  await evaluate(blockOf(manual, 'openPlans'), page)
 
   await removeColleague(await roomAddress(name, secret), 'bob')
 
+  await until(() => page.forget.mock.calls.length > 0)
   await page.forget.mock.results[0]?.value
-  await evaluate(blockOf(manual, 'onError'), page)
-  expect(page.showError.mock.calls).toEqual([[expect.any(RemovedError)], [expect.any(RemovedError)]])
+  await evaluate(blockOf(manual, 'openPlans'), page)
+  expect([page.showRoom.mock.calls.length, page.showError.mock.calls]).toEqual([1, []])
   expect(page.forget).toHaveResolvedTimes(2)
 })
 

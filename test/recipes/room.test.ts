@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
 
 const manual = ['docs/guide/room.md', 'docs/guide/interruptions.md', 'docs/reference/room.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -64,14 +64,14 @@ it('hears of a lost quorum, a recovery and leave()', async () => {
 it('shows the banner only while the page is cut off', async () => {
   const story = new RecipeStory('banner', { registrar: true })
   const [a, b, c] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  const banner = { hidden: false }
-  await story.run(a, block('banner.hidden'), { banner })
-  await story.until(() => banner.hidden)
+  const document = blankPage()
+  await story.run(a, block('Reconnecting…'), { document })
+  await story.until(() => document.body.textContent === 'Connected')
   story.cutOff(a, [b, c])
-  await story.until(() => !banner.hidden)
+  await story.until(() => document.body.textContent === 'Reconnecting…')
   expect(a.page.room.status).toBe('no-quorum')
   story.heal()
-  await story.until(() => banner.hidden, 30_000)
+  await story.until(() => document.body.textContent === 'Connected', 30_000)
 })
 
 it('a spectator gives up its vote, and takes it again', async () => {

@@ -8,16 +8,16 @@ const block = (quote: string) => blockOf(manual, quote)
 it.each(endings)('a fourth download waits, and begins after %s', async (ending) => {
   const { story, a, b } = await threeTabs(ending)
   const work = new Work()
-  const fetchSomething = vi.fn((_options: { signal: AbortSignal }) => work.run())
-  const started = story.start(a, block('downloads'), { fetchSomething })
+  const download = vi.fn((_signal: AbortSignal) => work.run())
+  const started = story.start(a, block('downloads'), { download }, 'button.onclick()')
   await story.until(() => work.isBegun)
   const others = [new Work(), new Work(), new Work()]
-  for (const { run } of others) story.start(b, block('downloads'), { fetchSomething: run })
+  for (const { run } of others) story.start(b, block('downloads'), { download: run }, 'button.onclick()')
   await story.pass(500)
   expect(others.map(({ isBegun }) => isBegun)).toEqual([true, true, false])
   await work.end(story, a, started, ending)
   expect(others[2]?.isBegun).toBe(true)
-  expect(fetchSomething.mock.lastCall?.[0].signal.aborted).toBe(ending === 'a reload' || ending === 'leave()')
+  expect(download.mock.lastCall?.[0].aborted).toBe(ending === 'a reload' || ending === 'leave()')
 })
 
 it('the counter outlives a reload, and counts nothing after leave()', async () => {

@@ -22,16 +22,15 @@ it('reads sorted entries after a reload, and rejects after leave()', async () =>
 
 it('pages that add to the score at once lose no point, and each shows the sum', async () => {
   const { story, a, b, c } = await threeTabs('score')
-  const pages = [a, b, c].map((tab) => ({ tab, showScore: vi.fn() }))
-  const started = pages.map(({ tab, showScore }) => story.start(tab, block('showScore'), { showScore }))
-  for (const one of started) await story.end(one)
+  const click = (tab: typeof a) => story.start<Element>(tab, block('Score:'), {}, 'await button.onclick(), button')
+  const clicks = [a, b, c].map(click)
+  for (const one of clicks) await story.end(one)
   await story.pass(500)
-  for (const { showScore } of pages) expect(showScore).toHaveBeenLastCalledWith(3)
+  for (const { value } of clicks) expect(value?.textContent).toBe('Score: 3')
   await story.reload(a)
-  const showScore = vi.fn()
-  await story.run(a, block('showScore'), { showScore })
+  const button = await story.end(click(a))
   await story.pass(500)
-  expect(showScore).toHaveBeenLastCalledWith(4)
+  expect(button.textContent).toBe('Score: 4')
 })
 
 it('withdraws while the balance is enough, and rejects after leave()', async () => {

@@ -41,13 +41,14 @@ it('a title follows its field, through a failed update, a reload and a leave', a
   const { story, a, b } = await threeTabs('title')
   const block = blockOf(manual, "'Untitled'")
   const [mine, theirs, again] = [field(), field(1), field()]
-  await story.run(a, block, { input: mine })
-  await story.run(b, block, { input: theirs })
+  const pageWith = (input: object) => ({ document: { createElement: () => input, body: { replaceChildren() {} } } })
+  await story.run(a, block, pageWith(mine))
+  await story.run(b, block, pageWith(theirs))
   await story.until(() => mine.value === 'Untitled' && reported.length > 0)
   await story.settle(mine.type(' 1'))
   await story.until(() => theirs.value === 'Untitled 1')
   await story.reload(a)
-  await story.run(a, block, { input: again })
+  await story.run(a, block, pageWith(again))
   await story.until(() => again.value !== '')
   await story.leave(b)
   await story.settle(again.type('2'))
@@ -59,7 +60,8 @@ it('a title follows its field, through a failed update, a reload and a leave', a
 it('a page without a majority has its saved title after a reload', async () => {
   const story = new RecipeStory('offline', { registrar: true })
   const [a, ...others] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
-  const run = () => story.run<Variable<string>>(a, blockOf(manual, "until: 'local'"), {}, 'title')
+  const run = () =>
+    story.run<Variable<string>>(a, blockOf('docs/reference/variables.md', "until: 'local'"), {}, 'title')
   story.cutOff(a, others)
   await story.settle((await run()).set('offline'))
   a.reload()

@@ -10,7 +10,14 @@ const block = (quote: string) => blockOf(manual, quote)
 
 /** CodeMirror needs a browser: `test/browser/yjs.spec.ts` has the real one. */
 async function openEditor(story: RecipeStory, tab: SimTab): Promise<{ text: Text; provider: ComityProvider }> {
-  const given = { ComityProvider, Doc, EditorView: class {}, yCollab: () => [], document: {} }
+  const given = {
+    ComityProvider,
+    Doc,
+    EditorView: class {
+      focus() {}
+    },
+    yCollab: () => [],
+  }
   const editor = await story.run<{ text: Text; provider: ComityProvider }>(
     tab,
     block('yCollab'),
