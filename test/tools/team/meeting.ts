@@ -43,7 +43,7 @@ export async function endAMeeting({ start, stop, open, freeze }: Office): Promis
   await shows(ed, 'Saved on the server')
   await linkedDirectly(dee, ed)
 
-  await stop('SIGKILL')
+  await stop('SIGTERM')
   await write(dee, 'Dee types on.')
   await shows(ed, 'Dee types on.')
   await press(ed, 'Lock and edit')
