@@ -191,9 +191,9 @@ async function checkPhone(page: Page): Promise<void> {
     expect(await page.evaluate(() => document.documentElement.scrollWidth), path).toBe(width)
   }
   await page.goto('guide/choosing.html')
-  expect(await page.locator('#find-the-call + table').evaluate((table) => table.scrollWidth - table.clientWidth)).toBe(
-    0,
-  )
+  expect(
+    await page.locator('#the-other-calls + table').evaluate((table) => table.scrollWidth - table.clientWidth),
+  ).toBe(0)
   await started(page)
   await page.getByRole('button', { name: 'Menu' }).click()
   await page.locator('.VPSidebar a[href$="guide/tutorial.html"]').click()
