@@ -22,8 +22,8 @@ export function judgeStandings(context: HostContext, watch: CopyWatch, own: Stan
     const keeper = raft.leader !== link.peerId && isKeeper(raft.leader) ? raft.leader : null
     const leaves = loses && !isKeeper(self.peerId) && keeper === null
     // The other page may leave before it has met the keeper, which has to tell its operator.
-    if (keeper !== null) peers.tellVerdict(keeper, verdicts.stays)
-    if (verdict === verdicts.none) peers.tellVerdict(link.peerId, leaves ? verdicts.leaves : verdicts.stays)
+    if (keeper !== null) peers.tellVerdict(peers.link(keeper), verdicts.stays)
+    if (verdict === verdicts.none) peers.tellVerdict(link, leaves ? verdicts.leaves : verdicts.stays)
     if (leaves || isKeeper(self.peerId)) watch.notice(true)
   }
 }

@@ -356,12 +356,12 @@ export class Peers {
     this.#connections.noteRtt(peerId, ms)
   }
 
-  /** N11: tells that peer that two logs have parted, and what this peer does. */
-  tellVerdict(peerId: PeerId, verdict: number): void {
-    for (const connection of this.#connections.to(peerId)) {
-      connection.verdict = verdict
-      this.#greet(connection)
-    }
+  /** N11: tells the other end that two logs have parted, and what this peer does. */
+  tellVerdict(link: Link | null, verdict: number): void {
+    const connection = link && this.#connections.get(link)
+    if (!connection) return
+    connection.verdict = verdict
+    this.#greet(connection)
   }
 
   /** Does nothing if the link has gone down in the meantime. */
