@@ -1,7 +1,17 @@
 import { expect, it, vi } from 'vitest'
 import type { JoinOptions, Room } from '../../src/index.js'
 import { abroad, allInOne, night, ready, set, storeOf, visit } from '../scenario/apart.js'
-import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import {
+  blankPage,
+  blockOf,
+  evaluate,
+  failing,
+  failure,
+  itRunsEveryBlock,
+  RecipeStory,
+  threeTabs,
+  uncaughtErrors,
+} from './harness.js'
 
 const manual = ['docs/guide/offline.md', 'docs/guide/backups.md', 'docs/reference/alone.md']
 
@@ -33,6 +43,22 @@ it('a lone page shows its last title and why it waits, until the other returns',
   await story.settle(room.leave())
   await set(story, other, 'title', 'later')
   expect(shown()[0]).toBe('of a')
+})
+
+it('a lone page whose view has failed names the missing peer, and shows the next title', async () => {
+  const { story, a, b } = await yesterday('failing view')
+  const [errors, document, onWaiting] = [uncaughtErrors(), blankPage(), vi.fn()]
+  async function join() {
+    vi.spyOn(document.querySelector('h1') as Element, 'textContent', 'set').mockImplementationOnce(failing())
+    return visit(story, { until: 'local', onWaiting }, b).page.room
+  }
+  const started = story.watch(evaluate(blockOf(manual, 'words[reason]'), { document, join }))
+  await story.pass(3_000)
+  expect(onWaiting.mock.calls).toMatchObject([[{ reason: 'no-quorum', missing: [a.page.peerId] }]])
+  visit(story, {}, a)
+  await story.end(started)
+  await story.pass(500)
+  expect([errors, document.body.textContent]).toEqual([[failure], 'of a'])
 })
 
 it('each conflict is settled once, after a failing question and a reload, and the loop ends at leave()', async () => {

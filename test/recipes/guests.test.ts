@@ -74,6 +74,7 @@ it('the calls that end access tell a removed guest why, and leave the other tick
   await soon(evaluate(blockOf(manual, 'keepGuests'), { guests, user: removed.visiting.user, showGuests }))
   await network.settle()
 
+  expect(removed.visiting.observeStatus().current.error).toMatchObject({ name: 'TicketError', reason: 'removed' })
   expect(removed.text()).toContain('removed')
   expect(showGuests).toHaveBeenLastCalledWith([
     { user: other.visiting.user, role: 'reader', ticket: guests.tickets.current[0]?.id },

@@ -61,6 +61,18 @@ it('joins and saves under the lock, and the next holder begins with that text', 
   expect([(await openEditor(story, b)).input.value, button.textContent]).toEqual(['edited', 'Done'])
 })
 
+it.each(endings)('the first sample holds its lock during the save, and none after %s', async (ending) => {
+  const { story, a, b } = await threeTabs(ending)
+  const { started, button } = await openEditor(story, a)
+  const work = new Work()
+  vi.spyOn(a.page.room.store, 'set').mockImplementationOnce(() => work.run().then(() => 1))
+  button.click()
+  await story.until(() => work.isBegun)
+  expect(await heldNames(story, b)).toEqual(['paragraph-3'])
+  await work.end(story, a, started, ending)
+  expect(await heldNames(story, b)).toEqual([])
+})
+
 it('a callback that has lost its lock hears that, and saves nothing', async () => {
   const { story, a, b } = await threeTabs('late')
   const { started, button } = await openEditor(story, a)
