@@ -124,6 +124,24 @@ describe('[N3] recover()', () => {
     expect(lineagesOf(tabs).size).toBe(1)
   })
 
+  it.each([1, 2])('stalls no peer that had agreed, if %i pages call it and it is refused', async (calls) => {
+    const story = new Story('withdrawn', abroad)
+    const tabs = await story.open(1, 1, 1, 1)
+    const leader = story.leaderOf(tabs)
+    const others = tabs.filter((tab) => tab !== leader)
+    // A voter that reaches all peers would take over the lead.
+    await story.settle(Promise.all(others.map((tab) => tab.page.room.setRole('learner'))))
+    await story.until(() => story.sim.leader?.host.status.configuration.voters.length === 1, 30_000, 'one voter')
+    const apart = others.slice(1)
+    story.cutOff(leader, apart)
+    await withoutQuorum(story, apart)
+    const attempts = apart.slice(0, calls).map((tab) => tab.page.room.recover(accepted))
+    await expect(story.settle(Promise.race(attempts))).rejects.toMatchObject({ code: 'conflict' })
+    story.heal()
+    await story.settle(Promise.all(apart.map((tab) => tab.page.room.store.set(tab.name, 'written'))), 2_000)
+    expect(lineagesOf(tabs).size).toBe(1)
+  })
+
   it('works when the leader of the new history restarts at any moment of it', async () => {
     for (const after of [0, 1, 3, 10, 30, 100, 300]) {
       const { story, rest } = await survivors(`restart after ${after}`, 3, 1)

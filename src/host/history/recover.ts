@@ -209,12 +209,14 @@ export class Recovery {
       return
     }
     if (this.isStandingBy && this.#agreed && this.#agreed.by < from) return
-    this.#attempt = null
+    this.#withdraw()
     this.#agree(forkId, from)
     this.#context.send(from, { type: 'position', forkId, position: this.#position() })
   }
 
   #answered(from: PeerId, forkId: string, position: Position | null): void {
+    const isWithdrawn = !position && this.#agreed?.by === from && this.#agreed.forkId === forkId
+    if (isWithdrawn) this.#agreed = null
     const attempt = this.#attempt
     if (attempt?.forkId !== forkId || attempt.isDecided || !attempt.unanswered.delete(from)) return
     if (position) {
@@ -222,8 +224,18 @@ export class Recovery {
       this.#decide()
       return
     }
+    this.#withdraw()
     this.ended()
     this.#settle(refused(`the room has its quorum: ${from} is in touch with it`))
+  }
+
+  /** Drops this peer's attempt. If that has named no leader, no fork can follow, so the asked peers stop standing by. */
+  #withdraw(): void {
+    const attempt = this.#attempt
+    this.#attempt = null
+    if (!attempt || attempt.isDecided) return
+    for (const peerId of [...attempt.positions.keys(), ...attempt.unanswered])
+      this.#context.send(peerId, { type: 'position', forkId: attempt.forkId, position: null })
   }
 
   #decide(): void {

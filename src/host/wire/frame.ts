@@ -86,7 +86,10 @@ export type Item =
    * receiver's log is.
    */
   | { readonly type: 'recover'; readonly forkId: string }
-  /** The answer to `recover`. `position` is null while the sender is in touch with a quorum. */
+  /**
+   * The answer to `recover`. `position` is null while the sender is in touch with a quorum. From the
+   * peer that has asked, null withdraws the question. Peers up to 0.8.0 ignore that.
+   */
   | {
       readonly type: 'position'
       readonly forkId: string
