@@ -80,3 +80,14 @@ describe('[M9] a running server grants the lock', () => {
     expect(held.value?.state).toBe('held')
   })
 })
+
+it("[M9] a keeper that takes over a page's room does not wait for its housekeeping to take the votes", async () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const office = new Office(`changeover ${seed}`, { create: false })
+    const tabs = await office.gather(2)
+    await office.acquire(tabs[0], 'summary')
+    await office.write(tabs[0], 'before')
+    for (const tab of tabs) ends.lid(tab)
+    expect((await office.acquire(office.visit(), 'free')).state).toBe('held')
+  }
+})

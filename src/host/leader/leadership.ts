@@ -254,7 +254,7 @@ export class Leadership {
   answered(): void {
     // S4: a page that is about to stop has no further housekeeping, and one that leaves should not wait for it.
     const isLast = this.#conditions.isFrozen || this.#conditions.isLeaving
-    if (isLast || this.#check.isOpen) this.#reviewVoters()
+    if (isLast || this.#check.isOpen || this.#context.onlyKeepers?.hasPageVoter) this.#reviewVoters()
     if (isLast) this.#reviewLeader()
   }
 

@@ -36,6 +36,12 @@ export class OnlyKeepers {
     return !isKeeperId((peers.peer(peerId) ?? findSessionOfPeer(machine, peerId))?.browserId)
   }
 
+  /** True while a page still votes. Pages that go could take the majority along, so the change is urgent. */
+  get hasPageVoter(): boolean {
+    const { raft, self } = this.#context
+    return raft.configuration.voters.some((peerId) => peerId !== self.peerId && this.deniesVote(peerId))
+  }
+
   /** The part of a member's silence that counts, ms. A page may not know yet that the keeper is back. */
   countedSilence(peerId: PeerId, silence: number): number {
     const { peers, now } = this.#context
