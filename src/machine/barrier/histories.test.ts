@@ -5,6 +5,7 @@ import { applyEntry, decodeMachine, encodeMachine, type MachineState } from '../
 import { barrier } from './barrier.js'
 import { arrivalsNeeded } from './phase.js'
 import { seatsIn } from './seats.js'
+import type { Verdict } from './state.js'
 import { Meeting } from './test-barrier.js'
 
 // Random histories of one barrier, with the rules that must hold in each.
@@ -59,6 +60,7 @@ class Play {
   do(what: string, peer: (typeof peers)[number], pick: number, ms: number): void {
     const from = this.#meeting.script.entries.length
     this.#meeting.pass(ms)
+    this.#hearVerdicts()
     const mine = this.#parties.filter((party) => party.peer === peer)
     const party = mine[pick % Math.max(1, mine.length)]
     if (what === 'join') {
@@ -92,21 +94,29 @@ class Play {
       party.arrival = null
       this.told.add(said.type === 'failed' ? said.failure.code : said.type)
       if (said.type !== 'barrier.passed') continue
+      this.#compare(said)
       // A verdict counts only the parties that have done that very phase.
       if (!said.late && said.phase === party.phase) expect(said.arrived).toContain(party.peer)
       if (!said.late) expect(party.done.has(party.phase)).toBe(true)
       party.phase = said.next.phase
     }
+    this.#hearVerdicts()
+  }
+
+  #hearVerdicts(): void {
     for (const event of this.#meeting.events.slice(this.#read)) {
       if (event.type !== 'answered' || event.outcome.type !== 'barrier.passed') continue
-      const { phase, arrived, missing } = event.outcome
-      const verdict = JSON.stringify([arrived, missing])
-      // A barrier without parties is deleted, and the next one begins with phase 1.
-      if (phase === 1) this.#verdicts.clear()
-      expect(this.#verdicts.get(phase) ?? verdict).toBe(verdict)
-      this.#verdicts.set(phase, verdict)
+      this.#compare(event.outcome)
     }
     this.#read = this.#meeting.events.length
+    // A barrier without parties begins again with phase 1.
+    if (!barrier.in(this.#meeting.script.state).get('b')?.seats.length) this.#verdicts.clear()
+  }
+
+  #compare({ phase, arrived, missing }: Pick<Verdict, 'phase' | 'arrived' | 'missing'>): void {
+    const verdict = JSON.stringify([arrived, missing])
+    expect(this.#verdicts.get(phase) ?? verdict).toBe(verdict)
+    this.#verdicts.set(phase, verdict)
   }
 
   /** No party that could go on is left waiting, and a restored state equals a replayed one. */

@@ -60,6 +60,7 @@ export class BarrierChecker {
 
   applied(instruction: Instruction | null, { answer, events }: Applied): void {
     const told: { readonly key: string; readonly outcome: Outcome }[] = []
+    let released: string | null = null
     if (instruction?.type === 'numbered' && instruction.command && answer?.outcome) {
       const { session, number, command } = instruction
       const key = `${session}/${number}`
@@ -81,7 +82,7 @@ export class BarrierChecker {
           this.#arrivals.set(key, { party: `${session}/${command.request}`, phase: command.phase })
         told.push({ key, outcome: answer.outcome })
       }
-      if (command.type === 'barrier.release') this.#left(`${session}/${command.request}`)
+      if (command.type === 'barrier.release') released = `${session}/${command.request}`
     }
     for (const event of events) {
       const key = 'request' in event ? `${event.session}/${event.request}` : ''
@@ -90,6 +91,8 @@ export class BarrierChecker {
       if (party?.countsUsers && this.#machine.version >= keptSince) this.#kept.add(`${party.name} ${party.peerId}`)
     }
     this.#hear(told)
+    // A time-out that is due comes before the entry's command, and still counts a party that the command releases.
+    if (released) this.#left(released)
     for (const event of events) if (event.type === 'lost') this.#left(`${event.session}/${event.request}`)
     for (const { key, outcome } of told)
       if (outcome.type === 'failed' || (outcome.type === 'barrier.passed' && this.#parties.get(key)?.isOnce))

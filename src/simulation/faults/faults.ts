@@ -106,9 +106,9 @@ export class Faults {
     world.after(2_000, 'mend', () => this.mend())
   }
 
-  /** Reloads the tabs without a working host, and those whose host is still leaving (M8). */
+  /** Reloads the tabs without a working host, and those that are still leaving (M8). */
   mend(): void {
-    for (const tab of this.#sim.tabs) if (tab.isOpen && (!tab.isWell || tab.page.peer.leaving)) tab.reload()
+    for (const tab of this.#sim.tabs) if (tab.isOpen && (!tab.isWell || tab.page.room.status === 'left')) tab.reload()
     for (const browser of this.#sim.browsers) {
       const tabs = this.#sim.tabs.filter((tab) => tab.browser === browser)
       if (!tabs.some((tab) => tab.isOpen)) tabs[0]?.reload()
