@@ -19,7 +19,14 @@ const continueAfter = 3_000
 
 /** Resolves without waiting for other gates. With `merge: 'keys'`, only writes of the same key conflict in a merge. */
 export function joinVenue(name: string, signaling: string): Promise<Room> {
-  return join(name, { signaling, until: 'local', partition: 'continue', continueAfter, merge: 'keys' })
+  return join(name, {
+    signaling,
+    until: 'local',
+    partition: 'continue',
+    continueAfter,
+    merge: 'keys',
+    largeStore: true,
+  })
 }
 
 export class Gate {

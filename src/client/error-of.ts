@@ -72,7 +72,7 @@ function classified({ code, message, details = {} }: Failure): ComityError {
       // The machine's own text is replicated state, and cannot say what to do.
       if (isSmallStoreFull(details))
         message +=
-          '. It takes no more while a member runs an earlier release of Comity: update or close that page or keeper'
+          '. For more, join with largeStore: true, and update or close each page or keeper of an earlier release'
       return new LimitExceededError(message, String(details['limit']), Number(details['value']), opOf(details))
     case 'invalid-export':
       return new InvalidExportError(message, details['reason'] as InvalidExportError['reason'])

@@ -135,6 +135,11 @@ export interface JoinOptions<P = Value> {
    */
   merge?: 'store' | 'keys'
   /**
+   * True: from this page's first write on, the room's store takes 65,536 keys instead of 4,096, and
+   * pages of 0.8.0 or earlier cannot join. The limit stays while such a page is a member. Default: false.
+   */
+  largeStore?: boolean
+  /**
    * How long the peer stays after the page has left the room through its last handle, ms. Default:
    * 1,000.
    */
@@ -197,6 +202,7 @@ export interface Joining {
   readonly partition: 'pause' | 'continue'
   readonly continueAfter: number | undefined
   readonly merge: 'store' | 'keys'
+  readonly largeStore: boolean
   readonly linger: number
   readonly warnOfUnsaved?: true
   readonly worker: (() => Worker) | null
@@ -239,6 +245,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   partition: true,
   continueAfter: true,
   merge: true,
+  largeStore: true,
   timing: true,
   limits: true,
 }
@@ -285,6 +292,7 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     partition: oneOf(given, 'partition', ['pause', 'continue']),
     continueAfter,
     merge: oneOf(given, 'merge', ['store', 'keys']),
+    largeStore: oneOf(given, 'largeStore', [false, true]),
     linger: numberOf(given, 'options.', 'linger', 0, lingerMax) ?? 1_000,
     ...(oneOf(given, 'warnOfUnsaved', [false, true]) && { warnOfUnsaved: true }),
     worker: functionOf(given, 'worker') as Joining['worker'],

@@ -185,6 +185,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       channels,
       partition,
       more.continueAfter,
+      more.largeStore,
       more.user,
       more.admission,
     ])
@@ -212,6 +213,7 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
   if (second.continueAfter && first.continueAfter !== second.continueAfter)
     throw new OptionsMismatchError('continueAfter')
+  if (second.largeStore && !first.largeStore) throw new OptionsMismatchError('largeStore')
 }
 
 function withAbort<T>(promise: Promise<T>, signal: AbortSignal | null): Promise<T> {

@@ -4,8 +4,10 @@ import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import process from 'node:process'
 import { peerOf } from '../client/entry-peer.js'
+import { LimitExceededError } from '../client/errors.js'
 import type { Room } from '../client/room.js'
 import { decodeBackup } from '../host/backup/format.js'
+import { isSmallStoreFull } from '../machine/store/limits.js'
 import { readArguments, UsageError } from './mistake.js'
 import { removeTree } from './trees.js'
 import { visit, visitFlags, visitHelp } from './visit.js'
@@ -26,6 +28,7 @@ Writes an export into a room, and deletes nothing. A member has to be online. It
 Yjs documents are merged into those of the room's keepers.
 
   --overwrite            replaces what exists                     default: skips it
+  --large-store          lets the store take 65,536 keys          default: 4,096
 ${visitHelp}
   --help
 `
@@ -43,14 +46,18 @@ export async function exportRoom(args: readonly string[]): Promise<void> {
 
 /** Throws `UsageError` as `exportRoom` does, for a file that is no whole export, and at its end for Yjs documents that no keeper took. */
 export async function importRoom(args: readonly string[]): Promise<void> {
-  const flags = { ...visitFlags, overwrite: { type: 'boolean', default: false } } as const
+  const flags = {
+    ...visitFlags,
+    overwrite: { type: 'boolean', default: false },
+    'large-store': { type: 'boolean', default: false },
+  } as const
   const { values, positionals } = readArguments('import', args, flags, true)
   if (values.help) return void process.stdout.write(importHelp)
   const [name, file] = roomAndFile(positionals)
   const data = await withFile(file, () => new Uint8Array(readFileSync(requireFile(file))))
   await withFile(file, () => decodeBackup(data))
   const { written, skipped, leftOut } = await visit(name, values, async (room, timeout) => {
-    const result = await room.import(data, { overwrite: values.overwrite })
+    const result = await room.import(data, { overwrite: values.overwrite }).catch(nameFlag)
     await passVariablesOn(room, timeout)
     return { ...result, leftOut: peerOf(room).documents.imported.size }
   })
@@ -60,6 +67,12 @@ export async function importRoom(args: readonly string[]): Promise<void> {
     throw new UsageError(
       `left out ${leftOut} Yjs documents, since the room has no keeper that stores them: start one with yjs installed, or call room.import() in a page`,
     )
+}
+
+/** The refusal of a small store names an option of `join`, for which this command has a flag. */
+function nameFlag(error: unknown): never {
+  if (!(error instanceof LimitExceededError) || !isSmallStoreFull({ ...error })) throw error
+  throw new UsageError(error.message.replace('join with largeStore: true', 'pass --large-store'))
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */

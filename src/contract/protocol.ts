@@ -98,6 +98,8 @@ export interface BeginRequest {
   readonly continues: boolean
   /** The page's option `continueAfter`, ms. */
   readonly continueAfter?: number | undefined
+  /** The page's option `largeStore` (F5). */
+  readonly largeStore?: boolean | undefined
   /** What the page has kept for an earlier worker without a disk, or null (N4). */
   readonly merges: Merges | null
 }

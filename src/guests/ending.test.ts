@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { keepStoreSmall } from '../host/wire/test-abilities.js'
 import type { JoinOptions } from '../index.js'
 import { createParty } from './test-party.js'
 
@@ -100,7 +99,6 @@ describe('revoke', () => {
   })
 
   it('[U6] works in a store that is full', { timeout: 120_000 }, async () => {
-    keepStoreSmall()
     const { ann, guest, soon, attempt } = await two()
     const ticket = await soon(ann.guests.invite())
     await guest(ticket, 'eve')

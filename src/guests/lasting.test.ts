@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
 import { isThorough } from '../../test/thorough.js'
-import { keepStoreSmall } from '../host/wire/test-abilities.js'
 import type { Guests } from './index.js'
 import { createParty } from './test-party.js'
 
@@ -62,7 +61,6 @@ it('[U6] a guest gets no further view while its end is being saved', async () =>
 it('[U6] remove in a full store lasts, also at a later member, and is in no list of the app', {
   timeout: 120_000,
 }, async () => {
-  keepStoreSmall()
   const { member, guest, knock, soon, until } = await createParty()
   const ann = await member('ann')
   const ticket = await soon(ann.guests.invite())

@@ -37,6 +37,8 @@ export interface HostContext {
   readonly patience: number
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
+  /** The page's option `largeStore` (F5). */
+  readonly largeStore?: boolean | undefined
   /** Exists only with `continueAfter`, once its code has loaded. */
   readonly lookout?: Lookout | undefined
   /** Exists only in a keeper with `voters: 'keepers'` (M9). */

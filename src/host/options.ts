@@ -76,6 +76,8 @@ export interface HostOptions {
   readonly continues?: boolean
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
+  /** The page's option `largeStore` (F5). */
+  readonly largeStore?: boolean | undefined
   /** Set in a keeper with `voters: 'keepers'` (M9). `submit` sends a command in this peer's session. */
   readonly onlyKeepers?: ((context: HostContext, submit: (command: Command) => void) => OnlyKeepers) | undefined
   /** Set in a keeper (M6). */

@@ -458,6 +458,7 @@ export class HostParts {
         return parts.timing.patience
       },
       continueAfter: this.options.continueAfter,
+      largeStore: this.options.largeStore,
       get lookout() {
         return parts.#lookout
       },

@@ -1,6 +1,5 @@
 import { enableMapSet, produce } from 'immer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { keepStoreSmall } from '../host/wire/test-abilities.js'
 import { asStore, type JoinOptions, type Room } from '../index.js'
 import { createNetwork, type TestNetwork } from '../testing/index.js'
 import { ActionRefusedError, type Replicated, type ReplicateOptions, replicate } from './index.js'
@@ -150,7 +149,6 @@ describe('dispatch', () => {
   })
 
   it('rejects when the store is full, and goes on when there is space', async () => {
-    keepStoreSmall()
     const { game, room } = await open('ada', list)
     await run(Promise.all(words(4_096).map((key) => room.store.set(key, 0))))
     await expect(run(game.dispatch('a'))).rejects.toMatchObject({

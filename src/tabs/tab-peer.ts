@@ -236,6 +236,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       create: request.create,
       continues: request.continues,
       continueAfter: request.continueAfter,
+      largeStore: request.largeStore,
       ...(this.#merges && { merges: this.#merges }),
       ...(this.#variables && { variables: this.#variables }),
       emit: (event) => this.#hear(event, tab, request.state),

@@ -1,7 +1,7 @@
 /** A store with all of its 65,536 keys, among real peers with disks and a keeper. */
 import { expect, it, vi } from 'vitest'
 import { startOffice } from '../../src/keeper/test-serving.js'
-import { storeKeysMax } from '../../src/machine/store/limits.js'
+import { largeStoreKeysMax } from '../../src/machine/store/limits.js'
 import type { Room } from '../../src/node/index.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 
@@ -20,19 +20,19 @@ async function fill({ store }: Room, prefix: string, count: number, each: number
 it('a full store refuses a key by name, and outlives a restart, a newcomer and an export', slow, async () => {
   const office = await startOffice({ voters: 'keepers' })
   const directory = temporaryPath()
-  const { room: ann } = await office.edit('stadium', { directory })
-  await fill(ann, 'ticket', storeKeysMax, 3)
+  const { room: ann } = await office.edit('stadium', { directory, largeStore: true })
+  await fill(ann, 'ticket', largeStoreKeysMax, 3)
   await expect(ann.store.set('more', 1)).rejects.toMatchObject({ limit: 'storeKeys', value: 65_536 })
   await ann.leave()
   await office.restart()
 
   const { room: newcomer } = await office.edit('stadium')
   const { room: back } = await office.edit('stadium', { directory })
-  expect([await countOf(newcomer), await countOf(back)]).toEqual([storeKeysMax, storeKeysMax])
+  expect([await countOf(newcomer), await countOf(back)]).toEqual([largeStoreKeysMax, largeStoreKeysMax])
 
-  const { room: other } = await office.edit('arena')
+  const { room: other } = await office.edit('arena', { largeStore: true })
   expect(await other.import(await newcomer.export())).toMatchObject({ skipped: [] })
-  expect(await countOf(other)).toBe(storeKeysMax)
+  expect(await countOf(other)).toBe(largeStoreKeysMax)
 })
 
 it('[N4] 40,000 keys of single writes merge into a room that has the small limit', slow, async () => {
@@ -43,7 +43,7 @@ it('[N4] 40,000 keys of single writes merge into a room that has the small limit
   const second = Math.floor(Date.now() / 1_000)
   await vi.waitUntil(() => Date.now() / 1_000 > second + 1, slow)
   const directory = temporaryPath()
-  const { room: apart } = await there.edit('stadium', { directory })
+  const { room: apart } = await there.edit('stadium', { directory, largeStore: true })
   for (let i = 0; i < 40; i++)
     await Promise.all(Array.from({ length: 1_000 }, (_, k) => apart.store.set(`${k}/${i}`, i)))
   await there.server.close()

@@ -1,14 +1,11 @@
 import type { Release } from './builds.js'
 
-const moreKeys = 'It allows no higher limit, and the store now takes 65,536 keys.'
-
 /**
  * The tests of a release that fail with today's sources, as `FILE: TITLE`, each with its reason. A test belongs here
  * only if a later release has contradicted it, or if it looks at more than a program can rely on.
  */
 export const excused: Partial<Record<Release, Readonly<Record<string, string>>>> = {
   '0.4.0': {
-    'test/recipes/reference.test.ts: has the values of the fixed limits': moreKeys,
     'test/recipes/barriers.test.ts: an arrival ends with a reload or leave()':
       'Since 0.5.0 the arrival of a user outlives a reload.',
     'test/recipes/reducer.test.ts: offers the state of a checkpoint that a merge has left out':
@@ -17,7 +14,6 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
       'It allows no further field, and 0.5.0 has added `outcomeUnknown`.',
   },
   '0.5.0': {
-    'test/recipes/reference.test.ts: has the values of the fixed limits': moreKeys,
     'test/recipes/errors.test.ts: has each error class that another entry exports, with its entry, code and fields':
       'It allows no further entry with errors, and `comity/guests` is one.',
     'test/recipes/reducer.test.ts: the state of a game that could not be merged is offered':
@@ -26,16 +22,11 @@ export const excused: Partial<Record<Release, Readonly<Record<string, string>>>>
       'It allows no further error class, and `RemovedError` is one.',
   },
   '0.6.0': {
-    'test/recipes/errors-and-limits.test.ts: has the values of the fixed limits': moreKeys,
     'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
       'It allows no further error class, and `RemovedError` is one.',
   },
   '0.7.0': {
-    'test/recipes/errors-and-limits.test.ts: has the values of the fixed limits': moreKeys,
     'test/recipes/errors-and-limits.test.ts: has every error class with its code and fields, and every code':
       'It allows no further field, and `RemovedError` has gained `reason`.',
-  },
-  '0.8.0': {
-    'test/recipes/errors-and-limits.test.ts: has the values of the fixed limits': moreKeys,
   },
 }

@@ -85,17 +85,17 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
       },
     )
 
-    it('[F5] a room with 4,096 keys admits a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
+    it('[F5] largeStore keeps 4,096 keys beside a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
       const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
       const old: typeof today = await import(/* @vite-ignore */ entry)
       const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
       onTestFinished(() => server.close())
       const options = { signaling: server.url, webrtc: false, linger: 0 }
-      const ann = await today.join('hall', options)
+      const ann = await today.join('hall', { ...options, largeStore: true })
       onTestFinished(() => ann.leave())
+      const ben = await old.join('hall', options)
       const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
       while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
-      const ben = await old.join('hall', options)
       const full = { limit: 'storeKeys', value: 4_096 }
       for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
       const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')

@@ -1,7 +1,7 @@
 /** What becomes of the writes of a history that ends. `src/host/carry` tests each rule by itself. */
 import { describe, expect, it, vi } from 'vitest'
 import { type LateCode, lateCode } from '../../src/host/late-code.js'
-import { smallStoreKeysMax } from '../../src/machine/store/limits.js'
+import { storeKeysMax } from '../../src/machine/store/limits.js'
 import { Late } from '../../src/shared/late.js'
 import type { Surgery } from '../../src/simulation/doubles/stage.js'
 import type { SimulationOptions } from '../../src/simulation/simulation.js'
@@ -135,8 +135,8 @@ describe('[N4] a carry', () => {
   })
 
   it('lists what a full store cannot take', async () => {
-    const { story, a, b, meet } = await twoRooms('full', { surgery: { abilities: () => ({ canApply: 6 }) } })
-    const fill = Array.from({ length: smallStoreKeysMax - 2 }, (_, i) => ({ set: `k${i}`, value: i }))
+    const { story, a, b, meet } = await twoRooms('full')
+    const fill = Array.from({ length: storeKeysMax - 2 }, (_, i) => ({ set: `k${i}`, value: i }))
     while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
     for (const key of ['fits', 'too many']) await set(story, b, key, 'of b')
     await meet()
@@ -144,10 +144,12 @@ describe('[N4] a carry', () => {
     expect(b.page.room.unmerged.current).toMatchObject([{ key: 'too many', value: 'of b', reason: 'limit' }])
   })
 
-  it('[F5] raises the limit of keys for what the store could not take', async () => {
+  it('[F5] with largeStore, raises the limit of keys for what the store could not take', async () => {
     const { story, a, b, meet } = await twoRooms('enlarged')
-    const fill = Array.from({ length: smallStoreKeysMax - 1 }, (_, i) => ({ set: `k${i}`, value: i }))
+    const fill = Array.from({ length: storeKeysMax - 1 }, (_, i) => ({ set: `k${i}`, value: i }))
     while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
+    b.browser.joinOptions = { largeStore: true }
+    b.reload()
     await set(story, b, 'more', 'of b')
     await meet()
     expect([await get(story, a, 'more'), b.page.room.unmerged.current]).toEqual(['of b', []])

@@ -2,23 +2,28 @@
 import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { encodeBackup } from '../../src/host/backup/format.js'
-import { smallStoreKeysMax } from '../../src/machine/store/limits.js'
+import { storeKeysMax } from '../../src/machine/store/limits.js'
 import { baseVersion } from '../../src/machine/version.js'
 import { encodeValue } from '../../src/shared/value.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad } from './apart.js'
 import { metricsOf, Story } from './story.js'
 
-/** Browsers whose store has room for `free` keys. The second one supports machine versions up to `canApply`. */
-async function nearlyFull(free: number, { browsers = [1], canApply = 7 } = {}) {
+/** Browsers whose store has room for `free` keys, and whose pages have just loaded. The second one supports machine versions up to `canApply`. */
+async function nearlyFull(free: number, { browsers = [1], canApply = 7, largeStore = true } = {}) {
   const abilities = ({ browserId }: { browserId: string }) => (browserId === 'b' ? { canApply } : {})
   const story = new Story('large store', { ...abroad, surgery: { abilities } })
   const tabs = await story.open(...browsers)
   const ann = tabs[0] as SimTab
-  const { room } = ann.page
-  const fill = Array.from({ length: smallStoreKeysMax - free }, (_, i) => ({ set: `k${i}`, value: i }))
-  while (fill.length > 0) await story.settle(room.store.transact({ then: fill.splice(0, 128) }))
-  return { story, tabs, room, version: () => metricsOf(ann).machineVersion }
+  const fill = Array.from({ length: storeKeysMax - free }, (_, i) => ({ set: `k${i}`, value: i }))
+  while (fill.length > 0) await story.settle(ann.page.room.store.transact({ then: fill.splice(0, 128) }))
+  for (const tab of tabs) {
+    tab.browser.joinOptions = { largeStore: largeStore && (tab === ann || canApply === 7) }
+    tab.reload()
+    await story.settle(tab.page.room.ready)
+  }
+  await story.pass(7_000)
+  return { story, tabs, room: ann.page.room, version: () => metricsOf(ann).machineVersion }
 }
 
 /** Keys that descend are imported one by one. */
@@ -30,10 +35,11 @@ const twoKeys = encodeBackup({
 })
 
 describe('[F5] the limit of keys', () => {
-  it('leaves the version alone while the keys fit, also if many calls write the last one', async () => {
-    const { story, room, version } = await nearlyFull(1)
-    await story.settle(room.store.set('passing', 1).then(() => room.store.delete('passing')))
-    await story.settle(Promise.all(['last', 'last', 'k1', 'k2'].map((key, i) => room.store.set(key, `${i}`))))
+  it('stays without largeStore, and the refusal names that option', async () => {
+    const { story, room, version } = await nearlyFull(0, { largeStore: false })
+    const refusal = { limit: 'storeKeys', value: 4_096, message: expect.stringContaining('largeStore: true') }
+    await expect(story.settle(room.store.set('more', 1))).rejects.toMatchObject(refusal)
+    await expect(story.settle(room.import(twoKeys))).rejects.toMatchObject(refusal)
     expect(version()).toBe(baseVersion)
   })
 
@@ -51,17 +57,17 @@ describe('[F5] the limit of keys', () => {
   ])('rises for %s', async (_what, addTwo) => {
     const { story, room, version } = await nearlyFull(1)
     await story.settle(addTwo(room))
-    expect([(await story.settle(room.store.entries())).length, version()]).toEqual([smallStoreKeysMax + 1, 7])
+    expect([(await story.settle(room.store.entries())).length, version()]).toEqual([storeKeysMax + 1, 7])
   })
 
-  it('rises if the last key is in an entry that a new leader has not applied yet', async () => {
-    const { story, tabs } = await nearlyFull(1, { browsers: [1, 1, 1] })
+  it.each([0, 40, 80])('rises if the leader is cut off %i ms after the first write', async (ms) => {
+    const { story, tabs } = await nearlyFull(0, { browsers: [1, 1, 1] })
     const leader = story.leaderOf(tabs)
     const others = tabs.filter((tab) => tab !== leader)
-    story.watch(leader.page.room.store.set('last', 1))
-    await story.until(() => story.hostOf(leader).host.machine.store.items.has('last'))
+    const written = Promise.all(others.map(({ page }) => page.room.store.set(page.peerId, 1)))
+    await story.pass(ms)
     story.cutOff(leader, others)
-    await story.settle(Promise.all(others.map(({ page }) => page.room.store.set('more', page.peerId))))
+    await story.settle(written)
     expect(others.map((tab) => metricsOf(tab).machineVersion)).toEqual([7, 7])
   })
 

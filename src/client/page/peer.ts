@@ -380,6 +380,7 @@ export class PagePeer implements SharedRoom {
       create,
       continues: this.partition === 'continue',
       continueAfter: this.#joining.continueAfter,
+      largeStore: this.#joining.largeStore,
       merges: this.#merges,
       tokenFloor: this.#tokenFloor,
       shared: this.#shared,

@@ -6,8 +6,8 @@ import type { MachineState } from '../../machine/machine.js'
 import { storeKeyMax } from '../../machine/store/command.js'
 import {
   itemSize,
+  largeStoreKeysMax,
   storeBytesMax,
-  storeKeysMax,
   storeKeysMaxAt,
   transactionBytesMax,
   transactionOpsMax,
@@ -63,7 +63,7 @@ export function planImport(
   const counters = choose(backup.counters, counter.in(machine))
   const variables = choose(backup.variables, present)
 
-  check('storeKeys', keys.after.length, storeKeysMax)
+  check('storeKeys', keys.after.length, largeStoreKeysMax)
   check(
     'storeBytes',
     keys.after.reduce((sum, entry) => sum + itemSize(...entry), 0),

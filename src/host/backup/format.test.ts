@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { arrayHead, changed, cut, outcomeOf, repeated, shortestTime, weight } from '../../../test/damage.js'
 import { countersMax } from '../../machine/counter/limits.js'
-import { storeKeysMax } from '../../machine/store/limits.js'
+import { largeStoreKeysMax } from '../../machine/store/limits.js'
 import { crc32 } from '../../raft/snapshots/checksum.js'
 import { variablesMax } from '../../replica/limits.js'
 import { encode } from '../../shared/codec.js'
@@ -52,7 +52,7 @@ describe('an export', () => {
     const value = encodeValue(0)
     const full = {
       revision: 1,
-      keys: many(storeKeysMax, value),
+      keys: many(largeStoreKeysMax, value),
       counters: many(countersMax, 0),
       variables: many(2 * variablesMax, value),
     }

@@ -7,7 +7,7 @@ import type { EndedStore, MergeRecords, UnmergedRecord } from '../../contract/me
 import { counter } from '../../machine/counter/counter.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { isLocked } from '../../machine/store/carry.js'
-import { smallStoreKeysMax } from '../../machine/store/limits.js'
+import { storeKeysMax } from '../../machine/store/limits.js'
 import { narrowSince } from '../../machine/store/narrow.js'
 import { beginOrigins, originsSince } from '../../machine/store/origins.js'
 import type { Raft } from '../../raft/raft.js'
@@ -19,7 +19,7 @@ import { type Batch, Judge } from './judge.js'
 import { settleStore } from './listing.js'
 
 /** What a carrier sees of its host. */
-type CarrierContext = Pick<HostContext, 'machine'> & { readonly raft: Pick<Raft, 'entryTerm'> }
+type CarrierContext = Pick<HostContext, 'machine' | 'largeStore'> & { readonly raft: Pick<Raft, 'entryTerm'> }
 
 /** One pass over an ended store. */
 interface Pass {
@@ -75,14 +75,14 @@ export class Carrier {
   }
 
   /**
-   * Asks once for version 7 if that store has narrow writes, or may not fit without it. The pass begins
+   * Asks once for version 7 if that store has narrow writes or is large, and with `largeStore`. The pass begins
    * after any answer, since a room with an older member takes what it can.
    */
   #asksForVersion({ id, narrow, changes }: EndedStore): boolean {
-    const { version, store } = this.#context.machine
-    if (version >= narrowSince || this.#asked.has(id)) return false
-    const added = changes.filter(({ key, value }) => value && !store.items.has(key)).length
-    if (!narrow?.size && store.items.size + added <= smallStoreKeysMax) return false
+    const { machine, largeStore } = this.#context
+    if (machine.version >= narrowSince || this.#asked.has(id)) return false
+    const isLarge = changes.filter(({ value }) => value).length > storeKeysMax
+    if (!narrow?.size && !isLarge && !largeStore) return false
     this.#asked.add(id)
     this.#isBusy = true
     const settle = (): void => {

@@ -26,7 +26,6 @@ import { LastLed } from './last-led.js'
 import { MachineUpgrade } from './machine-upgrade.js'
 import { QuorumCheck } from './quorum-check.js'
 import { SessionLeases, startRound } from './session-leases.js'
-import { StoreGrowth } from './store-growth.js'
 import { readEnding, readSubmission } from './submissions.js'
 import { TokenClock } from './token-clock.js'
 import { type Candidate, nextConfiguration } from './voters.js'
@@ -60,7 +59,6 @@ export class Leadership {
   /** When this leader last removed a silent voter (M3). Its election counts as such a time. */
   #silenceActedAt: Instant
   readonly #upgrade: MachineUpgrade
-  readonly #growth = new StoreGrowth()
   readonly #tokens: TokenClock
   /**
    * The index of the last `tick` entry. Until it is applied the machine's deadlines are outdated.
@@ -91,14 +89,12 @@ export class Leadership {
   }
 
   begin(): void {
-    const { raft, now, machine } = this.#context
+    const { raft, now } = this.#context
     this.#leading = true
     this.#tickedAt = 0
     this.#withdrawingSince = null
     this.#candidates.countRoundsAnew()
     this.#upgrade.restart()
-    for (const entry of raft.entriesAfter(machine.appliedIndex))
-      if (entry.type === 'command') this.#growth.versionFor(decodeInstruction(entry.data), entry.index, machine)
     const before = this.#lastLed.begin(raft.term, now)
     // S5: the leases continue, or no lease would ever end in a room that loses its quorum for a
     // moment again and again.
@@ -195,9 +191,7 @@ export class Leadership {
       }
       const close = this.#departures.orderly.closeBefore(instruction)
       if (close) this.propose([encodeInstruction(close)])
-      // The token clock may add an entry.
-      const forKeys = this.#growth.versionFor(instruction, raft.lastIndex + read.length + 1, machine)
-      for (const version of [forKeys, versionWanted(instruction), versionAsked(instruction)])
+      for (const version of [versionWanted(instruction), versionAsked(instruction)])
         if (version > machine.version && this.#upgrade.allows(version, this.#members)) this.#raise(version)
     }
     this.#tokens.before(read)

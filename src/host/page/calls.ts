@@ -225,7 +225,7 @@ export class PageSide {
         const plan = (machine: MachineState) =>
           this.#late.planImport(machine, call.variables, this.#late.decodeBackup(call.data), call.overwrite)
         this.#read((first) => {
-          if (first.ok || !isSmallStoreFull(first.failure.details)) return answer(first)
+          if (first.ok || !this.#context.largeStore || !isSmallStoreFull(first.failure.details)) return answer(first)
           // The next read waits for this command, so it finds the larger limit if the room can have it (F5).
           this.submit({ type: 'store.enlarge' })
           this.#read(answer, plan)

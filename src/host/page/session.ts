@@ -8,6 +8,7 @@ import { encodeInstruction } from '../../machine/instruction.js'
 import type { Applied, Outcome } from '../../machine/outcome.js'
 import { traitsOf } from '../../machine/registry.js'
 import { type SessionView, storedAnswer } from '../../machine/session/view.js'
+import { largeStoreSince } from '../../machine/store/limits.js'
 import { floorFor } from '../../machine/token-base.js'
 import { baseVersion, versionAsked } from '../../machine/version.js'
 import { votersOf } from '../../raft/configuration.js'
@@ -138,6 +139,8 @@ export class OwnSession {
   #lastNumber = 0
   #answered = 0
   #submitted = 0
+  /** The `order` of the last command before which this peer has asked for the large store. */
+  #enlargedBefore = 0
   #waiting: Pending[] = []
   #sent: Pending[] = []
   #unsent = 0
@@ -436,6 +439,7 @@ export class OwnSession {
       const next = this.#waiting[0]
       const gate = next?.gate?.()
       if (!next || gate === 'wait') break
+      if (gate !== 'drop' && this.#enlargesBefore(next)) continue
       this.#waiting.shift()
       if (gate === 'drop' || this.#isRefused(next)) continue
       this.#lastNumber += 1
@@ -452,6 +456,22 @@ export class OwnSession {
       const { peerId, incarnation } = this.#context.self
       this.#transmit([encodeInstruction({ type: 'close', peerId, incarnation })])
     }
+  }
+
+  /**
+   * F5: with `largeStore`, puts `store.enlarge` before a write, and returns true. A room with an older
+   * member refuses only that command, and a later write asks again.
+   */
+  #enlargesBefore(next: Pending): boolean {
+    const { largeStore, machine } = this.#context
+    const { command, order } = next
+    if (!largeStore || machine.version >= largeStoreSince || order === this.#enlargedBefore) return false
+    const isWrite = traitsOf(command).kind === 'write' || command.type === 'ballot.propose'
+    if (!isWrite || [next, ...this.#sent].some((one) => one.command.type === 'store.enlarge')) return false
+    this.#enlargedBefore = order
+    const unheard = { gate: undefined, numbered: (): void => {}, settle: (): void => {} }
+    this.#waiting.unshift({ ...next, ...unheard, command: { type: 'store.enlarge' } })
+    return true
   }
 
   #encode(session: SessionId, number: number, command: Command): Uint8Array {

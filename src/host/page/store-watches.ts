@@ -15,7 +15,7 @@ import type {
 } from '../../contract/messages.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { MachineEvent } from '../../machine/outcome.js'
-import { storeKeysMax } from '../../machine/store/limits.js'
+import { largeStoreKeysMax } from '../../machine/store/limits.js'
 import type { Item } from '../../machine/store/state.js'
 import { listStore } from '../../machine/store/view.js'
 import { compareStrings } from '../../shared/codec.js'
@@ -118,7 +118,7 @@ export class StoreWatches {
     for (const watch of this.#watches.values()) {
       for (const key of this.#items.keys()) {
         const isGone = key.startsWith(watch.prefix) && !store.items.has(key)
-        if (isGone && watch.gone.size < storeKeysMax) watch.gone.add(key)
+        if (isGone && watch.gone.size < largeStoreKeysMax) watch.gone.add(key)
       }
     }
     this.#items = store.items

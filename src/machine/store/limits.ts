@@ -1,8 +1,8 @@
-/** Most keys of a room: with 256 bytes each they fill `storeBytesMax`. */
-export const storeKeysMax = 65_536
+/** Most keys of a room with `largeStore`: with 256 bytes each they fill `storeBytesMax`. */
+export const largeStoreKeysMax = 65_536
 /** Most keys of a room below machine version `largeStoreSince`, where members of 0.8.0 have to give the same refusals. */
-export const smallStoreKeysMax = 4096
-/** The first machine version whose store takes `storeKeysMax` keys. */
+export const storeKeysMax = 4096
+/** The first machine version whose store takes `largeStoreKeysMax` keys. */
 export const largeStoreSince = 7
 /** Most bytes of all keys and values. A code unit of a key counts as two bytes. */
 export const storeBytesMax = 16 * 1024 * 1024
@@ -19,12 +19,12 @@ export const transactionBytesMax = 256 * 1024
 
 /** Most keys of a room with this machine version. */
 export function storeKeysMaxAt(version: number): number {
-  return version < largeStoreSince ? smallStoreKeysMax : storeKeysMax
+  return version < largeStoreSince ? storeKeysMax : largeStoreKeysMax
 }
 
 /** Whether these details of a failure name the limit of keys that a later machine version lifts. */
 export function isSmallStoreFull(details: Readonly<Record<string, unknown>> = {}): boolean {
-  return details['limit'] === 'storeKeys' && details['value'] === smallStoreKeysMax
+  return details['limit'] === 'storeKeys' && details['value'] === storeKeysMax
 }
 
 /** The bytes that a key and its value count towards the limits of a room and of a transaction. */

@@ -3,7 +3,7 @@ import { valueBytesMax } from '../../shared/value.js'
 import type { Outcome } from '../outcome.js'
 import { lock, put, release, roomAt, roomOf, swap } from '../test-script.js'
 import { type FenceCheck, storeKeyMax } from './command.js'
-import { smallStoreKeysMax, storeBytesMax } from './limits.js'
+import { storeBytesMax, storeKeysMax } from './limits.js'
 import { readStore } from './view.js'
 
 const erase = (key: string, fence: FenceCheck | null = null) => ({ type: 'store.delete', key, fence }) as const
@@ -236,7 +236,7 @@ describe('limits', () => {
 
   it('the number of keys is limited, and a key that exists can still be written', () => {
     const { script, sessions } = roomAt(6, 'ann')
-    for (let i = 0; i < smallStoreKeysMax; i += 1) script.send(sessions.ann, put(`${i}`))
+    for (let i = 0; i < storeKeysMax; i += 1) script.send(sessions.ann, put(`${i}`))
     expect(script.send(sessions.ann, put('more')).outcome).toMatchObject({
       failure: { details: { limit: 'storeKeys' } },
     })

@@ -5,7 +5,7 @@ import { decodeMachine, encodeMachine } from '../machine.js'
 import type { Outcome } from '../outcome.js'
 import { lock, put, release, roomAt, roomOf, transaction } from '../test-script.js'
 import { type Comparison, storeKeyMax, type TransactionOperation } from './command.js'
-import { itemSize, smallStoreKeysMax, storeBytesMax, transactionBytesMax, transactionOpsMax } from './limits.js'
+import { itemSize, storeBytesMax, storeKeysMax, transactionBytesMax, transactionOpsMax } from './limits.js'
 import { listStore, readStore } from './view.js'
 
 const bytes = (...of: number[]) => Uint8Array.from(of)
@@ -149,18 +149,18 @@ describe('store.transact', () => {
 
   it('is refused as a whole if the store would be too full; keys that it deletes make room', () => {
     const { script, sessions } = roomAt(6, 'ann')
-    for (let i = 0; i < smallStoreKeysMax - 1; i += 1) script.send(sessions.ann, put(`${i}`))
+    for (let i = 0; i < storeKeysMax - 1; i += 1) script.send(sessions.ann, put(`${i}`))
     const two = [set('x'), set('y')]
     const refused = script.send(sessions.ann, transaction({ success: two })).outcome
     expect(refused).toMatchObject({
-      failure: { details: { limit: 'storeKeys', value: smallStoreKeysMax, op: 'then[1]' } },
+      failure: { details: { limit: 'storeKeys', value: storeKeysMax, op: 'then[1]' } },
     })
     expect(readStore(script.state, 'x')).toBeUndefined()
     // In any order, since they are one step.
     expect(script.send(sessions.ann, transaction({ success: [...two, erase('7')] })).outcome).toMatchObject({
       succeeded: true,
     })
-    expect(script.state.store.items.size).toBe(smallStoreKeysMax)
+    expect(script.state.store.items.size).toBe(storeKeysMax)
   })
 
   it('is refused as a whole if the store would have too many bytes', () => {

@@ -1,5 +1,4 @@
 import { expect, it, vi } from 'vitest'
-import { keepStoreSmall } from '../../host/wire/test-abilities.js'
 import type { Room } from '../../index.js'
 import { replicate } from '../index.js'
 import { list, Table, words } from '../test-pages.js'
@@ -29,7 +28,6 @@ it('a game takes three keys after close(), and after a crash once another page h
 })
 
 it('a game goes on in a store that has no key left', async () => {
-  keepStoreSmall()
   const table = new Table()
   const [ada, ben] = await table.seat(['ada', 'ben'], {
     ...list,

@@ -47,7 +47,7 @@ export class SimBrowser {
   /** Further options with which its pages join. */
   joinOptions: Pick<
     JoinOptions,
-    'partition' | 'continueAfter' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum' | 'user' | 'merge'
+    'partition' | 'continueAfter' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum' | 'user' | 'merge' | 'largeStore'
   > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined
