@@ -1,5 +1,6 @@
 /** A sample of the sweeps: a fifth of the stories in CI, and each at a few instants in `test:all`. `npm run sweep` has all. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Raft } from '../../src/raft/raft.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { allGoodbyes, describeGoodbye, goesOn, instantsOf, latencies, mayStop } from './goodbyes.js'
 
@@ -14,4 +15,17 @@ describe.each(isThorough ? latencies : [latencies[0]])('%i ms apart', (latency) 
     for (const at of instants.filter((_, i) => (i + 37 * number) % every === 0))
       expect((await goesOn(goodbye, at)) || mayStop(goodbye, at), `the room goes on at ${at} ms`).toBe(true)
   })
+})
+
+it('[M2, M8] the worker of a leader does not hang if both voters leave during a hand-over', async () => {
+  const { proposeConfiguration } = Raft.prototype
+  // A refused change would repeat within one turn, where no time-out can end the test.
+  const spy = vi.spyOn(Raft.prototype, 'proposeConfiguration').mockImplementation(function (this: Raft, ...args) {
+    const result = proposeConfiguration.apply(this, args)
+    expect(result).toMatchObject({ accepted: true })
+    return result
+  })
+  onTestFinished(() => spy.mockRestore())
+  const goodbye = { browsers: 2, keeper: false, latency: 40, who: 'all', how: 'leave', during: 'election' } as const
+  for (let at = 0; at <= 150; at += 10) expect(await goesOn(goodbye, at), `at ${at} ms`).toBe(true)
 })

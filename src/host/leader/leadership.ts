@@ -309,7 +309,8 @@ export class Leadership {
       mayRemoveSilent: elapsedAtLeast(this.#silenceActedAt, now) > leaseOf(machine),
       isBlocked: (proposed) => raft.isChangeBlocked(proposed),
     })
-    const isDue = next !== null && !raft.isChangeBlocked(next)
+    // The core refuses a change during a hand-over. Each attempt would revoke the promised vote and write it again.
+    const isDue = next !== null && status.transferringTo === null && !raft.isChangeBlocked(next)
     const changesVoters = isDue && next.voters.join() !== raft.configuration.voters.join()
     if (!changesVoters) this.#withdrawingSince = null
     if (!isDue) this.#check.restart()
