@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import type { Room } from '../../src/client/room.js'
 import { lifeLockName } from '../../src/shared/life.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { Story } from './story.js'
@@ -72,4 +73,43 @@ it('[L3] a lost write begins a new life, and a second one within a minute ends t
   disk.condition.aborts = true
   await expect(story.settle(room.store.set('key', 3))).rejects.toMatchObject({ code: 'storage', reason: 'failed' })
   expect(room.status).toBe('failed')
+})
+
+describe('[L3] a lost write at any instant', () => {
+  /** The disk of a lone tab aborts one write, after each number of events that follow the start of `use`. */
+  async function sweep(use: (room: Room) => Promise<unknown>, check: (story: Story, room: Room) => Promise<void>) {
+    for (let events = 0; events < 24; events += 2) {
+      const story = new Story('lost write')
+      const [tab] = await story.open(1)
+      const disk = tab?.browser.disks.get(tab.page.peerId)
+      if (!tab || !disk) throw new Error('no tab with a disk')
+      const { room } = tab.page
+      await story.settle(room.queue('jobs/').push(1))
+      const used = story.watch(use(room))
+      await step(story, events)
+      disk.condition.aborts = true
+      await story.pass(1_000)
+      disk.condition.aborts = false
+      expect(used.error, `after ${events} events`).toBeUndefined()
+      await check(story, room)
+    }
+  }
+
+  it('does not end a responder', () =>
+    sweep(
+      (room) => room.ballots.respond('motion', () => ({ vote: 'accept' })),
+      async (story, room) => expect((await story.settle(room.ballots.propose('motion', 1))).votes).toHaveLength(1),
+    ))
+
+  it('does not end the work on a queue', () =>
+    sweep(
+      (room) => room.queue('jobs/').work(() => {}),
+      async (story, room) => expect(await story.settle(room.queue('jobs/').drained())).toEqual({ resting: [] }),
+    ))
+
+  it('does not reject a request for a lock', () =>
+    sweep(
+      (room) => room.locks.acquire('door'),
+      async (story, room) => expect((await story.settle(room.locks.acquire('gate'))).state).toBe('held'),
+    ))
 })

@@ -257,7 +257,8 @@ export class Request<K extends Command['type']> {
 
   #answered(outcome: Outcome, isHeld: boolean): void {
     if (outcome.type === 'failed') {
-      this.fail(errorOf(outcome.failure))
+      // L3: a host without its disk is about to go. A new host may follow, so `detached` or `ended` decides.
+      if (outcome.failure.code !== 'storage') this.fail(errorOf(outcome.failure))
       return
     }
     const answer = outcome as AnswerTo<K>
