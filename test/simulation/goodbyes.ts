@@ -31,9 +31,10 @@ export const instantsOf = (latency: number): number[] => Array.from({ length: 12
 /**
  * The room has to work again within this time, ms. At the `latencies` it is less than a lease, so no lease may have to end
  * first. A transfer gets more round trips: a write waits behind its entries, which a new leader has to receive and send again.
+ * So does the close of all voters: their second tabs start together, and a split vote costs an election time-out.
  */
-const worksWithin = ({ latency, during }: Goodbye): number =>
-  Math.max(5_000, (during === 'transfer' ? 125 : 60) * latency)
+const worksWithin = ({ latency, during, who, secondTabs }: Goodbye): number =>
+  Math.max(5_000, (during === 'transfer' ? 125 : secondTabs && who === 'all' ? 90 : 60) * latency)
 /** The rate of a browser's line during a transfer, kbit/s: 1 MiB takes as long as a sweep at 40 ms. */
 const transferKbit = 7_000
 

@@ -110,7 +110,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     surgery: { network: selfConfirming },
     faults: { isolate: 60 },
     within: 180,
-    shows: ['belief', 'fence', 'linearizability'],
+    // A watch begins with a read, which the deposed leader answers from its old state.
+    shows: ['belief', 'fence', 'linearizability', 'watch'],
     // A leader that hears nothing does not step down.
     besides: ['progress'],
   },

@@ -203,13 +203,22 @@ export class User implements LockUserTools {
     return options
   }
 
+  /** The page may leave during the call, and that releases the lock. */
+  async #verify(lock: Lock): Promise<void> {
+    try {
+      await lock.verify()
+    } catch (error) {
+      if (lock.state !== 'released' || (error as Error).name !== 'InvalidStateError') throw error
+    }
+  }
+
   /**
    * What a holder does: it looks at its lock, writes under its token, and uses an outside resource.
    */
   async #useLock(lock: Lock): Promise<void> {
     const dice = this.#prng.fraction()
     if (dice < 0.3) await this.#set(lock)
-    else if (dice < 0.35 && lock.state !== 'released' && lock.state !== 'lost') await lock.verify()
+    else if (dice < 0.35 && lock.state !== 'released' && lock.state !== 'lost') await this.#verify(lock)
     else if (lock.mode === 'exclusive') {
       const { name, token } = lock
       const stolen = () => this.#sim.log.wasStolen(name, token)
