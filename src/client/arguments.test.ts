@@ -111,6 +111,7 @@ describe('join', () => {
       room: 'r',
       keys: null,
       merge: 'store',
+      largeStore: false,
       urls: [],
       transports: [],
       admission: 'any',
