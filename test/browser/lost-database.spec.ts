@@ -151,7 +151,7 @@ test("the manual's logout deletes a private room, and neither that nor clearData
 })
 
 /** Joins with that build, and sets these variables. Resolves with all variables of the room. */
-async function setVariables(tab: Tab, build: '0.8.0' | 'present', values: Record<string, string> = {}) {
+async function setVariables(tab: Tab, build: '0.8.0' | '0.9.0' | 'present', values: Record<string, string> = {}) {
   await loadBuild(tab, build)
   return tab.page.evaluate(async (values) => {
     const room = await window.kit.comity.join('minutes', { linger: 0 })
@@ -190,14 +190,15 @@ test('a logout that deletes all of IndexedDB is no loss, and no database has a k
   expect(await tab.page.evaluate(() => Object.keys(localStorage))).toEqual([expect.stringContaining('comity:ended:')])
 })
 
-test('the loss of variables that 0.8.0 has stored is told', async ({ context }) => {
-  const tab = await openTab(context)
-  await setVariables(tab, '0.8.0', { title: saved })
-  await deleteDatabases(tab, ':variables')
-  const next = await visit({ open: () => openTab(context) })
-  await read(next.tab)
-  await expect.poll(next.errors).toEqual([expect.stringContaining("a room's variables")])
-})
+for (const release of ['0.8.0', '0.9.0'] as const)
+  test(`the loss of variables that ${release} has stored is told`, async ({ context }) => {
+    const tab = await openTab(context)
+    await setVariables(tab, release, { title: saved })
+    await deleteDatabases(tab, ':variables')
+    const next = await visit({ open: () => openTab(context) })
+    await read(next.tab)
+    await expect.poll(next.errors).toEqual([expect.stringContaining("a room's variables")])
+  })
 
 test('the spare database of 0.8.0 opens, and its variables stay when the first file opens again', async ({
   profile,

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
+import { withLock } from '../../scripts/lock.js'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
 
@@ -24,6 +25,7 @@ export const releases = {
   '0.6.0': { commit: 'f34aeffb65420ab824e6d1ab063b6b6abd697838', machineVersion: 6, wire: 7 },
   '0.7.0': { commit: '17bdf35c9ba886502d20636721ce6c888b1f7eb0', machineVersion: 6, wire: 7 },
   '0.8.0': { commit: '3431cf3b7120042f973a85aac5053e0262ff91be', machineVersion: 6, wire: 7 },
+  '0.9.0': { commit: 'd673b514e9815f9fe0d87ca3303aec079a10b2f0', machineVersion: 7, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
@@ -64,7 +66,12 @@ export async function checkOut(release: Release, folder: string): Promise<void> 
 export async function buildRelease(release: Release): Promise<string> {
   const { commit } = releases[release]
   const dist = join(root, 'node_modules/.cache/comity/released', commit)
-  if (existsSync(dist)) return dist
+  if (!existsSync(dist)) await withLock(`${dist}.lock`, () => buildInto(dist, release))
+  return dist
+}
+
+async function buildInto(dist: string, release: Release): Promise<void> {
+  if (existsSync(dist)) return
   // Outside node_modules, where the compiler would take the sources for a library.
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'comity-release-')))
   const partial = `${dist}.${process.pid}`
@@ -73,9 +80,8 @@ export async function buildRelease(release: Release): Promise<string> {
     await symlink(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction')
     await run(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: folder })
     await cp(join(folder, 'dist'), partial, { recursive: true })
-    // Another run of the tests may have been quicker.
+    // Two processes can take over the lock of a killed one at once.
     if (!existsSync(dist)) await rename(partial, dist)
-    return dist
   } finally {
     for (const path of [folder, partial]) await rm(path, { recursive: true, force: true })
   }

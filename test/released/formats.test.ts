@@ -1,12 +1,16 @@
 /** Small formats that cross from one release to the next. The named release wrote each text here: never change one. */
+import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { storedNotes } from '../../src/client/page/life/stored-notes.js'
+import { AnswerNotes } from '../../src/client/variables/answer-notes.js'
+import { decodeBackup, encodeBackup } from '../../src/host/backup/format.js'
 import { decodeFrame, encodeFrame, type Frame } from '../../src/host/wire/frame.js'
 import { SignalSeal } from '../../src/network/signal-seal.js'
 import { readCode, writeCode } from '../../src/pairing/code.js'
 import { lifeInNote, noteOf } from '../../src/shared/note.js'
+import { encodeValue } from '../../src/shared/value.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
 import { readStateFile } from '../../src/signaling/rooms/state-file.js'
 import { type Body, readMessage, topicOf, writeMessage } from '../../src/signaling/transport/messages.js'
@@ -146,5 +150,25 @@ describe('as in release 0.5.0', () => {
       '{"comity":1,"from":"ann","browserId":"laptop","incarnation":3,"life":"first","number":7,"has":"room","claims":null,"body":{"type":"hello","linked":["bob"],"dialed":["cid"],"offer":["signal"]},"parts":[{"to":"other","stream":2,"offset":5,"text":"text","acknowledges":[4,6],"isUrgent":true}]}'
     expect(readMessage(text, null)).toEqual(JSON.parse(text))
     expect(writeMessage(JSON.parse(text), null)).toBe(text)
+  })
+})
+
+describe('as in release 0.9.0', () => {
+  it('an export of 65,536 keys has these bytes, and is read whole', () => {
+    const keys = Array.from({ length: 65_536 }, (_, i) => [`key/${i}`, encodeValue(i)] as const)
+    const bytes = encodeBackup({ revision: 70_000, keys, counters: [['orders', 7]], variables: [] })
+    expect(createHash('sha256').update(bytes).digest('hex')).toBe(
+      'b0eeb58d49fadbfa82223a62ca0417ac860b3f1564bfaaeaeb50dd8bcd79f0e8',
+    )
+    expect(decodeBackup(bytes).keys.join()).toBe(keys.join())
+  })
+
+  it('the note of an answer has this name and these bytes', () => {
+    const set = vi.fn((_name: string, _value: Uint8Array) => ({ saved: Promise.resolve() }))
+    const edits = ['ann:2', 'bob:5'].map((dot) => ({ dot, value: encodeValue(dot) }))
+    new AnswerNotes({ versions: () => [], set } as never, 'title').write('ann:3', edits as never)
+    expect(set.mock.calls.map(([name, value]) => [name, Buffer.from(value).toString('base64')])).toEqual([
+      ['comity:guests/answers/title', 'oWVhbm46M6JjYW5uAmNib2IF'],
+    ])
   })
 })

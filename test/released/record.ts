@@ -328,6 +328,29 @@ function carries(): void {
   carry(script.index, change('carried/fenced', { lock: 'carried' }))
 }
 
+/** Writes with `merge: 'keys'`: runs of one session, both branches, a wide write before them, and their carry. */
+function narrowWrites(): void {
+  const key = 'narrow/card'
+  const write = (peer: Peer, options: Options<'store.transact'> = {}): number => {
+    const success = [{ type: 'set', key, value: encodeValue(script.index), fence: null, ephemeral: false }] as const
+    const compare = [{ key, is: '>', revision: 0 }] as const
+    return send(peer, transaction({ compare, success, failure: success, merge: 'keys', ...options }))
+  }
+  send('ann', { type: 'store.enlarge' })
+  for (const peer of ['ann', 'ann', 'ann', 'bob', 'ann'] as const) write(peer)
+  write('cid', { compare: [{ key: 'narrow/other', is: '>', revision: 0 }] })
+  write('bob')
+  set('dan', key)
+  const held = send('dan', lock('narrow'))
+  write('dan', { fence: fenceOf(sessions.dan, held, 'narrow') })
+  send('dan', release(held))
+  write('ann', { success: [{ type: 'delete', key, fence: null }] })
+  const narrow = { wide: null, runs: [['other+1', 2, '']] } as const
+  const change = { key: 'narrow/carried', value: encodeValue(1), dots: [['far', 1]], guard: 'none', narrow } as const
+  send('ann', { type: 'store.carry', basis: script.index, changes: [change] })
+  marked.add(script.index)
+}
+
 /** Ann and bob are two pages of one user. Dan names none, so his user is his browser. */
 function users(): void {
   for (const peer of peers) end(peer, 'closed')
@@ -456,7 +479,7 @@ function remembered(): void {
 
 store('before/')
 for (const story of [locks, barriers, elections, ballots, queues, retries, calendars, carries]) story()
-for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats]) story()
+for (const story of [users, barriersOfUsers, ballotsOfUsers, keptSeats, narrowWrites]) story()
 script.apply({ type: 'fork', epoch: 1, forkId: 'fork', seconds: 1_000_000, members: 2 })
 store('after/')
 remembered()

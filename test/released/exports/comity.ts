@@ -82,6 +82,7 @@ export {
   type LocksOf,
   LockTimeoutError,
   type Member,
+  type MergeOptions,
   type Metrics,
   type Missing,
   NoQuorumError,
