@@ -2,9 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { normalizePath } from 'vite'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { simplePeerInVite } from './scripts/simple-peer-bundle.js'
+import { cacheSimplePeer, simplePeerInVite } from './scripts/simple-peer-bundle.js'
 import { entryAliases, root } from './scripts/tree.js'
 import { comityWorkerSource } from './scripts/worker-bundle.js'
 import { chosenPart, filesOutside } from './test/parts.js'
@@ -19,18 +20,30 @@ if (process.env['COMITY_SEED'] === undefined) {
   if (isThorough) console.log(`fast-check draws from COMITY_SEED=${process.env['COMITY_SEED']}`)
 }
 
-/** Tests that replace modules or globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
-function findMocking(): string[] {
+/** The tests of the library whose text matches. */
+function findTests(pattern: RegExp): string[] {
   const files = ['src', 'test/recipes', 'test/scenario'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
   )
   const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => file.replaceAll('\\', '/'))
-  return tests.filter((file) =>
-    /\b(vi\.mock|vi\.stubGlobal|useQuickTime)\(|@vitest-environment/.test(readFileSync(join(root, file), 'utf8')),
-  )
+  return tests.filter((file) => pattern.test(readFileSync(join(root, file), 'utf8')))
 }
 
-const mocking = findMocking()
+/** Tests that replace modules or spy on their exports, which only Vitest's own runner allows. */
+const mocking = findTests(/\bvi\.(mock|resetModules)\(|import \* as (\w+) from '\..*vi\.spyOn\(\2,/s)
+/** Tests that replace globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
+const isolated = findTests(/\b(vi\.stubGlobal|useQuickTime)\(|@vitest-environment/)
+
+/** The settings of a project in which Node loads `src`, except for its tests: see `test/native.ts`. */
+const native = {
+  setupFiles: 'test/native.ts',
+  env: { COMITY_SIMPLE_PEER: await cacheSimplePeer() },
+  server: {
+    deps: {
+      external: [new RegExp(`^${normalizePath(join(root, 'src')).replace(/\W/g, '\\$&')}/.*(?<!\\.test)\\.ts$`)],
+    },
+  },
+}
 
 const part = chosenPart()
 const cores = availableParallelism()
@@ -61,14 +74,16 @@ export default defineConfig({
       {
         extends: true,
         test: {
+          ...native,
           name: 'unit',
           include: ['{src,demo,bench,examples}/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: ['test/{package,browser}/**', 'examples/{cards,gates}/**', ...mocking],
+          exclude: ['test/{package,browser}/**', 'examples/{cards,gates}/**', ...mocking, ...isolated],
           testTimeout,
           // Test files of one worker share their modules: each is loaded and compiled once.
           isolate: false,
         },
       },
+      { extends: true, test: { ...native, name: 'isolated', include: isolated, exclude: mocking, testTimeout } },
       { extends: true, test: { name: 'mocking', include: mocking, testTimeout } },
       {
         extends: true,

@@ -2,7 +2,8 @@
  * `src/network/simple-peer.ts` as one module that imports nothing: simple-peer's own `index.js`, with small stand-ins for
  * its polyfills of Node. The build writes it to `dist/`; the plugins give the same code to the tests and the demo.
  */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Plugin as BundlePlugin, build } from 'esbuild'
 import { normalizePath, type Plugin } from 'vite'
@@ -65,6 +66,16 @@ export async function bundleSimplePeer(): Promise<SimplePeerBundle> {
   const code = outputFiles[0]?.text
   if (code === undefined) throw new Error('esbuild gave no output for simple-peer')
   return { code, inputs: Object.keys(metafile.inputs).map((path) => normalizePath(resolve(root, path))) }
+}
+
+/** Resolves with the path of a file that has the bundle, for tests that Node loads without a plugin. */
+export async function cacheSimplePeer(): Promise<string> {
+  const { code } = await bundleSimplePeer()
+  const cache = join(root, 'node_modules/.cache/comity')
+  const file = join(cache, `simple-peer-${createHash('sha256').update(code).digest('hex')}.js`)
+  mkdirSync(cache, { recursive: true })
+  if (!existsSync(file)) writeFileSync(file, code)
+  return file
 }
 
 /** Writes the bundle over the module in `dist`, and adds its licences to those of the worker. */
