@@ -1,7 +1,7 @@
 /**
  * Builds `dist/`: the sources one to one as ES modules with their types, and the worker as one file and as text. Fails
  * when the page's bundle holds what belongs to the worker, and prints the size of each part. With `--unchecked`, for an
- * installation from git, it does neither.
+ * installation from git, it does neither. With `--if-stale` it keeps a checked build of the present sources.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,6 +10,7 @@ import process from 'node:process'
 import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import { removeTree } from '../src/command/trees.js'
+import { beginStamp, isBuilt } from './build-stamp.js'
 import { writeCopies } from './copies.js'
 import { writeInlined } from './inlined.js'
 import { mayLoadInPage } from './layers.js'
@@ -28,6 +29,8 @@ interface Size {
   readonly gzipped: number
 }
 
+if (process.argv.includes('--if-stale') && isBuilt(root)) process.exit()
+const stamp = beginStamp(root)
 removeTree(dist)
 compile()
 writeModules(dist)
@@ -38,7 +41,10 @@ const worker = await writeWorker()
 await writeSimplePeer(dist)
 await writeInlined(dist)
 await slim(dist)
-if (!process.argv.includes('--unchecked')) await checkParts(worker)
+if (!process.argv.includes('--unchecked')) {
+  await checkParts(worker)
+  stamp()
+}
 
 async function checkParts(worker: string): Promise<void> {
   const sizes = [...(await pageSizes()), sizeOf('worker', worker)]

@@ -4,11 +4,13 @@
  * as one failure. Above that line are the time of each stage and its ten slowest files.
  * `npm run test:more` gives `--more`: the other part of the tests (`test/parts.ts`), without types and lint.
  * `npm run test:all` gives `--all`: both parts, in which the random tests run in full, and browser tests in every combination.
+ * Each takes names of stages, and then runs only those: `npm run test:more -- unit`.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { removeTree } from '../src/command/trees.js'
+import { readOptions } from './command-line.js'
 import { npmCommand } from './processes.js'
 import { type Program, runTogether } from './steps.js'
 import { describeStage, type FileTime, readReport } from './test-reports.js'
@@ -24,8 +26,20 @@ interface Step {
   readonly report?: string
 }
 
-const isThorough = process.argv.includes('--all')
+const usage = `npm test, npm run test:more and npm run test:all take the stages to run, as in: npm run test:more -- unit
+
+checks    types and lint, which test:more leaves to npm test
+unit      unit and simulation tests
+package   the build and the installed package
+browser   browser tests`
+
 const isMore = process.argv.includes('--more')
+const { values, names } = readOptions({
+  usage,
+  options: { all: { type: 'boolean' }, more: { type: 'boolean' } },
+  names: [...(isMore ? [] : ['checks']), 'unit', 'package', 'browser'],
+})
+const isThorough = values.all
 const part = isMore ? 'more' : 'main'
 const choice = isThorough ? { COMITY_TEST: 'all', COMITY_PART: '' } : { COMITY_PART: part }
 const reports = join(root, 'node_modules/.cache/comity/reports', isThorough ? 'all' : part)
@@ -36,7 +50,7 @@ const browserReport = join(reports, 'browser.json')
 const install: Step = { name: 'browsers', script: 'browsers' }
 const types: Step = { name: 'types', script: 'types' }
 const lint: Step = { name: 'lint', script: 'lint' }
-const build: Step = { name: 'build', script: 'build' }
+const build: Step = { name: 'build', script: 'build', args: ['--if-stale'] }
 const unit: Step = {
   name: 'unit and simulation tests',
   script: 'test:unit',
@@ -47,7 +61,6 @@ const packaged: Step = {
   name: 'package test',
   script: 'test:package',
   args: vitestReport(packageReport),
-  env: { COMITY_BUILT: '1' },
   report: packageReport,
 }
 const browser: Step = {
@@ -57,13 +70,23 @@ const browser: Step = {
   report: browserReport,
 }
 
-removeTree(reports)
+/** The steps that each name on the command line stands for. Some unit tests need Redis or mosquitto. */
+const stepsOf: Readonly<Record<string, readonly Step[]>> = {
+  checks: [types, lint],
+  unit: [install, unit],
+  package: [install, build, packaged],
+  browser: [install, browser],
+}
+const isChosen = (step: Step): boolean => names.length === 0 || names.some((name) => stepsOf[name]?.includes(step))
+
 mkdirSync(reports, { recursive: true })
 let passed = 0
 let failed = 0
 let skipped = 0
 const times: string[] = []
-for (const stage of stages()) {
+for (const stage of stages().map((steps) => steps.filter(isChosen))) {
+  if (stage.length === 0) continue
+  for (const { report } of stage) if (report) removeTree(report)
   const started = performance.now()
   const files: FileTime[] = []
   const results = await runTogether(stage.map(programOf))

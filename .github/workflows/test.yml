@@ -17,12 +17,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        # Together these are `.ci/run`. `main` is `npm test`, and the others are the stages of `npm run test:more`.
+        stage: [main, unit, package, browser]
+        node: [20, 26]
         # The oldest and the newest Node, each with the newest npm that runs on it.
         include:
           - { node: 20, npm: 11 }
           - { node: 26, npm: 12 }
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     # As root on Debian, `npm test` installs Chromium, and `npm run test:more` Firefox, WebKit and Redis.
     container:
       image: node:${{ matrix.node }}-bookworm
@@ -33,17 +36,18 @@ jobs:
           # The tests build earlier releases from their commits.
           fetch-depth: 0
           persist-credentials: false
-      - name: Run all checks
+      - name: Run the stage
         # The runner's user owns the checkout and the default home. Git and Firefox refuse both to root.
         run: |
           export HOME=/root
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           npm install --global npm@${{ matrix.npm }}
-          .ci/run
+          npm ci
+          ${{ matrix.stage == 'main' && 'npm test' || format('npm run test:more -- {0}', matrix.stage) }}
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
-          name: test-results-${{ matrix.node }}
+          name: test-results-${{ matrix.node }}-${{ matrix.stage }}
           path: test-results
           if-no-files-found: ignore
 

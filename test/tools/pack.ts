@@ -1,6 +1,7 @@
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import process from 'node:process'
+import { isBuilt } from '../../scripts/build-stamp.js'
 import { root } from '../../scripts/tree.js'
 import { run } from './project.js'
 
@@ -10,11 +11,9 @@ export interface Packed {
   readonly files: readonly string[]
 }
 
-/** Builds `dist`, unless `npm test` has just done so. */
+/** Builds `dist`, unless it is the build of the present sources. */
 export async function build(): Promise<void> {
-  if (process.env['COMITY_BUILT'] === undefined || !existsSync(join(root, 'dist/index.js'))) {
-    await succeed('npm', 'run', '--silent', 'build')
-  }
+  if (!isBuilt(root)) await succeed('npm', 'run', '--silent', 'build')
 }
 
 /** Packs into `folder`, and lets the processes that start later copy that tarball in their `pack`. */
