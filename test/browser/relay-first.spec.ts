@@ -1,6 +1,7 @@
 /** Pages that begin on the relay of their signaling server (F6). */
 import { createSecret } from '../../src/client/secret.js'
 import { createSignalingServer } from '../../src/signaling/index.js'
+import { previousRelease } from '../released/builds.js'
 import { expect, onlyInAll, openTab, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -8,12 +9,13 @@ const linkAt = ({ page }: Tab) => page.evaluate(() => window.kit.room.members.cu
 
 for (const [member, newcomer] of [
   ['present', 'present'],
+  [previousRelease, 'present'],
   ['0.6.0', 'present'],
   ['present', '0.6.0'],
 ] as const)
   test(
     `[F6] a newcomer (${newcomer}) and a member (${member}) of a private room use the relay at once, and later need no server`,
-    unless(member === '0.6.0'),
+    unless(member === previousRelease),
     async ({ meet, context }) => {
       const meadow = await meet('three browsers')
       const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })

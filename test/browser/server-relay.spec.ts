@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { WebSocketRoute } from '@playwright/test'
 import { createSignalingServer, type SignalingServer, type SignalingServerOptions } from '../../src/signaling/index.js'
-import { buildRelease, isBefore, isInHistory, type Release, releaseNames } from '../released/builds.js'
+import { buildRelease, isBefore, isDue, isInHistory, type Release, releaseNames } from '../released/builds.js'
 import { test as base, expect, type Meadow, onlyInAll, openTab, type Tab, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -149,7 +149,7 @@ test('a page uses the ICE servers of the signaling server, unless it gives its o
 for (const release of releaseNames) {
   test(
     `a page of ${release} shares a room at a server with STUN and relay`,
-    unless(release === '0.2.0'),
+    unless(isDue(release)),
     async ({ serve }) => {
       const meadow = await serve({ stun })
       const open = (build: Release | 'present') => meadow.open((tab) => loadBuild(tab, build))
@@ -163,7 +163,7 @@ for (const release of releaseNames) {
     },
   )
 
-  test(`pages share a room at the server of ${release}`, unless(release === '0.2.0'), async ({ serve }) => {
+  test(`pages share a room at the server of ${release}`, unless(isDue(release)), async ({ serve }) => {
     test.skip(!isInHistory(release), 'git lacks the commit of the release')
     const released = await import(pathToFileURL(join(await buildRelease(release), 'signaling/index.js')).href)
     const meadow = await serve({}, released.createSignalingServer)

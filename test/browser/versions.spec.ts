@@ -2,7 +2,15 @@
 import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../scripts/worker-bundle.js'
 import { baseVersion } from '../../src/machine/version.js'
-import { isBefore, isDue, type Release, releaseNames, releases, releasesFrom } from '../released/builds.js'
+import {
+  isBefore,
+  isDue,
+  previousRelease,
+  type Release,
+  releaseNames,
+  releases,
+  releasesFrom,
+} from '../released/builds.js'
 import { expect, type Tab, test, unless } from './kit.js'
 import { loadBuild } from './released.js'
 
@@ -77,7 +85,7 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
     for (const release of releasesFrom('0.3.0'))
       test(
         `tabs of ${release} and of today share a room, also after the older one has left`,
-        unless(meeting === 'three browsers' && (isDue(release) || release === '0.3.0')),
+        unless(meeting === 'three browsers' && isDue(release)),
         async ({ meet }) => {
           const meadow = await meet(meeting)
           const tabs = [await meadow.open((tab) => loadBuild(tab, release)), await meadow.open(), await meadow.open()]
@@ -90,29 +98,30 @@ for (const meeting of ['one browser', 'three browsers'] as const) {
         },
       )
 
-    test(
-      'updates compete with the swaps of a leader of 0.3.0, and none is lost',
-      unless(meeting === 'three browsers'),
-      async ({ meet }) => {
-        const meadow = await meet(meeting)
-        const old = await meadow.open((tab) => loadBuild(tab, '0.3.0'))
-        const tabs = [await meadow.open(), await meadow.open()]
-        const swapping = old.page.evaluate(async () => {
-          const { store } = window.kit.room
-          for (let done = 0; done < 10; ) {
-            const { value = 0, revision = 0 } = (await store.get<number>('count')) ?? {}
-            if (await store.compareAndSet('count', { revision }, value + 1)) done++
-          }
-        })
-        const updating = tabs.map(({ page }) =>
-          page.evaluate(async () => {
-            for (let i = 0; i < 10; i++) await window.kit.room.store.update<number>('count', (count = 0) => count + 1)
-          }),
-        )
-        await Promise.all([swapping, ...updating])
-        for (const tab of [old, ...tabs]) expect(await tab.get('count')).toBe(30)
-      },
-    )
+    for (const release of ['0.3.0', previousRelease] as const)
+      test(
+        `updates compete with the swaps of a leader of ${release}, and none is lost`,
+        unless(meeting === 'three browsers' && isDue(release)),
+        async ({ meet }) => {
+          const meadow = await meet(meeting)
+          const old = await meadow.open((tab) => loadBuild(tab, release))
+          const tabs = [await meadow.open(), await meadow.open()]
+          const swapping = old.page.evaluate(async () => {
+            const { store } = window.kit.room
+            for (let done = 0; done < 10; ) {
+              const { value = 0, revision = 0 } = (await store.get<number>('count')) ?? {}
+              if (await store.compareAndSet('count', { revision }, value + 1)) done++
+            }
+          })
+          const updating = tabs.map(({ page }) =>
+            page.evaluate(async () => {
+              for (let i = 0; i < 10; i++) await window.kit.room.store.update<number>('count', (count = 0) => count + 1)
+            }),
+          )
+          await Promise.all([swapping, ...updating])
+          for (const tab of [old, ...tabs]) expect(await tab.get('count')).toBe(30)
+        },
+      )
 
     for (const release of releasesFrom('0.3.0'))
       test(

@@ -9,7 +9,7 @@ import { nostr } from '../../src/nostr/index.js'
 import { noteguard } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
-import { buildRelease, isInHistory } from '../released/builds.js'
+import { buildRelease, isDue, isInHistory } from '../released/builds.js'
 
 const patiently = { timeout: 60_000, interval: 100 }
 const secret = await today.createSecret('hall')
@@ -50,25 +50,29 @@ describe('[N7] over a transport', { timeout: 180_000 }, () => {
   })
 })
 
-describe.runIf(isInHistory('0.4.0'))('[N7] over a transport, beside release 0.4.0', { timeout: 180_000 }, () => {
-  let old: typeof today
-  beforeAll(async () => {
-    old = await import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.4.0'), 'node/index.js')).href)
-  }, 600_000)
+describe.runIf(isDue('0.4.0') && isInHistory('0.4.0'))(
+  '[N7] over a transport, beside release 0.4.0',
+  { timeout: 180_000 },
+  () => {
+    let old: typeof today
+    beforeAll(async () => {
+      old = await import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.4.0'), 'node/index.js')).href)
+    }, 600_000)
 
-  it.each(['old, new, new', 'new, new, old'])('the peers %s meet in that order', async (order) => {
-    const bus = new Bus()
-    const rooms: today.Room[] = []
-    for (const kind of order.split(', ')) rooms.push(await enter(bus, kind === 'old' ? old : undefined))
-    await rooms[0]?.store.set('move', 'e4')
-    expect((await rooms[2]?.store.get('move'))?.value).toBe('e4')
-    await allLinked(rooms)
-  })
+    it.each(['old, new, new', 'new, new, old'])('the peers %s meet in that order', async (order) => {
+      const bus = new Bus()
+      const rooms: today.Room[] = []
+      for (const kind of order.split(', ')) rooms.push(await enter(bus, kind === 'old' ? old : undefined))
+      await rooms[0]?.store.set('move', 'e4')
+      expect((await rooms[2]?.store.get('move'))?.value).toBe('e4')
+      await allLinked(rooms)
+    })
 
-  it('two peers that open a room at once share it', async () => {
-    const bus = new Bus()
-    const rooms = await Promise.all([enter(bus, old), enter(bus)])
-    const booked = rooms.map((room) => room.store.compareAndSet('seat', { revision: 0 }, room.peerId))
-    expect((await Promise.all(booked)).sort()).toEqual([false, true])
-  })
-})
+    it('two peers that open a room at once share it', async () => {
+      const bus = new Bus()
+      const rooms = await Promise.all([enter(bus, old), enter(bus)])
+      const booked = rooms.map((room) => room.store.compareAndSet('seat', { revision: 0 }, room.peerId))
+      expect((await Promise.all(booked)).sort()).toEqual([false, true])
+    })
+  },
+)

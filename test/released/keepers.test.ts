@@ -11,7 +11,7 @@ import { keptMessage } from '../../src/signaling/rooms/kept-names.js'
 import { temporaryPath } from '../../src/storage/lmdb/test-directories.js'
 import { buildRelease, isDue, isInHistory, type Release, releasesFrom } from './builds.js'
 
-const keeping = releasesFrom('0.3.0').filter((release) => release === '0.3.0' || isDue(release))
+const keeping = releasesFrom('0.3.0').filter(isDue)
 const patiently = { timeout: 60_000 }
 const book = (room: today.Room): Promise<boolean> => room.store.compareAndSet('seat', { revision: 0 }, room.peerId)
 
@@ -85,49 +85,55 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
       },
     )
 
-    it('[F5] largeStore keeps 4,096 keys beside a peer and a keeper of 0.8.0, and tells that peer once it has more', async () => {
-      const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
-      const old: typeof today = await import(/* @vite-ignore */ entry)
-      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
-      onTestFinished(() => server.close())
-      const options = { signaling: server.url, webrtc: false, linger: 0 }
-      const ann = await today.join('hall', { ...options, largeStore: true })
-      onTestFinished(() => ann.leave())
-      const ben = await old.join('hall', options)
-      const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
-      while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
-      const full = { limit: 'storeKeys', value: 4_096 }
-      for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
-      const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')
-      await vi.waitFor(
-        () => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader),
-        patiently,
-      )
-      await ben.store.delete('k0')
-      await ann.store.set('last', 1)
-      await ben.leave()
-      await keeper.stop()
-      await vi.waitFor(() => expect(ann.members.current).toHaveLength(1), patiently)
+    it.runIf(isDue('0.8.0'))(
+      '[F5] largeStore keeps 4,096 keys beside a peer and a keeper of 0.8.0, and tells that peer once it has more',
+      async () => {
+        const entry = pathToFileURL(join(await buildRelease('0.8.0'), 'node/index.js')).href
+        const old: typeof today = await import(/* @vite-ignore */ entry)
+        const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+        onTestFinished(() => server.close())
+        const options = { signaling: server.url, webrtc: false, linger: 0 }
+        const ann = await today.join('hall', { ...options, largeStore: true })
+        onTestFinished(() => ann.leave())
+        const ben = await old.join('hall', options)
+        const sets = Array.from({ length: 4_096 }, (_, i) => ({ set: `k${i}`, value: i }))
+        while (sets.length > 0) await ann.store.transact({ then: sets.splice(0, 128) })
+        const full = { limit: 'storeKeys', value: 4_096 }
+        for (const { store } of [ann, ben]) await expect(store.set('more', 1)).rejects.toMatchObject(full)
+        const keeper = await run('0.8.0', 'keep', temporaryPath(), '--signaling', server.url, '--room', 'hall')
+        await vi.waitFor(
+          () => expect(ann.members.current.find(({ keeper }) => keeper)?.peerId).toBe(ann.leader),
+          patiently,
+        )
+        await ben.store.delete('k0')
+        await ann.store.set('last', 1)
+        await ben.leave()
+        await keeper.stop()
+        await vi.waitFor(() => expect(ann.members.current).toHaveLength(1), patiently)
 
-      await ann.store.set('more', 1)
+        await ann.store.set('more', 1)
 
-      await expect(old.join('hall', options)).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
-    })
+        await expect(old.join('hall', options)).rejects.toMatchObject({ name: 'IncompatiblePeerError' })
+      },
+    )
 
-    it('a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room', async () => {
-      const where = ['--host', '127.0.0.1', '--port', '0']
-      const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
-      const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
-        const room = await today.join(name, { signaling, webrtc: false, ...more })
-        const errors: string[] = []
-        room.addEventListener('error', ({ detail }) => errors.push(detail.message))
-        await room.store.set('title', 'Minutes')
-        await room.leave()
-        return errors
-      }
-      const [unkept, kept] = await Promise.all([errorsOf('with a user', { user: 'ann' }), errorsOf('plain', {})])
-      expect(unkept).toEqual([expect.stringMatching(/^a keeper does not keep this room: .*machine version 4/)])
-      expect(kept).toEqual([])
-    })
+    it.runIf(isDue('0.3.0'))(
+      'a page hears that a keeper of 0.3.0 does not keep a room with `user`, and nothing for a kept room',
+      async () => {
+        const where = ['--host', '127.0.0.1', '--port', '0']
+        const { line: signaling } = await run('0.3.0', 'signal', ...where, '--keep', temporaryPath())
+        const errorsOf = async (name: string, more: { user?: string }): Promise<string[]> => {
+          const room = await today.join(name, { signaling, webrtc: false, ...more })
+          const errors: string[] = []
+          room.addEventListener('error', ({ detail }) => errors.push(detail.message))
+          await room.store.set('title', 'Minutes')
+          await room.leave()
+          return errors
+        }
+        const [unkept, kept] = await Promise.all([errorsOf('with a user', { user: 'ann' }), errorsOf('plain', {})])
+        expect(unkept).toEqual([expect.stringMatching(/^a keeper does not keep this room: .*machine version 4/)])
+        expect(kept).toEqual([])
+      },
+    )
   },
 )

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { ComityProvider } from '../../src/yjs/index.js'
-import { buildRelease, isInHistory } from '../released/builds.js'
+import { buildRelease, isDue, isInHistory } from '../released/builds.js'
 import { isThorough } from '../thorough.js'
 import { Editor, type Keeper, keptRoom, newcomer, peerOf, textWhenSynced } from './editors.js'
 import { metricsOf, type Story } from './story.js'
@@ -11,7 +11,7 @@ import { metricsOf, type Story } from './story.js'
 /** The bytes of each half of Ann's document. They outweigh all other traffic of a story. */
 const half = 400_000
 const tooLarge = { name: 'LimitExceededError', limit: 'documentBytes' }
-const hasRelease = isInHistory('0.6.0')
+const hasRelease = isDue('0.6.0') && isInHistory('0.6.0')
 const released = async (file: string) =>
   import(/* @vite-ignore */ pathToFileURL(join(await buildRelease('0.6.0'), 'yjs', file)).href)
 

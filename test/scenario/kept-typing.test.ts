@@ -71,34 +71,37 @@ const endings: Record<string, (meeting: Meeting) => Promise<unknown>> = {
   },
 }
 
-describe.each(isInHistory('0.7.0') ? ['no peer', 'pages', 'a keeper'] : ['no peer'])('with %s of 0.7.0', (old) => {
-  const code = { ...today }
-  beforeAll(async () => {
-    const file = old === 'pages' ? 'src/yjs/index.ts' : 'src/yjs/kept-documents.ts'
-    if (old !== 'no peer') Object.assign(code, await importRelease<object>('0.7.0', [file]))
-  }, 120_000)
+describe.each(isThorough && isInHistory('0.7.0') ? ['no peer', 'pages', 'a keeper'] : ['no peer'])(
+  'with %s of 0.7.0',
+  (old) => {
+    const code = { ...today }
+    beforeAll(async () => {
+      const file = old === 'pages' ? 'src/yjs/index.ts' : 'src/yjs/kept-documents.ts'
+      if (old !== 'no peer') Object.assign(code, await importRelease<object>('0.7.0', [file]))
+    }, 120_000)
 
-  it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
-    for (const keys of old === 'no peer' || isThorough ? instants : [3]) {
-      const room = await meeting(`${name} ${keys}`, code)
-      const text = await type(room.story, room.ann, keys, room.bob.text)
-      await end(room)
-      expect(room.stored(), `after ${keys} keys`).toBe(text)
-    }
-  })
+    it.each(Object.entries(endings))('the disk has each key after %s', { timeout: 120_000 }, async (name, end) => {
+      for (const keys of old === 'no peer' || isThorough ? instants : [3]) {
+        const room = await meeting(`${name} ${keys}`, code)
+        const text = await type(room.story, room.ann, keys, room.bob.text)
+        await end(room)
+        expect(room.stored(), `after ${keys} keys`).toBe(text)
+      }
+    })
 
-  it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
-    const { story, keeper, ann } = await meeting('behind', code)
-    const browser = story.sim.createBrowser()
-    for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
-    const eve = new Editor(story.sim.openTab(browser), { Provider: code.ComityProvider })
-    const held = await story.settle(keeper.documents.hold('notes'))
-    await story.until(() => eve.provider.synced)
-    await type(story, ann, 22, eve.text)
-    keeper.documents.endPace?.()
-    await type(story, ann, 40, eve.text, held?.doc.getText('text') ?? '')
-  })
-})
+    it('the copy for guests, and a page behind the keeper, have each key before the next', async () => {
+      const { story, keeper, ann } = await meeting('behind', code)
+      const browser = story.sim.createBrowser()
+      for (const { id } of story.sim.browsers.slice(1, -1)) story.sim.ether.estrange(id, browser.id)
+      const eve = new Editor(story.sim.openTab(browser), { Provider: code.ComityProvider })
+      const held = await story.settle(keeper.documents.hold('notes'))
+      await story.until(() => eve.provider.synced)
+      await type(story, ann, 22, eve.text)
+      keeper.documents.endPace?.()
+      await type(story, ann, 40, eve.text, held?.doc.getText('text') ?? '')
+    })
+  },
+)
 
 it('writes 20 s of typing in ten commits, each key within 3 s, and in few messages', async () => {
   const { story, keeper, ann, stored } = await meeting('commits')
