@@ -136,7 +136,8 @@ export interface JoinOptions<P = Value> {
   merge?: 'store' | 'keys'
   /**
    * True: from this page's first write on, the room's store takes 65,536 keys instead of 4,096, and
-   * pages of 0.8.0 or earlier cannot join. The limit stays while such a page is a member. Default: false.
+   * pages of 0.8.0 or earlier cannot join. While such a page is a member, the limit stays at 4,096.
+   * Default: false.
    */
   largeStore?: boolean
   /**

@@ -7,7 +7,14 @@ import type { QueueRecord } from '../machine/queue/view.js'
 import { durationMax } from '../machine/settings.js'
 import { decodeValue, type Storable, type Value } from '../shared/value.js'
 import { checkDuration, checkInteger, checkMembers } from './arguments.js'
-import { ComityError, IncompatiblePeerError, OutcomeUnknownError, StaleFenceError, TaskLostError } from './errors.js'
+import {
+  ComityError,
+  IncompatiblePeerError,
+  OutcomeUnknownError,
+  StaleFenceError,
+  StorageError,
+  TaskLostError,
+} from './errors.js'
 import { Hold, type HoldEvents, type HoldSource, type HoldState, holdOf } from './holds/hold.js'
 import { checkFunction, checkOnError, repeat, unlessAborted, whileInRoom } from './holds/loop.js'
 import { observePart } from './holds/observe.js'
@@ -211,6 +218,8 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
         else {
           task.giveBack()
           if (error instanceof ComityError && error.code === 'lock-lost') continue
+          // L3: a new host may follow a lost write. If none does, the next request rejects.
+          if (error instanceof StorageError && error.reason === 'failed') continue
           throw error
         }
       }

@@ -78,7 +78,7 @@ it('[L3] a lost write begins a new life, and a second one within a minute ends t
 describe('[L3] a lost write at any instant', () => {
   /** The disk of a lone tab aborts one write, after each number of events that follow the start of `use`. */
   async function sweep(use: (room: Room) => Promise<unknown>, check: (story: Story, room: Room) => Promise<void>) {
-    for (let events = 0; events < 24; events += 2) {
+    for (let events = 0; events < 40; events++) {
       const story = new Story('lost write')
       const [tab] = await story.open(1)
       const disk = tab?.browser.disks.get(tab.page.peerId)
@@ -112,4 +112,16 @@ describe('[L3] a lost write at any instant', () => {
       (room) => room.locks.acquire('door'),
       async (story, room) => expect((await story.settle(room.locks.acquire('gate'))).state).toBe('held'),
     ))
+})
+
+it.each(['quota', 'failed'])('a disk that ends the room (%s) rejects an upgrade with StorageError', async (reason) => {
+  const story = new Story('last write')
+  const [tab] = await story.open(1)
+  const disk = tab?.browser.disks.get(tab.page.peerId)
+  if (!tab || !disk) throw new Error('no tab with a disk')
+  const { room } = tab.page
+  disk.condition.aborts = true
+  const lock = await story.settle(room.locks.acquire('door', { mode: 'shared' }))
+  disk.condition[reason === 'quota' ? 'isFull' : 'aborts'] = true
+  await expect(story.settle(lock.upgrade())).rejects.toMatchObject({ name: 'StorageError', reason })
 })

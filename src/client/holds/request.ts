@@ -6,6 +6,7 @@ import type { AboutCommand, HostEvent } from '../../contract/messages.js'
 import type { AnswerTo } from '../../machine/answers.js'
 import type { Command } from '../../machine/command.js'
 import type { Outcome, Recall } from '../../machine/outcome.js'
+import { isWriteLost } from '../../shared/storage-fault.js'
 import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { ComityError, OutcomeUnknownError, RoomLeftError } from '../errors.js'
 import type { Scope } from '../scope.js'
@@ -257,8 +258,8 @@ export class Request<K extends Command['type']> {
 
   #answered(outcome: Outcome, isHeld: boolean): void {
     if (outcome.type === 'failed') {
-      // L3: a host without its disk is about to go. A new host may follow, so `detached` or `ended` decides.
-      if (outcome.failure.code !== 'storage') this.fail(errorOf(outcome.failure))
+      // L3: a new host may follow a lost write, so `detached` or `ended` decides. No hold outlives its host.
+      if (this.#options.of !== undefined || !isWriteLost(outcome.failure)) this.fail(errorOf(outcome.failure))
       return
     }
     const answer = outcome as AnswerTo<K>
