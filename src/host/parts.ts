@@ -376,7 +376,8 @@ export class HostParts {
     const { self, late } = this.options
     // N10: members of release 0.7.0 name no life in their greetings, but their log does.
     this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
-    if (this.#copyWatch.standings.size > 0)
+    // N11: a fork of a saved state has its machine before its lineage, so that machine says nothing about this history.
+    if (this.#copyWatch.standings.size > 0 && !this.history.isBetweenHistories)
       late.value?.judgeStandings(this.context, this.#copyWatch, this.stateMachine.standing(0))
     const { isMarked } = this.#copyWatch
     const { ending } = this.history
@@ -395,7 +396,8 @@ export class HostParts {
       refused: (refusal) => this.inbox.refused(refusal),
       recordedLife: (peerId) => this.machine.peers.get(peerId)?.incarnation,
       copyWatch: this.#copyWatch,
-      standing: (verdict) => this.stateMachine.standing(verdict),
+      standing: (verdict) =>
+        this.history.isBetweenHistories && !verdict ? undefined : this.stateMachine.standing(verdict),
       dropped: (reason) => this.inbox.dropped(reason),
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),

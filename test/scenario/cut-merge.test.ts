@@ -118,3 +118,30 @@ it('[N3] a page that is cut off from another founding goes on in its own', async
   await allInOne(story, [a, b])
   expect(await storeOf(story, a)).toEqual({ a: 'x', b: 'x', later: 'x' })
 })
+
+it.each(Object.keys(moments).slice(1) as (keyof typeof moments)[])(
+  '[N11] the majority keeps its lock and its counter if the open links of a merging page stall %s',
+  async (moment) => {
+    const { story, gates, part, connect } = await openGates(`stalled ${moment}`)
+    const [a, b, c] = gates
+    for (let i = 0; i < 8; i++) await set(story, a, 'shared', `${i}`.padEnd(50_000))
+    part(c)
+    await set(story, c, 'ticket', 'in')
+    // The majority's log is the longer one, and has the lower term.
+    for (let i = 0; i < 20; i++) await set(story, a, 'shared', `${i}`)
+    await story.settle(a.page.room.counter('orders').add(7))
+    const lock = await story.acquire(a, 'till')
+    const resets = [a, b].map(resetsOf)
+    connect()
+    await story.until(() => moments[moment](c))
+    story.cutOff(c, [a, b])
+    await story.pass(13_000)
+    story.heal()
+    await allInOne(story, gates)
+
+    expect([lock.state, ...resets]).toEqual(['held', [], []])
+    expect(gates.flatMap(({ browser }) => browser.merges?.copies ?? [])).toEqual([])
+    expect(await story.settle(b.page.room.counter('orders').get())).toBe(7)
+    expect(await get(story, a, 'ticket')).toBe('in')
+  },
+)

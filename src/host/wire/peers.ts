@@ -63,7 +63,7 @@ export interface PeersListener {
   recordedLife?(peerId: PeerId): Incarnation | undefined
   readonly copyWatch?: Pick<CopyWatch, 'compare' | 'ignores' | 'standings'>
   /** This host's own standing, with that verdict (N11). */
-  standing?(verdict: number): Standing
+  standing?(verdict: number): Standing | undefined
   /** A frame was ignored. */
   dropped(reason: DropReason): void
 }
