@@ -6,10 +6,19 @@ import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
 import { parseSignaling } from '../signaling/client/urls.js'
 import type { SignalingTransport } from '../signaling/transport/transport.js'
 import { checkMembers, checkSignal } from './arguments.js'
+import { type DefaultSet, type DefaultsDate, setOf, withDefaults } from './defaults.js'
 import { LimitExceededError } from './errors.js'
 import type { Waiting } from './page/waiting/waiting.js'
 
 export interface JoinOptions<P = Value> {
+  /**
+   * The options that a new app should have, as a dated set that never changes. `'2027-01'` stands for
+   * `until: 'local'`, `partition: 'reopen'`, `merge: 'keys'`, `largeStore` and `warnOfUnsaved` here,
+   * `batch` for `store.update`, and `until: 'synced'` for variables. An option that is given wins. In
+   * `comity/node` it leaves `until` and `partition` of `join` alone. All members need release 0.9.0
+   * or later. Default: none, so each option has the default that it names.
+   */
+  defaults?: DefaultsDate | undefined
   /**
    * URLs of signaling servers as `new WebSocket` takes them: ws, wss, http, https, or relative to
    * the page. Or transports over a publish/subscribe service, or a list of both. Default: none, so
@@ -119,8 +128,12 @@ export interface JoinOptions<P = Value> {
    *   3 s if it starts alone, else after the lease plus 5 s. Then each connected group has its own
    *   lock holders until the groups meet, and a conflicting write ends in `room.unmerged`. Do not
    *   guard outside resources with the tokens of such a room.
+   * - `reopen`: it goes on only at the start of a visit, about 3 s after signaling has answered, if
+   *   its browser has the room and no keeper is a member. Later it waits, so a split alone gives a
+   *   lock no second holder. A page that opens, reloads or wakes while it cannot find the holder may
+   *   become one. When they meet, either may lose the lock.
    */
-  partition?: 'pause' | 'continue'
+  partition?: 'pause' | 'continue' | 'reopen'
   /**
    * With `partition: 'continue'`: how long this page waits for a silent majority, 2,000 to 3,600,000
    * ms. It is ready about a second after that. While the page is visible, it goes on even if no call
@@ -200,7 +213,8 @@ export interface Joining {
   readonly onWaiting: ((why: Waiting) => void) | null
   readonly debug: ((line: string) => void) | null
   readonly create: boolean
-  readonly partition: 'pause' | 'continue'
+  readonly defaults?: DefaultSet
+  readonly partition: 'pause' | 'continue' | 'reopen'
   readonly continueAfter: number | undefined
   readonly merge: 'store' | 'keys'
   readonly largeStore: boolean
@@ -249,6 +263,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   largeStore: true,
   timing: true,
   limits: true,
+  defaults: true,
 }
 /** The warnings that were given. Each is given once for a page. */
 const warned = new Set<string>()
@@ -256,9 +271,11 @@ const warned = new Set<string>()
 /**
  * Checks the arguments of `join`. Throws a `TypeError` or a `RangeError` that names the wrong one.
  */
-export function checkJoin(room: unknown, options: unknown): Joining {
+export function checkJoin(room: unknown, options: unknown, isProcess = false): Joining {
   checkRoomName(room)
-  const given = checkMembers(options, 'options')
+  const spelled = checkMembers(options, 'options')
+  const defaults = setOf(spelled['defaults'])
+  const given = withDefaults(spelled, defaults && { ...defaults.join, ...(!isProcess && defaults.joinInPage) })
   for (const key of notYet)
     if (given[key] !== undefined) throw new TypeError(`options.${key} is not supported by this version`)
   const continueAfter = numberOf(given, 'options.', 'continueAfter', continueAfterMin, continueAfterMax)
@@ -290,7 +307,8 @@ export function checkJoin(room: unknown, options: unknown): Joining {
     onWaiting: functionOf(given, 'onWaiting') as Joining['onWaiting'],
     debug: debugOf(given['debug']),
     create: oneOf(given, 'create', [true, false]),
-    partition: oneOf(given, 'partition', ['pause', 'continue']),
+    partition: oneOf(given, 'partition', ['pause', 'continue', 'reopen']),
+    ...(defaults && { defaults }),
     continueAfter,
     merge: oneOf(given, 'merge', ['store', 'keys']),
     largeStore: oneOf(given, 'largeStore', [false, true]),

@@ -13,6 +13,8 @@ import { secretIn } from './secret.js'
 
 /** What the rooms of a page are given: by the browser, or by `comity/testing`. */
 export interface RoomsPlatform {
+  /** True in Node, where `defaults` stands for fewer options. */
+  readonly isProcess?: boolean
   /** Throws if this page cannot have such a room. */
   require(joining: Joining): void
   /** Settles in the order of its calls. */
@@ -59,7 +61,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
   const unlocking = new Set<Joining>()
 
   async function join<P, S>(room: string, options: Omit<JoinOptions, 'state'> = {}): Promise<Room<P, S>> {
-    let joining = checkJoin(room, options)
+    let joining = checkJoin(room, options, platform.isProcess)
     const secret = secretIn(options)
     if (secret === null && joining.transports.some(({ isPublic }) => isPublic))
       throw new TypeError('options.secret: expected one from createSecret(), since strangers can read this transport')
@@ -85,7 +87,7 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
     }
     joining.signal?.throwIfAborted()
     const { peer, opened } = shareWith(joining, options, token)
-    const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting, joining.merge)
+    const handle = new RoomHandle<P, S>(peer, joining.whenNoQuorum, joining.onWaiting, joining.merge, joining.defaults)
     peer.hold(handle as unknown as RoomHandle<Value>)
     try {
       await withAbort(joining.until === 'local' ? opened : opened.then(() => untilReady(peer, handle)), joining.signal)
@@ -210,7 +212,8 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (given.user !== undefined && first.user !== second.user) throw new OptionsMismatchError('user')
   if (given.admission !== undefined && first.admission !== second.admission) throw new OptionsMismatchError('admission')
   if (given.channels !== undefined && first.channels !== second.channels) throw new OptionsMismatchError('channels')
-  if (given.partition !== undefined && first.partition !== second.partition) throw new OptionsMismatchError('partition')
+  const namesPartition = given.partition !== undefined || second.partition !== 'pause'
+  if (namesPartition && first.partition !== second.partition) throw new OptionsMismatchError('partition')
   if (second.continueAfter && first.continueAfter !== second.continueAfter)
     throw new OptionsMismatchError('continueAfter')
   if (second.largeStore && !first.largeStore) throw new OptionsMismatchError('largeStore')

@@ -11,6 +11,7 @@ import { type Barrier, type BarrierOptions, checkStages, RoomBarrier } from './b
 import { type Calendar, type CalendarOptions, RoomCalendar } from './calendar.js'
 import { type Channel, openChannel } from './channels/channel.js'
 import { type Counter, RoomCounter } from './counter.js'
+import { type DefaultSet, withDefaults } from './defaults.js'
 import { endWithBlock } from './disposal.js'
 import type { PageDocuments } from './documents/documents.js'
 import { type Election, type ElectionOptions, RoomElection } from './election.js'
@@ -51,7 +52,7 @@ export interface SharedRoom extends RolePeer {
   readonly documents: PageDocuments
   readonly waiting: Pick<WaitWatch, 'listen'>
   readonly unmerged: PageUnmerged
-  readonly partition: Settings['partition']
+  readonly partition: Settings['partition'] | 'reopen'
   readonly hasSecret: boolean
   readonly settings: RoomSettings
   readonly members: readonly MemberRecord[]
@@ -60,7 +61,7 @@ export interface SharedRoom extends RolePeer {
   onfailure(listener: (failure: Failure) => void): () => void
   /** Asks the browser to keep the storage. */
   persist(): Promise<boolean>
-  recover(): Promise<void>
+  recover(founds?: undefined, create?: boolean): Promise<void>
   /** Removes a handle, and stays until `written`. Resolves when it has no effect any more. */
   release(handle: RoomHandle<Value>, written?: Promise<void>): Promise<void>
 }
@@ -79,6 +80,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   readonly #scope: Scope
   readonly #locks: RoomLocks
   readonly #store: RoomStore
+  readonly #variableDefaults: DefaultSet['variable'] | undefined
   readonly #presence: RoomPresence<S>
   readonly #intents: RoomIntents
   readonly #ballots: RoomBallots
@@ -93,6 +95,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     whenNoQuorum: 'wait' | 'reject',
     onWaiting: ((why: Waiting) => void) | null = null,
     merge?: 'store' | 'keys',
+    set?: DefaultSet,
   ) {
     super()
     this.#shared = shared
@@ -101,7 +104,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     const defaults = { whenNoQuorum, timing: () => shared.settings.timing ?? defaultTiming }
     this.#scope = new Scope(shared.connection, defaults)
     this.#locks = new RoomLocks(this.#scope)
-    this.#store = new RoomStore(this.#scope, merge)
+    this.#store = new RoomStore(this.#scope, merge, set?.update.batch)
+    this.#variableDefaults = set?.variable
     this.#presence = new RoomPresence(this.#scope, shared)
     this.#intents = new RoomIntents(this.#scope, shared)
     this.#ballots = new RoomBallots(this.#scope, shared)
@@ -186,7 +190,8 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   get settings(): Settings {
     const { durability, timing, limits } = this.#shared.settings
     const { partition, storage, isPersisted: persisted, storageLostAt = null, hasSecret } = this.#shared
-    return this.#settings({ durability, partition, timing, limits, storage, persisted, storageLostAt, hasSecret })
+    const choice = partition === 'reopen' ? ({ partition: 'continue', reopens: true } as const) : { partition }
+    return this.#settings({ durability, ...choice, timing, limits, storage, persisted, storageLostAt, hasSecret })
   }
 
   get leader(): string | null {
@@ -256,11 +261,21 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   variable<T = Value>(name: string, options: VariableOptions<T> & { initial: T }): Variable<T, T>
   variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T>
   variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T> {
-    return openVariable<T>(this.#scope, this.#shared.variables, name, options)
+    return openVariable<T>(this.#scope, this.#shared.variables, name, withDefaults(options, this.#variableDefaults))
   }
 
   variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict' | 'until'>): VariableMap<T> {
-    return openVariableMap<T>(this.#scope, this.#shared.variables, prefix, options)
+    return openVariableMap<T>(
+      this.#scope,
+      this.#shared.variables,
+      prefix,
+      withDefaults(options, this.#variableDefaults),
+    )
+  }
+
+  /** A backup does not inherit the app's `defaults`. */
+  #allVariables(): VariableMap<Value> {
+    return openVariableMap(this.#scope, this.#shared.variables, '', undefined)
   }
 
   channel<T = Value>(name: string): Channel<T> {
@@ -283,11 +298,14 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return this.#left
   }
 
-  async recover(options: { acceptDataLoss: true }): Promise<void> {
+  async recover(options: { acceptDataLoss: true; create?: boolean }): Promise<void> {
     if ((options as { acceptDataLoss?: unknown } | undefined)?.acceptDataLoss !== true) {
       throw new TypeError('options.acceptDataLoss: expected true, since what only the missing peers know may be lost')
     }
-    await this.#shared.recover()
+    const { create } = options
+    if (create !== undefined && typeof create !== 'boolean')
+      throw new TypeError(`options.create: expected a boolean, got ${typeof create}`)
+    await this.#shared.recover(undefined, create)
   }
 
   async dismiss(ids: readonly string[]): Promise<void> {
@@ -297,12 +315,12 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   }
 
   export(options?: unknown): Promise<Uint8Array<ArrayBuffer>> {
-    return exportRoom(this.#scope, this.variables(''), this.#shared.documents, options)
+    return exportRoom(this.#scope, this.#allVariables(), this.#shared.documents, options)
   }
 
   // tsx takes the plain name for a dynamic import, and rewrites it into a syntax error.
   ['import'](data: unknown, options?: unknown): Promise<ImportResult> {
-    return importRoom(this.#scope, this.variables(''), this.#shared.documents, data, options)
+    return importRoom(this.#scope, this.#allVariables(), this.#shared.documents, data, options)
   }
 
   persist(): Promise<boolean> {

@@ -67,8 +67,9 @@ export interface Member<P = Value> {
 /** The present settings of the room, which its founder chose. */
 export interface Settings {
   readonly durability: 'strict' | 'relaxed'
-  /** This page's own choice. */
+  /** This page's own choice. `'reopen'` shows as `continue` with `reopens`, since both may fork the room. */
   readonly partition: 'pause' | 'continue'
+  readonly reopens?: true
   readonly timing: Timing
   readonly limits: Limits
   /** Where this peer stores its log. In Node, `indexeddb` stands for its `directory`. */
@@ -320,8 +321,10 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * Rejects with the code `conflict` while a quorum is in reach, a member answers through
    * signaling, or the page still looks for its room, and with `NoQuorumError` if there is no new
    * quorum within 10 s.
+   *
+   * `create` overrides that option of `join` for this call: with true, a page that finds no member founds the room anew.
    */
-  recover(options: { acceptDataLoss: true }): Promise<void>
+  recover(options: { acceptDataLoss: true; create?: boolean }): Promise<void>
   /**
    * Removes these writes from `unmerged`, for all tabs of this browser. A write that a keeper lists
    * also goes from that keeper and the other pages, once they are linked. Needs no quorum, and

@@ -169,6 +169,8 @@ export interface Declaration {
 
 /** What the page tells the host, without a reply. */
 export type Notice =
+  /** Signaling has answered during a look: a server with its peers, or a transport with null (N12). */
+  | { readonly type: 'shown'; readonly peerIds: readonly string[] | null }
   /**
    * A command that may have to wait, of the kind `hold` or `verdict` (`machine/define.ts`). Events
    * with the same handle tell the result.

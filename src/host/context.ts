@@ -4,6 +4,7 @@ import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
 import type { Instant } from '../shared/instant.js'
 import type { Lookout } from './history/lookout.js'
+import type { Visit } from './history/visit.js'
 import type { OnlyKeepers } from './leader/only-keepers.js'
 import type { KeeperRest } from './timing/keeper-rest.js'
 import type { Abilities } from './wire/abilities.js'
@@ -39,8 +40,10 @@ export interface HostContext {
   readonly continueAfter?: number | undefined
   /** The page's option `largeStore` (F5). */
   readonly largeStore?: boolean | undefined
-  /** Exists only with `continueAfter`, once its code has loaded. */
-  readonly lookout?: Lookout | undefined
+  /** With `continueAfter`, once its code has loaded. Or the same object as `visit`. */
+  readonly lookout?: (Omit<Lookout, 'returned'> & Partial<Pick<Lookout, 'returned'>>) | undefined
+  /** Exists only with `partition: 'reopen'` and signaling (N12). */
+  readonly visit?: Visit | undefined
   /** Exists only in a keeper with `voters: 'keepers'` (M9). */
   readonly onlyKeepers?: OnlyKeepers | undefined
   /** Exists only in a keeper (M6). */

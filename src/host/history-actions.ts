@@ -25,7 +25,7 @@ import type { Peers } from './wire/peers.js'
 export interface HistoryActionsParts {
   readonly options: Pick<
     HostOptions,
-    'continues' | 'create' | 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'self' | 'tokenFloor'
+    'continues' | 'create' | 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'reopens' | 'self' | 'tokenFloor'
   >
   readonly log: Pick<EventLog, 'history'>
   readonly turns: Pick<Turns, 'now'>

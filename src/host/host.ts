@@ -116,8 +116,9 @@ export class Host {
   #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' }>): void {
     const { inbox, admission, conditions, relay, page, leadership, context } = this.#parts
     const isShown = notice.type === 'condition' && notice.condition.visible && !conditions.isVisible
-    if (isShown || notice.type === 'online') context.lookout?.returned()
+    if (isShown || notice.type === 'online') context.lookout?.returned?.()
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
+    else if (notice.type === 'shown') context.visit?.shown(notice.peerIds)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
     else if (notice.type === 'condition') conditions.changed(notice.condition)
     else if (notice.type === 'role') {

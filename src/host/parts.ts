@@ -18,8 +18,8 @@ import { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
 import { CopyWatch } from './history/copy-watch.js'
 import { OwnHistory } from './history/history.js'
-import type { Lookout } from './history/lookout.js'
 import { InheritedLosses } from './history/losses.js'
+import { Visit } from './history/visit.js'
 import { HistoryActions } from './history-actions.js'
 import { Housekeeping } from './housekeeping.js'
 import { Inbox } from './inbox.js'
@@ -94,7 +94,8 @@ export class HostParts {
   readonly loading: Loading
   readonly timing: HostTiming
   readonly #copyWatch: CopyWatch
-  #lookout: Lookout | undefined
+  #lookout: HostContext['lookout']
+  #visit: Visit | undefined
   readonly #keeperRest: HostContext['keeperRest']
   readonly #onlyKeepers: HostContext['onlyKeepers']
 
@@ -289,9 +290,10 @@ export class HostParts {
     })
   }
 
-  /** N6: with `continueAfter`, begins to look for the others as soon as the code for that is there. */
+  /** Begins to look for the others: at once with `'reopen'` (N12), and with `continueAfter` once its code is there (N6). */
   startLookout(): void {
-    const { late, continueAfter } = this.options
+    const { late, continueAfter, reopens } = this.options
+    if (reopens) this.#lookout = this.#visit = new Visit(this.context, () => this.page.leaderChanged())
     if (continueAfter === undefined) return
     late.need(({ Lookout }) =>
       this.turns.run(() => {
@@ -463,6 +465,9 @@ export class HostParts {
       largeStore: this.options.largeStore,
       get lookout() {
         return parts.#lookout
+      },
+      get visit() {
+        return parts.#visit
       },
       get keeperRest() {
         return parts.#keeperRest

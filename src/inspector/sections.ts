@@ -193,7 +193,10 @@ function limits({ inventory, peer: { variables, connection } }: RoomReader): Tab
 
 function thisPeer({ room: { settings }, inventory }: RoomReader): Table {
   const rows = [
-    ['room', `${settings.hasSecret ? 'private' : 'open'}, partition: ${settings.partition}`],
+    [
+      'room',
+      `${settings.hasSecret ? 'private' : 'open'}, partition: ${settings.reopens ? 'reopen' : settings.partition}`,
+    ],
     ['storage', `${settings.storage}, ${settings.durability}, ${settings.persisted ? '' : 'not '}persisted`],
     ['lease', `${settings.timing.lease} ms`],
   ]

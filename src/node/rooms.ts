@@ -54,6 +54,7 @@ export function createNodeRooms(more: Partial<Joining> = {}): NodeRooms {
     const page =
       pages.get(key) ??
       createRooms({
+        isProcess: true,
         require: (joining) => requireLink(settings, joining),
         keysOf,
         createPeer: (joining, onClosed) => new NodePeer({ ...joining, ...more }, new NodePlatform(settings), onClosed),

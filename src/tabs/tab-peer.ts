@@ -235,6 +235,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       tombstones: identities.tombstones?.().catch(() => []),
       create: request.create,
       continues: request.continues,
+      reopens: request.reopens,
       continueAfter: request.continueAfter,
       largeStore: request.largeStore,
       ...(this.#merges && { merges: this.#merges }),

@@ -208,6 +208,30 @@ const data: readonly RoomMutant[] = [
     cites: ['G2'],
     tests: { files: ['src/reducer/page/saved.test.ts'], title: 'kind of value' },
   },
+  {
+    name: 'a fork of a saved state judges the disks of its former history',
+    file: 'host/parts.ts',
+    find: 'standings.size > 0 && !this.history.isBetweenHistories',
+    replace: 'standings.size > 0',
+    cites: ['N11'],
+    tests: { files: ['test/scenario/cut-merge.test.ts'], title: 'the majority keeps its lock' },
+  },
+  {
+    name: 'a room reopens in the middle of a visit',
+    file: 'client/page/waiting/reopening.ts',
+    find: '!connection.keepsCalls',
+    replace: '!connection.attached',
+    cites: ['N12'],
+    tests: { files: ['test/scenario/reopen.test.ts'], title: 'no second holder' },
+  },
+  {
+    name: 'the last leaver does not look for the others',
+    file: 'host/history/visit.ts',
+    find: 'voters.length === 0',
+    replace: 'voters.length <= 1',
+    cites: ['N12'],
+    tests: { files: ['test/scenario/reopen.test.ts'], title: 'while the other holds' },
+  },
 ]
 
 export const lastingMutants: readonly RoomMutant[] = [...removals, ...tickets, ...data]

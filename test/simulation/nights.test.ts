@@ -23,3 +23,11 @@ it('[U10] guests play in a week, and its seed repeats it', async () => {
   expect(first.guestActions).toBeGreaterThan(0)
   expect((await runNights(1, { guests: true })).hash).toBe(first.hash)
 })
+
+it.each(seeds.slice(0, seeds.length / 2))(
+  "[N11][N12] pages with 'reopen' keep their promise and each write in week %i",
+  async (seed) => {
+    const { violation } = await runNights(seed, { reopens: true })
+    expect(violation, `replay: npm run soak -- --nights --reopens --seed ${seed} --trace`).toBeNull()
+  },
+)

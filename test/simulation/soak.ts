@@ -42,6 +42,7 @@ npm run soak -- --nights             weeks of people who are seldom online toget
 npm run soak -- --nights --keeper --seeds 1000   every week has a keeper
 npm run soak -- --nights --games --seeds 1000    every week has a game
 npm run soak -- --nights --guests --seeds 1000   every week has a game with guests
+npm run soak -- --nights --reopens --seeds 1000  pages have partition: 'reopen', and links stall in merges
 npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
 npm run soak -- --cores 1`
 
@@ -60,6 +61,7 @@ const { values } = readOptions({
     nights: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
     forgets: { type: 'boolean', default: false },
+    reopens: { type: 'boolean', default: false },
     guests: { type: 'boolean', default: false },
     games: { type: 'boolean', default: false },
     keeper: { type: 'boolean', default: false },
@@ -82,6 +84,7 @@ const runOptions: RunOptions = {
 }
 const nightsOptions = {
   ...(values.keeper && { keeper: true }),
+  ...(values.reopens && { reopens: true }),
   ...(values.guests && { guests: true }),
   ...(values.games && { games: true }),
   ...(values.forgets && { forgets: true }),
@@ -92,6 +95,7 @@ const runFlags = [
   ...(values.nights ? ['--nights'] : []),
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.keeper ? ['--keeper'] : []),
+  ...(values.reopens ? ['--reopens'] : []),
   ...(values.guests ? ['--guests'] : []),
   ...(values.forgets ? ['--forgets'] : []),
   ...(values.games ? ['--games'] : []),

@@ -77,7 +77,7 @@ export class Request<K extends Command['type']> {
   /** What other pages asked back before the grant was delivered. */
   #recalls: Recall[] = []
   #isSent = false
-  /** It waits behind a release of its name that this page has not sent yet (S15). */
+  /** It waits behind a release of its name that this page has not sent yet (S15), or for a visit's first `ready` (N12). */
   #isDeferred = false
   #isCounted = false
   /** What it asks for or holds. A task has its name from the grant on. */
@@ -218,14 +218,16 @@ export class Request<K extends Command['type']> {
   #send(): void {
     const { command, of } = this.#options
     const [handle, { connection }] = [this.#handle, this.scope]
+    const resume = (): void => {
+      this.#isDeferred = false
+      this.restarted()
+    }
+    this.#isDeferred ||= connection.keep(resume)
     if (!connection.attached || this.#isDeferred) return
     for (const { names, followers } of connection.unsaved.releases) {
       if (of !== undefined || !names.some((name) => this.#names.includes(name))) continue
       this.#isDeferred = true
-      followers.push(() => {
-        this.#isDeferred = false
-        this.restarted()
-      })
+      followers.push(resume)
       return
     }
     this.#isSent = true

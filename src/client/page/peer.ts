@@ -27,7 +27,8 @@ import { Handles } from './life/handles.js'
 import { PageLife, type StartedLife } from './life/life.js'
 import type { PagePlatform, PeerPort } from './platform.js'
 import { PageRegistrar } from './waiting/registrar.js'
-import { WaitWatch } from './waiting/waiting.js'
+import { Reopening } from './waiting/reopening.js'
+import { type Surroundings, WaitWatch } from './waiting/waiting.js'
 
 /** Longest wait for a worker that is still starting, and for its answer after its own bound (M8), ms. */
 const leaveWithin = 1_000
@@ -63,6 +64,7 @@ export class PagePeer implements SharedRoom {
   readonly platform: PagePlatform
   readonly #onClosed: () => void
   readonly #handles: Handles
+  readonly #reopening: Reopening | undefined
   readonly #peerChanged = new Set<() => void>()
   readonly #failures = new Set<(failure: Failure) => void>()
   #claimed: Claimed | null = null
@@ -102,13 +104,23 @@ export class PagePeer implements SharedRoom {
     this.settings = joining.settings
     const warn = (text: string) => this.warn(text)
     this.unmerged = new PageUnmerged(this.connection, warn)
+    const surroundings = (): Surroundings => ({
+      hasIdentity: Boolean(this.#life?.members),
+      others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
+      ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
+    })
+    if (joining.partition === 'reopen')
+      this.#reopening = new Reopening({
+        connection: this.connection,
+        surroundings,
+        goOn: () => this.recover('never'),
+        probe: () => this.#life?.links?.kick(true),
+      })
     this.waiting = new WaitWatch({
       connection: this.connection,
-      surroundings: () => ({
-        hasIdentity: Boolean(this.#life?.members),
-        others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
-        ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
-      }),
+      surroundings,
+      reopening: this.#reopening,
+      isLocal: joining.until === 'local',
       leaseIfContinuing: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
       continueAfter: joining.continueAfter,
       goOn: () => this.recover('at-once'),
@@ -229,7 +241,7 @@ export class PagePeer implements SharedRoom {
 
   /** True if this tab could have the room from its browser's disk, and has not asked to wait for a member. */
   get ignoresDisk(): boolean {
-    return Boolean(this.#claimed?.ignoresDisk) && this.#joining.create && this.partition === 'pause'
+    return Boolean(this.#claimed?.ignoresDisk) && this.#joining.create && this.partition !== 'continue'
   }
 
   /** True if no handle is left, and the peer only lingers. */
@@ -280,13 +292,13 @@ export class PagePeer implements SharedRoom {
     return this.storage === 'indexeddb' && (await this.platform.siteStorage.persist())
   }
 
-  async recover(founds: Founding = 'after-search'): Promise<void> {
+  async recover(founds: Founding = 'after-search', create = this.#joining.create): Promise<void> {
     const life = this.#life
     const refusal = await life?.links?.reasonAgainstFork()
     if (refusal) throw new ComityError('conflict', refusal)
     if (life !== this.#life) throw this.connection.ended ?? new ComityError('conflict', 'this peer has started again')
     if (founds === 'at-once') life?.registrar?.skipAll()
-    await this.connection.call({ type: 'recover', founds: this.#joining.create ? founds : 'never' })
+    await this.connection.call({ type: 'recover', founds: create ? founds : 'never' })
   }
 
   hold(handle: RoomHandle<Value>): void {
@@ -334,6 +346,7 @@ export class PagePeer implements SharedRoom {
   /** Begins a life. If that fails, the room ends with the error. */
   async #enter(waitsForServers = this.#joining.until === 'ready'): Promise<void> {
     this.waiting.start(this.#shared !== null)
+    this.#reopening?.begin()
     const life = new PageLife(this.platform)
     this.#life = life
     const lost = (failure: Failure | null) => {
@@ -351,6 +364,7 @@ export class PagePeer implements SharedRoom {
       const isFirst = !this.#claimed
       this.#claimed = claimed
       if (isFirst) this.variables.hadRoom = Boolean(claimed.hadRoom)
+      if (this.#reopening && claimed.hadRoom) this.#reopening.hasRoom = true
       life.members = []
       this.waiting.workerStarted()
       this.#startLinks(life, started, waitsForServers)
@@ -378,7 +392,8 @@ export class PagePeer implements SharedRoom {
       user,
       settings,
       create,
-      continues: this.partition === 'continue',
+      continues: this.partition !== 'pause',
+      reopens: this.#reopening && Boolean(life.registrar),
       continueAfter: this.#joining.continueAfter,
       largeStore: this.#joining.largeStore,
       merges: this.#merges,
@@ -422,6 +437,7 @@ export class PagePeer implements SharedRoom {
     life.links = openLinks(this.#joining, claimed, this.connection, {
       failed: (failure) => this.report(failure, life),
       forgotten: () => this.#startAgain(life),
+      answered: () => this.#reopening?.answered(),
     })
     const { registrar } = life.links
     life.registrar = registrar && new PageRegistrar(registrar, () => this.#startAgain(life))

@@ -226,9 +226,11 @@ const setOptions = `ephemeral, ${writeOptions}`
 export class RoomStore implements Store {
   readonly #scope: Scope
   readonly #merge: MergeOptions['merge']
+  readonly #batch: boolean
 
-  /** `merge`: the default of that option. Only the app's own store has one. */
-  constructor(scope: Scope, merge?: MergeOptions['merge']) {
+  /** `merge`, `batch`: the defaults of those options. Only the app's own store has them. */
+  constructor(scope: Scope, merge?: MergeOptions['merge'], batch = false) {
+    this.#batch = batch
     this.#scope = scope
     this.#merge = merge
   }
@@ -265,7 +267,7 @@ export class RoomStore implements Store {
     )
     const update: Update = {
       scope: scope.writing,
-      batch: Boolean(options.batch),
+      batch: Boolean(options.batch ?? this.#batch),
       key: checkKey(key),
       change: change as Update['change'],
       fence: checkFence(fence),

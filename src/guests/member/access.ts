@@ -159,6 +159,7 @@ export class Access {
       return users.length < uses && !users.includes(user) ? [...users, user] : users
     }
     const { value } = await this.#context.room.store.update<string[]>(this.#prefix + key, add, {
+      batch: false,
       merge: 'store',
       whenNoQuorum: 'reject',
     })

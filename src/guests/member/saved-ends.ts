@@ -23,7 +23,7 @@ export class SavedEnds {
   constructor(context: MemberContext, prefix: string, found: Found) {
     this.#context = context
     this.#found = found
-    this.#variables = (context.room as Room).variables<End>(prefix)
+    this.#variables = (context.room as Room).variables<End>(prefix, { until: 'local' })
     this.#variables.subscribe(() => queueMicrotask(() => this.#show()), { signal: context.signal })
   }
 

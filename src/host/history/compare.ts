@@ -68,6 +68,21 @@ export function compareHistories(one: History, other: History): number {
   )
 }
 
+/** True if the two have one founding, and only `mine` has agreed on a command since they parted. */
+export function isAhead(mine: History, other: History): boolean {
+  const step = sharedForks(mine.claim, other.claim)
+  const endOf = ({ claim }: History): EntryId => (claim.branches[step] ?? claim).lastCommand
+  const hasNews = ({ claim }: History): boolean =>
+    [mine, other].some((one) => comparePlaces(claim.lastCommand, endOf(one)) > 0)
+  return mine.lineage.roomId === other.lineage.roomId && hasNews(mine) && !hasNews(other)
+}
+
+/** The number of forks that both have taken. */
+function sharedForks(one: HistoryClaim, other: HistoryClaim): number {
+  const step = one.branches.findIndex(({ forkId }, i) => forkId !== other.branches[i]?.forkId)
+  return step < 0 ? one.branches.length : step
+}
+
 function compareAge(one: History, other: History): number {
   return other.claim.foundedAt - one.claim.foundedAt || -compareTexts(one.lineage.roomId, other.lineage.roomId)
 }
@@ -124,9 +139,8 @@ export interface LogTerms {
  */
 export function partsAt(mine: History, other: History, log: LogTerms): number {
   if (mine.lineage.roomId !== other.lineage.roomId) return 1
-  const [myWay, itsWay] = [mine.claim.branches, other.claim.branches]
-  const step = myWay.findIndex(({ forkId }, i) => forkId !== itsWay[i]?.forkId)
-  const shared = step < 0 ? myWay.length : step
+  const myWay = mine.claim.branches
+  const shared = sharedForks(mine.claim, other.claim)
   // The forks that both took share what they began with.
   const before = (myWay[shared - 1]?.lastCommand.index ?? 0) + 1
   const [myBase] = basesOf(mine, shared)

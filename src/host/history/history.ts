@@ -141,7 +141,9 @@ export class OwnHistory {
       logged: () => actions.logged(),
       archived: () => actions.archived(),
     }
-    this.merge = late.map(({ HistoryMerge }) => new HistoryMerge(context, () => this.#lineage, mergeActions), inTurn)
+    // A peer that has decided to leave makes no claim. The other history could else end for this one.
+    const claimed = (): Lineage | null => (this.#ending ? null : this.#lineage)
+    this.merge = late.map(({ HistoryMerge }) => new HistoryMerge(context, claimed, mergeActions), inTurn)
     this.lostVotes = late.map(({ LostVotes }) => new LostVotes(context, this, actions, options.create))
   }
 
@@ -186,6 +188,7 @@ export class OwnHistory {
   }
 
   tick(): void {
+    if (this.#ending) return
     if (!this.#lineage && this.#unexpected) this.found(this.#unexpected.lineage)
     this.#context.lookout?.tick()
     this.recovery.tick()

@@ -12,11 +12,7 @@ import { quorumValue } from '../../raft/quorum.js'
 import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { HostContext } from '../context.js'
 import type { Item } from '../wire/frame.js'
-
-/** The longest look, ms: time for a new socket, a new link, and the claim of a fork. */
-const lookWithin = 3_000
-/** A majority that the look has found gets this long to elect its leader, ms: several elections. */
-const electWithin = 1_500
+import { electWithin, lookWithin } from './limits.js'
 
 interface Look {
   readonly since: Instant

@@ -14,7 +14,7 @@ import { elapsedAtMost, type Instant } from '../../shared/instant.js'
 import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { Stranger } from '../wire/peers.js'
-import { type History, type HistoryClaim, isSettled, partsAt, yieldsTo } from './compare.js'
+import { type History, type HistoryClaim, isAhead, isSettled, partsAt, yieldsTo } from './compare.js'
 
 /** Peers of other histories are told again after this long, ms. */
 const tellEvery = 1_000
@@ -105,8 +105,9 @@ export class HistoryMerge {
       if (peerIds.includes(peerId)) this.#archived.add(peerId)
   }
 
-  heard({ lineage }: Stranger, claim: HistoryClaim): void {
-    const { raft, machine } = this.#context
+  heard({ peerId, lineage }: Stranger, claim: HistoryClaim): void {
+    const { raft, machine, visit } = this.#context
+    visit?.judged(peerId, claim.hasQuorum)
     const mine = this.#lineage()
     if (!mine || machine.successor) return
     const hasQuorum = raft.hasQuorum && !this.#isLooking
@@ -115,6 +116,8 @@ export class HistoryMerge {
     const own: History = { lineage: mine, claim: this.#claim(hasQuorum), isDeserted: this.#isDeserted() }
     const other: History = { lineage, claim }
     if (!yieldsTo(own, other)) return
+    // N12: a page that only reads must not reset the counters and phases of one that has worked.
+    if (visit?.isLooking && isAhead(own, other)) return
     if (hasQuorum) this.#end(own, other)
     else this.#leave(own, other)
   }

@@ -186,15 +186,16 @@ export class Recovery {
   }
 
   /**
-   * With `continueAfter` a silent peer is left out at once (N6). It is not even asked: it would
+   * With `continueAfter` or `'reopen'` a silent peer is left out at once (N6). It is not even asked: it would
    * agree when it wakes up, to a history that was begun without regard to its log.
    */
   #peersToAsk(): readonly Peer[] {
-    const { peers, continueAfter } = this.#context
+    const { peers, continueAfter, visit } = this.#context
+    const asksAll = !continueAfter && !visit
     const all = peers.all()
     // Each peer is pinged within its turn. One more round is for the answer.
     const silentAfter = (turnsOf(all.length) + 1) * pingEvery
-    return all.filter(({ peerId, founded }) => founded && (!continueAfter || peers.isReachable(peerId, silentAfter)))
+    return all.filter(({ peerId, founded }) => founded && (asksAll || peers.isReachable(peerId, silentAfter)))
   }
 
   /**

@@ -62,7 +62,7 @@ export interface PageSideOptions {
   readonly recover: (reply: (reply: Reply<null>) => void, founds?: Founding) => void
   readonly merges: MergeRecords | null
   readonly lineage: () => Lineage | null
-  /** The page has chosen `partition: 'continue'`. */
+  /** The page has chosen `partition: 'continue'` or `'reopen'`. */
   readonly continues: boolean
   /** A write of the page was answered. */
   readonly wrote: () => void
@@ -240,7 +240,19 @@ export class PageSide {
   notice(
     notice: Exclude<
       Notice,
-      { type: 'frame' | 'condition' | 'role' | 'online' | 'signal' | 'foreign' | 'declare' | 'channel' | 'note' }
+      {
+        type:
+          | 'frame'
+          | 'condition'
+          | 'role'
+          | 'online'
+          | 'signal'
+          | 'foreign'
+          | 'shown'
+          | 'declare'
+          | 'channel'
+          | 'note'
+      }
     >,
   ): void {
     if (this.#deferred && ['request', 'about', 'amend'].includes(notice.type)) {

@@ -51,7 +51,10 @@ export class RoomStatus {
 
   /** True if this peer has caught up with the room, or has a copy of it and no quorum to ask. */
   get hasRoom(): boolean {
-    return this.#context.machine.settings !== null && this.#phase() !== 'joining'
+    const { machine, visit, now } = this.#context
+    // N12: a long look does not keep the last known state from the page.
+    const isSlow = visit !== undefined && now.monotonic >= visit.lookedAt + noQuorumAfter
+    return machine.settings !== null && (this.#phase() !== 'joining' || isSlow)
   }
 
   /** True if the page's status is `ready`, or becomes so at the end of this turn. */
@@ -115,8 +118,8 @@ export class RoomStatus {
     const lineage = this.#lineage()
     const history = lineage ? `${lineage.roomId} ${lineage.forkId}` : undefined
     const isLooking = this.#context.lookout?.isLooking || undefined
-    // N6: the silence of the others counts from when this peer woke up.
-    if (isLooking ? !this.#status?.isLooking : raft.hasQuorum) this.#quorumSeenAt = now
+    // N6: the silence of the others counts from when this peer woke up. N12: from the end of the look.
+    if (isLooking ? !this.#status?.isLooking || this.#context.visit : raft.hasQuorum) this.#quorumSeenAt = now
     const phase = this.#phase()
     const { leader, term, role } = raft
     const missing = phase === 'no-quorum' ? this.#missing() : []
@@ -157,8 +160,12 @@ export class RoomStatus {
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, peers, now, lookout, continueAfter = Number.POSITIVE_INFINITY } = this.#context
-    const certain = this.#isCertain()
+    const { raft, peers, now, lookout, visit, continueAfter = Number.POSITIVE_INFINITY } = this.#context
+    if (visit?.isLooking) {
+      this.#wasReady = false
+      return 'joining'
+    }
+    const certain = this.#isCertain() && (this.#wasReady || !visit?.expectsMerge)
     if (raft.hasQuorum && !lookout?.isLooking) {
       if (certain) this.#wasReady = true
       return certain || this.#wasReady ? 'ready' : 'joining'
@@ -168,7 +175,8 @@ export class RoomStatus {
     if (elapsedAtMost(this.#quorumSeenAt, now) >= (member ? patience : foundAnewAfter)) return 'no-quorum'
     // N6: after stalls or over slow links, the core notices a silent leader late.
     const isHeard = (peerId: string): number => Number(peers.silenceOf(peerId) < continueAfter)
-    if (member && lookout && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard)) return 'no-quorum'
+    if (member && lookout && !visit && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard))
+      return 'no-quorum'
     return this.#wasReady ? (this.#status?.phase ?? 'ready') : 'joining'
   }
 

@@ -45,6 +45,8 @@ export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' |
   Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'>> & {
     readonly remedy?: string | undefined
     readonly isClaiming?: boolean
+    /** True if no transport but a pairing is up. */
+    readonly isOnlyDirect?: boolean
     /** Ends this peer's claim to the room, which another founder has won. */
     withdraw?(): void
   }

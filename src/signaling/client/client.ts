@@ -35,6 +35,8 @@ export interface SignalingClientOptions extends Partial<ChannelPlatform> {
   relay?: RelayListener
   /** True if the page's previous client has ended `isWithoutServers`. Then a founding does not wait for them again. */
   hasWaited?: boolean
+  /** Called when a server or the transports come up, after the events that show their peers. */
+  onAnswer?: () => void
   /** Called in order, never after `close()`. It may call any method. */
   onEvent: (event: SignalingEvent) => void
 }
@@ -137,7 +139,10 @@ export class SignalingClient {
     this.#hasWaited = options.hasWaited ?? false
     this.#platform = createPlatform(options)
     const listener: ChannelListener = {
-      up: (channel) => this.#onUp(channel),
+      up: (channel) => {
+        this.#onUp(channel)
+        if (this.#state === 'open') options.onAnswer?.()
+      },
       down: (lostPeers) => this.#onDown(lostPeers),
       registration: () => this.#review(),
       peerEntered: (channel, peer, isNew) => {
@@ -224,6 +229,17 @@ export class SignalingClient {
   /** What helps a page that finds too few members, if one of its transports knows. */
   get remedy(): string | undefined {
     return this.#channels.at(-1)?.remedy
+  }
+
+  /** What answers now. A pairing does not count, since it finds no page by itself. */
+  get answer(): 'server' | 'transport' | undefined {
+    const channel = this.#channels.find(({ up, isOnlyDirect }) => up && !isOnlyDirect)
+    return channel && (channel instanceof Channel ? 'server' : 'transport')
+  }
+
+  /** True if a server that is reached knows a keeper of the room. */
+  get isKept(): boolean {
+    return this.#channels.some(({ up, isKept }) => up && isKept)
   }
 
   /** The routes to each peer that a server relays to. */

@@ -134,6 +134,10 @@ export class TransportChannel implements SignalingChannel {
     return this.#state === 'down' && this.failures > 0 ? `the transport ${this.lastFailure}` : this.#remedy
   }
 
+  get isOnlyDirect(): boolean {
+    return this.#subscriptions.every(({ up, isDirect }) => !up || isDirect)
+  }
+
   get peers(): ReadonlyMap<string, string> {
     return new Map(this.up ? [...this.#peers].map(([peerId, { page }]) => [peerId, page.last.browserId]) : [])
   }

@@ -47,7 +47,16 @@ export class SimBrowser {
   /** Further options with which its pages join. */
   joinOptions: Pick<
     JoinOptions,
-    'partition' | 'continueAfter' | 'create' | 'until' | 'onWaiting' | 'whenNoQuorum' | 'user' | 'merge' | 'largeStore'
+    | 'defaults'
+    | 'partition'
+    | 'continueAfter'
+    | 'create'
+    | 'until'
+    | 'onWaiting'
+    | 'whenNoQuorum'
+    | 'user'
+    | 'merge'
+    | 'largeStore'
   > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined

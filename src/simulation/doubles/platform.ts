@@ -136,6 +136,8 @@ export class SimPlatform implements PagePlatform {
           dialing: others()
             .filter(isApart)
             .map(({ peer }) => peer.peerId),
+          answer: stage.registrar?.isUp ? ('server' as const) : undefined,
+          isKept: stage.registrar?.isKept,
           objection: stage.registrar?.objectionTo(worker),
         }
       },

@@ -43,6 +43,10 @@ export class SimRegistrar {
     return this.#isUp
   }
 
+  get isKept(): boolean {
+    return this.#isUp && this.#isKept
+  }
+
   of(thread: Thread, isKeeper = false): Registrar {
     return {
       lookUp: () => this.#ask(thread, 'look up', () => ({ value: this.#roomId })),

@@ -26,6 +26,7 @@ import type { SimTab } from '../tab.js'
 import { NightGames, type OpenGame } from './night-games.js'
 import { type GuestEnds, NightGuests, type OpenVisit } from './night-guests.js'
 import { NightKeeper } from './night-keeper.js'
+import { NightVisits } from './night-visits.js'
 import { NightWrites } from './night-writes.js'
 
 export interface NightsResult {
@@ -79,6 +80,8 @@ export interface NightsOptions {
   readonly guests?: boolean
   /** Browsers and the keeper call `forget()`. Such a week has no game. Default: in two of three weeks without one. */
   readonly forgets?: boolean
+  /** Some or all pages have `partition: 'reopen'`, and links stall during merges. Default: false. */
+  readonly reopens?: boolean
   /** Takes the place of `replicate`, for a planted bug. */
   readonly replicate?: OpenGame
   /** Takes the place of `visit`, for a planted bug. */
@@ -98,7 +101,15 @@ export async function runNights(seed: string | number, options: NightsOptions = 
   const open = hasGames ? (options.replicate ?? replicate) : null
   const hasGuests = hasGames && (guests ?? new Prng(`guests of ${seed}`).chance(1 / 2))
   const ends = hasGuests ? { visit: options.visit ?? visitOn, serve: options.serve ?? serveGuests } : null
-  const week = new Week(`nights ${seed}`, hasKeeper, hasLogouts, open, ends, new Trace(print ?? null))
+  const week = new Week(
+    `nights ${seed}`,
+    hasKeeper,
+    hasLogouts,
+    options.reopens ?? false,
+    open,
+    ends,
+    new Trace(print ?? null),
+  )
   const { world, checkers } = week.sim
   const restoreCrypto = hasGuests ? seedCrypto(world.prng.fork('crypto')) : null
   let unmerged = 0
@@ -131,6 +142,7 @@ class Week {
   /** Decides the logouts. Null in a week without them. */
   readonly #logouts: Prng | null
   readonly #writes: NightWrites
+  readonly #visits: NightVisits | null
   readonly #keeper: NightKeeper | null
   /** The browsers that have opened the room, or may do so at the next step. */
   readonly #people: SimBrowser[] = []
@@ -147,6 +159,7 @@ class Week {
     seed: string,
     hasKeeper: boolean,
     hasLogouts: boolean,
+    reopens: boolean,
     open: OpenGame | null,
     ends: GuestEnds | null,
     trace: Trace,
@@ -169,6 +182,7 @@ class Week {
       trace,
     )
     this.sim = sim
+    this.#visits = reopens ? new NightVisits(sim, new Prng(`visits of ${seed}`)) : null
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng)
     this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, ends !== null)
@@ -208,6 +222,7 @@ class Week {
         if (prng.chance(0.6)) await this.#night()
         const tab = this.sim.openTab(browser)
         if (prng.chance(0.1)) await this.#crashSoon(tab, 300)
+        else if (this.#visits && !this.#keeper) await this.#visits.opened(tab)
       } else if (this.#logouts?.chance(logoutShare.steps)) await this.#logOut(browser, this.#logouts)
       else if (tabs.length < 2 && prng.chance(0.3)) this.sim.openTab(browser)
       else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
@@ -219,6 +234,7 @@ class Week {
       await this.sim.world.run(prng.pick([500, 2_000, 5_000, 5_000, 10_000]))
       if (this.#logouts?.chance(steps === 1 ? logoutShare.lastEvening : logoutShare.evenings))
         await this.#evening(this.#logouts)
+      if (this.#visits && !this.#logouts) await this.#visits.split((one, isOnline) => this.#setOnline(one, isOnline))
       if (this.#floods > 0 && steps < 8 && prng.chance(0.5)) await this.#flood()
     }
   }
@@ -318,7 +334,7 @@ class Week {
     const prng = this.#prng
     const browser = this.#connect(this.sim.createBrowser({ wallOffset: prng.between(-skew, skew) }))
     browser.joinOptions = {
-      partition: prng.chance(this.#continuing) ? 'continue' : 'pause',
+      partition: this.#visits?.choose() ? 'reopen' : prng.chance(this.#continuing) ? 'continue' : 'pause',
       until: prng.pick(['ready', 'local']),
       ...(this.games && { user: browser.id }),
     }
@@ -462,6 +478,7 @@ class Week {
   }
 
   #disturbMerge(tab: SimTab): void {
+    this.#visits?.reset(tab, !this.#writes.isOver)
     if (this.#writes.isOver || this.#prng.chance(0.7)) return
     this.sim.world.after(this.#prng.between(0, 700), 'a merge is disturbed', () => {
       if (!tab.isOpen) return

@@ -79,6 +79,8 @@ export class RoomConnection {
   #port: HostPort | null = null
   /** Calls that wait for the next host. */
   #attached: (() => void)[] = []
+  /** The calls and requests that wait for the visit's first `ready`, in their order. Null after it (N12). */
+  #kept: (() => void)[] | null = null
   #status: HostStatus | null = null
   #lastHandle = 0
   #lastCall = 0
@@ -147,7 +149,36 @@ export class RoomConnection {
 
   /** True if the page needs the room: for a call, a request, or to be certain of what it holds. */
   get isWaiting(): boolean {
-    return this.isWanted || this.#waiting.size + this.#attached.length + this.#requests.size > 0
+    const unsent = this.#attached.length + (this.#kept?.length ?? 0)
+    return this.isWanted || this.#waiting.size + unsent + this.#requests.size > 0
+  }
+
+  /** True from `keepCalls` until the room is ready. */
+  get keepsCalls(): boolean {
+    return this.#kept !== null
+  }
+
+  /** Until the room is ready, what needs a majority stays in this page, where no `reset` makes it uncertain. */
+  keepCalls(): void {
+    if (!this.#ended) this.#kept ??= []
+  }
+
+  /**
+   * Returns true if `send` is kept for later. A holder's calls go to the host at once, since they must not outlive
+   * what it holds (S2).
+   */
+  keep(send: () => void): boolean {
+    return this.#mustKeep && Boolean(this.#kept?.push(send))
+  }
+
+  get #mustKeep(): boolean {
+    return this.#kept !== null && (this.#kept.length > 0 || !this.isHolding)
+  }
+
+  #sendKept(): void {
+    const kept = this.#kept ?? []
+    this.#kept = null
+    for (const send of kept) send()
   }
 
   /** False while the page is hidden. */
@@ -234,12 +265,14 @@ export class RoomConnection {
     this.#certainty = []
     for (const go of this.#attached) go()
     this.#attached = []
+    this.#sendKept()
     this.watches.expire()
     for (const listener of [...this.#listeners]) listener.ended?.(error)
   }
 
   /** Makes a call. Waits for the next host if there is none. Rejects with a `ComityError`. */
   async call<T extends CallType>(call: Extract<Call, { type: T }>): Promise<Answers[T]> {
+    if (this.#mustKeep && mayBeKept(call)) return new Promise((resolve) => this.keep(() => resolve(this.call<T>(call))))
     while (!this.#port && !this.#ended) await new Promise<void>((resolve) => this.#attached.push(resolve))
     const port = this.#port
     const write = (call as Call).type === 'write' ? (call as Extract<Call, { type: 'write' }>) : null
@@ -405,6 +438,7 @@ export class RoomConnection {
       case 'status':
         if (event.status.phase === 'ready' && this.#status?.phase !== 'ready') this.channels.search()
         this.#status = event.status
+        if (event.status.phase === 'ready') this.#sendKept()
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
@@ -480,6 +514,12 @@ export class RoomConnection {
     for (const listener of this.#listeners) listener.failed?.(failure)
     this.end(errorOf(failure))
   }
+}
+
+/** True for a call that needs a majority, and that no earlier host has had. */
+function mayBeKept(call: Call): boolean {
+  if ('consistency' in call) return call.consistency !== 'local'
+  return call.type === 'write' ? !call.trace : !['metrics', 'recover', 'leave', 'dismiss'].includes(call.type)
 }
 
 /** Calls that change nothing can be sent again to the next host. */

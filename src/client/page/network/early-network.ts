@@ -58,6 +58,7 @@ export class EarlyNetwork {
     const events: PageNetworkEvents = {
       failed: (failure) => this.#later(({ events }) => events.failed(failure)),
       forgotten: () => this.#later(({ events }) => events.forgotten()),
+      answered: () => this.#owner?.events.answered?.(),
     }
     const identity = { ...this.proposal, incarnation: { counter: 1 } }
     const platform = { ...browserNetwork, whenWorkerRuns: (run: () => void) => this.#later(run) }

@@ -45,6 +45,8 @@ export interface PageNetworkEvents {
    * joined it (N1).
    */
   forgotten(): void
+  /** A server or the transports have answered, for the first time or after a loss. */
+  answered?(): void
 }
 
 /** The parts that only some rooms load: a private one, one with transports, and one with `admission: 'server'`. */
@@ -59,6 +61,8 @@ const withoutServers = new WeakSet<RoomConnection>()
 
 /** A peer that was connected before the worker ran has greeted it after this long, ms: a few slow round trips. */
 const greetedWithin = 3_000
+/** The wait for a probe's reply at the start of a visit, ms. It is short, since the page has dialed for 3 s by then (N12). */
+const replyAtVisit = 1_000
 
 /** Begins what needs no identity, while the worker starts. `dialed`: the sockets that the page has opened for these URLs. */
 export function prepareNetwork(urls: readonly string[], dialed: readonly (WebSocket | undefined)[]): void {
@@ -166,9 +170,9 @@ export class PageNetwork {
     const dialing = obstacle && obstacle === this.#platform.withoutRelay ? this.#unlinked() : those('failing')
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
-    const { objection, isClaiming, remedy } = this.#signaling ?? {}
+    const { objection, isClaiming, remedy, answer, isKept } = this.#signaling ?? {}
     const [connecting, silent] = [those('connecting'), those('silent')]
-    return { shown, dialing, connecting, silent, obstacle, keepers, objection, isClaiming, remedy }
+    return { shown, dialing, connecting, silent, obstacle, keepers, objection, isClaiming, remedy, answer, isKept }
   }
 
   /**
@@ -177,13 +181,14 @@ export class PageNetwork {
    */
   async reasonAgainstFork(): Promise<string | null> {
     const { continueAfter } = this.#joining
+    const within = this.#connection.keepsCalls ? replyAtVisit : continueAfter && continueAfter / 2
     const dialed = this.#dialed()
     // The worker misses its quorum a moment before it knows which peers are silent.
     if (dialed.length > 0 && this.#connection.status?.phase === 'ready')
       return 'the room has its quorum: there is nothing to recover'
     const isTried = (id: string): boolean => !this.#mesh.isSound(id) || this.#mesh.isAnswering(id)
     const unheard = dialed.filter((id) => !this.#isHeard(id) && isTried(id))
-    const peerId = await this.#unreached.findMember(unheard, continueAfter && continueAfter / 2)
+    const peerId = await this.#unreached.findMember(unheard, within)
     if (peerId === null) return null
     const why = this.#unreached.obstacle?.message ?? 'this page is still trying to connect to it'
     return `the member ${peerId} is online, so the room is not recovered; ${why}`
@@ -199,8 +204,9 @@ export class PageNetwork {
     this.#signaling?.beginAgain()
   }
 
-  /** The network may work again, so tries all connections at once. */
-  kick(): void {
+  /** The network may work again, so tries all connections at once. `hasSlept`: a socket may be dead, and look open. */
+  kick(hasSlept = false): void {
+    if (hasSlept) this.#pingSignaling()
     this.#signaling?.kick()
     this.#mesh.kick()
   }
@@ -337,6 +343,7 @@ export class PageNetwork {
       ...(this.#joining.serverRelay && { relay: this.#serverRelay }),
       hasWaited: withoutServers.delete(this.#connection),
       createSocket: admission ? (url) => admission.guard(createSocket(url)) : createSocket,
+      onAnswer: () => this.#events.answered?.(),
       onEvent: (event) => this.#onSignaling(event),
     })
   }

@@ -63,7 +63,7 @@ export async function untilReady(peer: PagePeer, room: Pick<Room, 'ready' | 'dis
       else {
         survived.push(error)
         const isOffline = error instanceof SignalingError && error.reason === 'unreachable'
-        if (!isOffline || peer.partition === 'pause') look(error, clock.now().monotonic)
+        if (!isOffline || peer.partition !== 'continue') look(error, clock.now().monotonic)
       }
     })
   })

@@ -5,6 +5,7 @@
 import type { MemberRecord, Progress } from '../../../contract/messages.js'
 import type { ConnectionReason } from '../../../shared/failure.js'
 import type { Timer } from '../../../shared/instant.js'
+import { isKeeperId } from '../../../shared/keeper.js'
 import type { RoomConnection } from '../connection/connection.js'
 import type { Obstacle } from '../network/unreached.js'
 
@@ -15,7 +16,8 @@ export interface Waiting {
    * - `no-member`: this browser does not have the room, and has found no peer that has it.
    * - `unreachable`: a peer is there, and the links to it fail.
    * - `loading`: the worker is starting, connects to a member or receives the room from one, or the page's last peer
-   *   is leaving. With `continueAfter` also: the page has started or woken up, and looks for the others.
+   *   is leaving. With `continueAfter` or `partition: 'reopen'` also:
+   *   the page has started or woken up, and looks for the others.
    */
   readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
   /** With `loading`, during a long download: its bytes, about twice a second. */
@@ -45,6 +47,10 @@ export interface Surroundings {
   readonly connecting?: readonly string[]
   readonly silent?: readonly string[]
   readonly obstacle?: Obstacle | undefined
+  /** What of the page's signaling answers, apart from pairing. Only a server lists all peers. */
+  readonly answer?: 'server' | 'transport' | undefined
+  /** True if a server knows a keeper of the room, which may be down. */
+  readonly isKept?: boolean | undefined
   /** Those of `shown` that are keepers. */
   readonly keepers?: readonly string[]
   /** Why a signaling server does not let this page found the room. */
@@ -55,6 +61,11 @@ export interface Surroundings {
   readonly remedy?: string | undefined
 }
 
+/** True if a keeper is a member, or signaling knows one. */
+export function knowsKeeper({ isKept, keepers = [], others }: Surroundings): boolean {
+  return isKept || keepers.length > 0 || others.some(({ browserId }) => isKeeperId(browserId))
+}
+
 export interface WaitWatchOptions {
   readonly connection: RoomConnection
   surroundings(): Surroundings
@@ -62,6 +73,10 @@ export interface WaitWatchOptions {
   leaseIfContinuing(): number | null
   /** The page's option, ms. */
   readonly continueAfter?: number | undefined
+  /** Set with `partition: 'reopen'`. */
+  readonly reopening?: { review(why: Waiting, surroundings: Surroundings): Waiting } | undefined
+  /** True with `until: 'local'`. */
+  readonly isLocal?: boolean
   /** Begins a new history with the peers in reach. */
   goOn(): Promise<unknown>
   warn(text: string): void
@@ -89,7 +104,7 @@ const retryShare = 0.25
 const slowAfter = 10_000
 
 const remedies: Readonly<Record<Waiting['reason'], string>> = {
-  'no-quorum': `too few of its members are online. until: 'local' reads the last known state, partition: 'continue' works on alone, and a keeper (comity signal --keep) is always online`,
+  'no-quorum': 'too few of its members are online',
   'no-member': 'no member that has it is online, or no signaling server answers',
   unreachable: 'no connection to a member comes up',
   loading: 'the disk or the link to its leader is slow',
@@ -199,13 +214,15 @@ export class WaitWatch {
     wait.timer = connection.clock.after(lookEvery, () => this.#look())
     const surroundings = this.#options.surroundings()
     const found = this.#why(surroundings)
-    const why = found.reason === 'loading' ? { ...found, ...this.#download } : found
+    const isUsed = connection.isWaiting || !this.#options.isLeft()
+    const reviewed = (isUsed && this.#options.reopening?.review(found, surroundings)) || found
+    const why = found.reason === 'loading' ? { ...found, ...this.#download } : reviewed
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer
     // Without a copy of the room, `loaded` and `synced` wait too.
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
-    if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why)
+    if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why, surroundings)
     if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
     const shown = this.#withHint(why)
     const text = JSON.stringify(shown)
@@ -289,7 +306,7 @@ export class WaitWatch {
   }
 
   /** Warns a page that does not listen. */
-  #warnOnce(wait: Wait, { reason, message }: Waiting): void {
+  #warnOnce(wait: Wait, { reason, message }: Waiting, surroundings: Surroundings): void {
     const { connection, leaseIfContinuing, continueAfter, warn } = this.#options
     const { status } = connection
     // A worker that looks for a leader is not slow. Its status soon tells what the room lacks.
@@ -299,6 +316,20 @@ export class WaitWatch {
     const endsByItself = reason === 'loading' || (reason === 'unreachable' && !message) || goesOnSoon
     if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
-    warn(`is not ready (${reason}): ${message ?? remedies[reason]}. Pass onWaiting to join() to tell the user.`)
+    const text = message ?? remedies[reason] + (reason === 'no-quorum' ? this.#waysOut(surroundings) : '')
+    warn(`is not ready (${reason}): ${text}. Pass onWaiting to join() to tell the user.`)
+  }
+
+  /** The remedies for a missing majority that this page does not use yet. */
+  #waysOut(surroundings: Surroundings): string {
+    const { isLocal, reopening, leaseIfContinuing } = this.#options
+    const ways = [
+      !isLocal && "until: 'local' reads the last known state",
+      reopening
+        ? 'room.recover() goes on without them'
+        : !leaseIfContinuing() && "partition: 'continue' works on alone",
+      !knowsKeeper(surroundings) && 'a keeper (comity signal --keep) is always online',
+    ].filter(Boolean)
+    return ways.map((way, i) => (i === 0 ? '. ' : i < ways.length - 1 ? ', ' : ', and ') + way).join('')
   }
 }

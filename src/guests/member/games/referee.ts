@@ -183,7 +183,7 @@ export class Referee<S, A> {
     }
     const action = act.version === mark.version && port.engine.convert(sent)
     // A group that has gone on alone may have applied it under the older rules, and a merge would keep that.
-    const mayFork = member.peer.joining.partition === 'continue'
+    const mayFork = member.peer.joining.partition !== 'pause'
     if (!action) return mayFork ? doubted(act, ruling('outdated'), 'the game has newer rules now') : ruling('outdated')
     const { value } = contentOf<A>(action)
     let refusal = ruling('not-allowed')
