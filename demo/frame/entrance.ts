@@ -19,6 +19,10 @@ const access = {
 const faults: Readonly<Record<BrokenLink['fault'], readonly [title: string, text: string]>> = {
   missing: ['This link is cut off', 'It leads to a private room, but the secret at its end is missing.'],
   wrong: ['This link is incomplete or mistyped', 'It leads to a private room, but its secret does not fit that room.'],
+  foreign: [
+    'This link belongs to another app',
+    "It has that app's secret, and this page is Comity's demo. Start the app's own server, and reload.",
+  ],
 }
 
 /** The room of this page's link. Null if there is none: the page then says why, in place of its content. */
@@ -68,7 +72,8 @@ function showRoom({ name, secret }: RoomLink): void {
 function showFault({ fault }: BrokenLink): null {
   // Before there were private rooms, `#room=7` named the open room "room=7".
   const name = location.hash.slice(1)
-  byId('no-entry-named', HTMLElement).hidden = /&|secret/.test(name)
+  byId('no-entry-named', HTMLElement).hidden = fault === 'foreign' || /&|secret/.test(name)
+  byId('no-entry-advice', HTMLElement).hidden = fault === 'foreign'
   byId('no-entry-named-link', HTMLAnchorElement).hash = name.replaceAll('=', '%3D')
   return showNoEntry(...faults[fault])
 }

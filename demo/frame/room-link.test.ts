@@ -59,3 +59,10 @@ it('each new link is another room, with a room of its own for each page', async 
   }
   expect(new Set(addresses).size).toBe(6)
 })
+
+it.each([`#${secret}`, `#${secret.toUpperCase()}.`, `#/notes/${secret}`])(
+  "%s has another app's secret, and names no room",
+  async (fragment) => {
+    expect(await readLink(fragment)).toEqual({ fault: 'foreign' })
+  },
+)

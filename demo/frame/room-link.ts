@@ -10,10 +10,16 @@ export interface RoomLink {
   readonly secret: string | null
 }
 
-/** The link of a private room that opens nothing. `missing`: it has no secret. `wrong`: secret or name is cut or mistyped. */
+/**
+ * The link of a private room that opens nothing. `missing`: it has no secret. `wrong`: secret or name is cut or mistyped.
+ * `foreign`: it is a bare secret, as another app at this address makes them.
+ */
 export interface BrokenLink {
-  readonly fault: 'missing' | 'wrong'
+  readonly fault: 'missing' | 'wrong' | 'foreign'
 }
+
+/** A secret has 40 hex digits. A UUID without dashes has 32, and stays a name. */
+const secretDigits = /[0-9a-f]{40}/i
 
 const roomDefault = 'demo'
 
@@ -28,12 +34,17 @@ export async function newFragment(): Promise<string> {
 
 /** Whether a fragment is meant for a private room, whole or not. It must then never become the name of an open one, which servers see. */
 export function isPrivate(fragment: string): boolean {
+  return hasFields(fragment) || secretDigits.test(fragment)
+}
+
+function hasFields(fragment: string): boolean {
   return /^#room=|secret(=|%3D)/i.test(fragment)
 }
 
 /** Reads `location.hash`. Rejects with `UnsupportedError` for a private room in a page that is no secure context. */
 export async function readLink(fragment: string): Promise<RoomLink | BrokenLink> {
   if (!isPrivate(fragment)) return { name: decoded(fragment.slice(1)) || roomDefault, secret: null }
+  if (!hasFields(fragment)) return { fault: 'foreign' }
   // Some mail programs escape the whole fragment.
   const fields = new URLSearchParams(/(room|secret)=/.test(fragment) ? fragment.slice(1) : decoded(fragment.slice(1)))
   const [name, secret] = [fields.get('room') ?? '', fields.get('secret')]
