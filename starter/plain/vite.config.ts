@@ -5,6 +5,8 @@ export default defineConfig({
   // Relative addresses let the build run in any folder of a static host.
   base: './',
   plugins: [signaling()],
+  // Not Vite's 5173, where the service worker of Comity's demo or of another app may answer.
+  server: { port: 5273 },
   build: {
     rolldownOptions: {
       // The editor gets a file of its own, which browsers keep when only the app changes.

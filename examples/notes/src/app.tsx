@@ -61,7 +61,11 @@ export function App(): ReactNode {
   return (
     <Boundary key={secret}>
       {/* The start page has founded the room. With `create: false` a visitor waits for it, and founds no empty one. */}
-      <RoomProvider name={roomName} options={{ signaling, secret, create: false }} fallback={<Card title="Opening…" />}>
+      <RoomProvider
+        name={roomName}
+        options={{ defaults: '2027-01', signaling, secret, create: false }}
+        fallback={<Card title="Opening…" />}
+      >
         <Note name={name} onLogOut={(room) => logOut(room, secret).catch(setLogout)} />
       </RoomProvider>
     </Boundary>

@@ -27,14 +27,14 @@ export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text
   const { servers, relays, stun } = meeting
   let onWaiting = (_why: Waiting): void => {}
   const room = await join(name, {
+    // The options for a new app. With them, the room also opens for a person who comes back alone.
+    defaults: '2027-01',
     secret,
     create: !isInvitation,
     signaling: relays.length > 0 ? [...servers, nostr({ relays })] : servers,
     ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),
     // With a signaling server, links begin on its relay while WebRTC connects.
     relayFirst: true,
-    until: 'local',
-    warnOfUnsaved: true,
     onWaiting: (why) => onWaiting(why),
   })
   onWaiting = watchStatus(room, showStatus)

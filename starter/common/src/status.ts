@@ -36,9 +36,10 @@ export function watchStatus(room: Room, show: (text: string) => void): (why: Wai
 }
 
 /** Which page holds the microphone, and how many wait for it. */
-export function describeMicrophone(room: Room, { holder, waiters, mine }: LockObservation): string {
+export function describeMicrophone(room: Room, { holder, waiters, mine, isLive }: LockObservation): string {
   // A holder that is cut off cannot hear that another page has got the lock.
   if (mine === 'unsure') return 'Please pause: this page has lost touch with the room'
+  if (!isLive && mine !== 'held') return 'Not available right now'
   if (holder === null) return 'Free'
   const speaker = holder === room.peerId ? 'You speak' : 'Another page speaks'
   return waiters.length > 0 ? `${speaker}, ${waiters.length} waiting` : speaker

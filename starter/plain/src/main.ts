@@ -1,6 +1,7 @@
 import type { Room } from 'comity'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
 import { showNote } from './note.ts'
+import { showNotices } from './notices.ts'
 import { joinRoom, meeting, readLink } from './room.ts'
 import { describeError, describeMicrophone } from './status.ts'
 
@@ -10,6 +11,7 @@ const element = <T extends HTMLElement>(id: string): T => document.getElementByI
 function showMicrophone(room: Room): void {
   room.locks.observe('microphone').subscribe((view) => {
     element('microphone').textContent = describeMicrophone(room, view)
+    element('microphone').parentElement?.classList.toggle('stale', !view.isLive)
   })
   const button = element('speak')
   button.onclick = async function speak() {
@@ -46,6 +48,7 @@ function showStatus(text: string): void {
 
 async function start(): Promise<void> {
   const room = await joinRoom(await readLink(), showStatus)
+  showNotices(room, element('notices'))
   showNote(room, element('note'))
   room.unsaved.subscribe((count) => (element('saving').hidden = count === 0))
   showMicrophone(room)

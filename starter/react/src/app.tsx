@@ -3,6 +3,7 @@ import { RoomProvider, useLock, useObservable, useRoom } from 'comity/react'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { copyInvite, inviteCode, inviteHint, isLocal } from './invite.ts'
 import { showNote } from './note.ts'
+import { showNotices } from './notices.ts'
 import { meeting } from './room.ts'
 import { describeMicrophone } from './status.ts'
 
@@ -15,6 +16,7 @@ export function App({ room, status }: { room: Room | null; status: string }): Re
         <p id="status" role="status">
           {status}
         </p>
+        {room && <Notices room={room} />}
       </header>
       <RoomProvider room={room}>
         <Note />
@@ -26,6 +28,13 @@ export function App({ room, status }: { room: Room | null; status: string }): Re
       </footer>
     </>
   )
+}
+
+/** A way out of a long wait, and the writes that conflict after a time apart. */
+function Notices({ room }: { room: Room }): ReactNode {
+  const parent = useRef<HTMLDivElement>(null)
+  useEffect(() => showNotices(room, parent.current as HTMLElement), [room])
+  return <div ref={parent} />
 }
 
 /** A shared text: all pages may type at once, also offline. */
@@ -52,7 +61,7 @@ function Microphone(): ReactNode {
   return (
     <section>
       <h2>Microphone</h2>
-      <div className="row">
+      <div className={view?.isLive ? 'row' : 'row stale'}>
         <p id="microphone" role="status">
           {view && describeMicrophone(room, view)}
         </p>

@@ -1,0 +1,77 @@
+/** People who use a starter's app, each with a Chromium and a profile of their own. Not on Windows. */
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { type BrowserContext, chromium, type Page } from '@playwright/test'
+import { onTestFinished } from 'vitest'
+import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { stoppable } from '../browser/stoppable.js'
+import { expect } from '../tools/desk.js'
+
+export class Visitor {
+  /** The page of the present visit. */
+  page!: Page
+  readonly #profile: string
+  #browser: BrowserContext | null = null
+  readonly #errors: Error[] = []
+  #mend = (): void => {}
+
+  /** The profile is a new folder in `parent`. The test fails at its end if a page had an uncaught error. */
+  constructor(parent: string) {
+    this.#profile = mkdtempSync(join(parent, 'profile-'))
+    onTestFinished(async () => {
+      await this.quit()
+      expect(this.#errors).toEqual([])
+    })
+  }
+
+  async open(url: string): Promise<void> {
+    const options = { executablePath: ensureChromium().path, args: [...chromiumArgs] }
+    this.#browser ??= await chromium.launchPersistentContext(this.#profile, options)
+    this.page = (await this.#browser.newPage()).on('pageerror', (error) => this.#errors.push(error))
+    this.page.setDefaultTimeout(120_000)
+    await this.page.goto(url)
+  }
+
+  /** Closes the tab once all is saved. */
+  async close(): Promise<void> {
+    await expect(this.page.getByText('Saving…')).toBeHidden()
+    await Promise.all([this.page.waitForEvent('close'), this.page.close({ runBeforeUnload: true })])
+  }
+
+  async quit(): Promise<void> {
+    this.mend()
+    await this.#browser?.close()
+    this.#browser = null
+  }
+
+  press(name: string): Promise<void> {
+    return this.page.getByRole('button', { name }).click()
+  }
+
+  sees(text: string): Promise<void> {
+    return expect(this.page.locator('body')).toContainText(text)
+  }
+
+  /** Stops the whole browser until `mend`. */
+  async closeLid(): Promise<void> {
+    const { stop, wake } = await stoppable(this.page.context())
+    this.#mend = wake
+    stop()
+  }
+
+  /** Stops the browser's network process until `mend`. The page runs on, and its sockets stay open and silent. */
+  async loseNetwork(): Promise<void> {
+    const session = await this.#browser?.browser()?.newBrowserCDPSession()
+    const found = await session?.send('SystemInfo.getProcessInfo')
+    const pid = found?.processInfo.find(({ type }) => /network/i.test(type))?.id
+    if (!pid) throw new Error('expected a Chromium with a network process')
+    this.#mend = () => void process.kill(pid, 'SIGCONT')
+    process.kill(pid, 'SIGSTOP')
+  }
+
+  mend(): void {
+    this.#mend()
+    this.#mend = () => {}
+  }
+}
