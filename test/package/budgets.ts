@@ -2,15 +2,15 @@
 import { gzip } from 'pako'
 
 /**
- * Bytes after gzip. Each budget is the size in release 0.8.0 plus 4,096. On a slow phone line (1.6 Mbit/s), 200,000 bytes
- * take one second.
+ * Bytes after gzip. Each budget is the size in release 0.9.0 plus 5,120, or plus 40,960 for the tarball. On a slow
+ * phone line (1.6 Mbit/s), 200,000 bytes take one second.
  */
 export const budgets = {
   /** What an app with one lock downloads until it holds that lock. */
-  firstLock: { 'among tabs': 197_659, 'with signaling': 220_902 },
+  firstLock: { 'among tabs': 202_496, 'with signaling': 225_755 },
   /** What a guest with one observable downloads. */
-  guest: 40_891,
-  tarball: 1_739_398,
+  guest: 42_058,
+  tarball: 1_772_421,
 } as const
 
 /** The sum of the files' bytes after gzip. pako is pinned, while the result of `node:zlib` depends on the build of Node. */

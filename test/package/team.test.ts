@@ -2,7 +2,6 @@
 import { resolve } from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, describe, it } from 'vitest'
-import { isDue } from '../released/builds.js'
 import { isThorough } from '../thorough.js'
 import { Project } from '../tools/project.js'
 import { createApp, refreshApp } from '../tools/team/install.js'
@@ -49,8 +48,8 @@ describe.skipIf(process.platform === 'win32')("a team's app", { timeout }, () =>
     it('keeps each draft and summary', () => inOffice(app, keepEachSummary))
     it('gives the next account in a browser nothing of the last', () => inOffice(app, shareABrowser))
     it('shows the text of a document that a restore has lost', () => inOffice(app, outliveARestore))
-    for (const release of ['0.7.0', '0.8.0'] as const)
-      it.runIf(isDue(release))(`opens the data folder of ${release}`, () =>
+    for (const release of ['0.7.0', '0.8.0', '0.9.0'] as const)
+      it.runIf(isThorough || release !== '0.7.0')(`opens the data folder of ${release}`, () =>
         inOffice(app, (office) => openReleasedData(office, release)),
       )
     it('finishes the uploads of a document that the user has left', () => inOffice(app, leaveDuringUploads))

@@ -8,7 +8,10 @@ import type { Office } from './office.js'
 import { field, follow, logIn, press, saveSummary, shows, showsPhotos } from './people.js'
 import { expectPictureAlone } from './photo.js'
 
-export async function openReleasedData({ app, data, start, open }: Office, release: '0.7.0' | '0.8.0'): Promise<void> {
+export async function openReleasedData(
+  { app, data, start, open }: Office,
+  release: '0.7.0' | '0.8.0' | '0.9.0',
+): Promise<void> {
   const recording = gunzipSync(readFileSync(join(root, `test/released/team-${release}.json.gz`)))
   const { link, files }: { link: string; files: Record<string, string> } = JSON.parse(String(recording))
   for (const [name, content] of Object.entries(files)) {
