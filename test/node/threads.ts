@@ -33,6 +33,12 @@ async function inThread(job: keyof typeof jobs, options: Options): Promise<{ thr
   return { thread, result }
 }
 
+/** The thread exits without leaving its rooms. If `terminate()` interrupts a call into `lmdb`, that package aborts the process. */
+async function end(thread: Worker): Promise<void> {
+  thread.postMessage('exit')
+  await once(thread, 'exit')
+}
+
 const visitInThread = async (options: Options): Promise<unknown> => (await inThread('visit', options)).result
 const say = (value: unknown): void => console.log(JSON.stringify(value))
 
@@ -49,7 +55,7 @@ const stories: Record<string, (options: Options) => Promise<void>> = {
     const told = once(process, 'SIGTERM')
     say(await visitInThread(options))
     await told
-    await thread.terminate()
+    await end(thread)
     say(await visitInThread(options))
   },
   /** The main thread writes to the keeper of a thread, and a newcomer reads. */
@@ -60,7 +66,7 @@ const stories: Record<string, (options: Options) => Promise<void>> = {
     const room = await join('room', { signaling: result })
     say({ visits: await room.counter('visits').add(1), links: room.members.current.flatMap(({ link }) => link ?? []) })
     await room.leave()
-    await thread.terminate()
+    await end(thread)
   },
 }
 
@@ -69,5 +75,6 @@ if (isMainThread) {
   await stories[story]?.(JSON.parse(options))
 } else {
   const { job, options } = workerData as { job: keyof typeof jobs; options: Options }
+  if (job !== 'visit') parentPort?.once('message', () => process.exit()).unref()
   parentPort?.postMessage(await jobs[job](options).catch(({ name, reason, message }) => ({ name, reason, message })))
 }
