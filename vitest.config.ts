@@ -34,13 +34,15 @@ const mocking = findTests(/\bvi\.(mock|resetModules)\(|import \* as (\w+) from '
 /** Tests that replace globals, or run in jsdom. They share nothing with others, which may have loaded the real ones. */
 const isolated = findTests(/\b(vi\.stubGlobal|useQuickTime)\(|@vitest-environment/)
 
-/** The settings of a project in which Node loads `src`, except for its tests: see `test/native.ts`. */
+/** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */
 const native = {
   setupFiles: 'test/native.ts',
   env: { COMITY_SIMPLE_PEER: await cacheSimplePeer() },
   server: {
     deps: {
-      external: [new RegExp(`^${normalizePath(join(root, 'src')).replace(/\W/g, '\\$&')}/.*(?<!\\.test)\\.ts$`)],
+      external: [
+        new RegExp(`^${normalizePath(join(root, 'src')).replace(/\W/g, '\\$&')}(?!.*/test-)/.*(?<!\\.test)\\.ts$`),
+      ],
     },
   },
 }

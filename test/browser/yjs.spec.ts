@@ -216,10 +216,12 @@ test('a damaged copy is a StorageError, and clearData() deletes it', async ({ me
 })
 
 test('a full disk is a StorageError', async ({ meet }) => {
-  const tab = await (await meet('one browser')).open()
-  const session = await tab.page.context().newCDPSession(tab.page)
+  // Before the first write, since IndexedDB remembers the free space for 30 s.
+  const tab = await (await meet('one browser')).open(async ({ page }) => {
+    const session = await page.context().newCDPSession(page)
+    await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(page.url()).origin, quotaSize: 1_000_000 })
+  })
   await openNotes(tab, 'Ann')
-  await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(tab.page.url()).origin, quotaSize: 1_000_000 })
   await until(
     'a write fails',
     async () => {
