@@ -135,6 +135,8 @@ it.each(Object.keys(moments).slice(1) as (keyof typeof moments)[])(
     connect()
     await story.until(() => moments[moment](c))
     story.cutOff(c, [a, b])
+    // Without a further write, a fork with the whole log would continue (N3).
+    await set(story, a, 'shared', 'later')
     await story.pass(13_000)
     story.heal()
     await allInOne(story, gates)

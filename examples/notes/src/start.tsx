@@ -28,7 +28,7 @@ export function NameForm({ onDone }: { onDone: (name: string) => void }): ReactN
 /** Founds a private room, empty or from a backup, and resolves with its secret. */
 async function createNote(backup?: File): Promise<string> {
   const secret = await createSecret(roomName)
-  const room = await join(roomName, { signaling, secret })
+  const room = await join(roomName, { defaults: '2027-01', until: 'ready', signaling, secret })
   try {
     if (backup) await room.import(await backup.arrayBuffer())
   } catch (error) {

@@ -94,6 +94,8 @@ describe.runIf(released.length > 0)("today's types", () => {
     // An alternative that a later release has added to a union has to stay, for the programs of that release.
     const isNewest = release === releaseNames.at(-1)
     const breaks = breaksBetween(entries, today, libraryBuilt).filter(({ kind }) => isNewest || kind !== 'may now be')
-    expect(breaks.map(textOf)).toEqual([])
+    // The library gives no program these options back, so only a program that passes the new value meets it.
+    const newChoice = /^(Node)?JoinOptions\.partition may now be "reopen"$/
+    expect(breaks.map(textOf).filter((text) => !newChoice.test(text))).toEqual([])
   })
 })
