@@ -100,3 +100,9 @@ it('makes all peers of two groups meet at once, in the longest pause of their he
   await pass(100)
   expect(peers.map(({ shown }) => shown.size)).toEqual([3, 3, 3, 3])
 })
+
+it('[N12] counts as no answer of signaling, so a room does not reopen by it', async () => {
+  const { client } = enter('ann', floods()[0])
+  await pass(100)
+  expect([client.up, client.answer]).toEqual([true, undefined])
+})

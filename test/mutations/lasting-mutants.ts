@@ -217,6 +217,14 @@ const data: readonly RoomMutant[] = [
     tests: { files: ['test/scenario/cut-merge.test.ts'], title: 'the majority keeps its lock' },
   },
   {
+    name: 'a peer that leaves its history still makes a claim',
+    file: 'host/history/history.ts',
+    find: '(this.#ending ? null : this.#lineage)',
+    replace: 'this.#lineage',
+    cites: ['N12'],
+    tests: { files: ['src/host/history/merge.test.ts'], title: 'makes no claim when its look ends' },
+  },
+  {
     name: 'a room reopens in the middle of a visit',
     file: 'client/page/waiting/reopening.ts',
     find: '!connection.keepsCalls',

@@ -33,6 +33,8 @@ async function meet(seed: string, count = 2, options: SimBrowser['joinOptions'] 
   while (tabs.length < count) tabs.push(await ready(story, visit(story, options)))
   await story.until(() => tabs.every((tab) => story.hostOf(tab).host.status.configuration.voters.length === count))
   await set(story, ann, 'title', 'Monday')
+  // A page cannot hand over its vote right after a change of voters, and stores its last commit 100 ms late.
+  await story.pass(500)
   return { story, tabs, ann, bob: tabs[1] as SimTab }
 }
 
@@ -69,8 +71,6 @@ describe('[N12] a page that returns alone', () => {
 
   it('waits while no signaling answers, and its calls keep their bounds and their order', async () => {
     const { story, ann, bob } = await meet('offline')
-    // The last known state can lack a page's last 100 ms.
-    await story.pass(500)
     await night(story, ann, bob)
     story.sim.registrar?.goDown()
     const back = visit(story, invited, ann)

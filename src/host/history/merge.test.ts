@@ -1,10 +1,13 @@
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { put } from '../../machine/test-script.js'
 import { noEntry } from '../../raft/entry.js'
+import { Late } from '../../shared/late.js'
 import type { Lineage } from '../../storage/storage.js'
+import { lateCode } from '../late-code.js'
 import { TestContext } from '../test-context.js'
 import type { Stranger } from '../wire/peers.js'
 import type { HistoryClaim } from './compare.js'
+import { OwnHistory } from './history.js'
 import { HistoryMerge } from './merge.js'
 
 const mine: Lineage = { roomId: 'room', epoch: 0, forkId: '' }
@@ -236,4 +239,22 @@ describe('[N2] a peer of the older room without a quorum', () => {
     merge.heard(stranger(younger), claimOf(younger, { branches: [], foundedAt: context.machine.foundedAt + 1 }))
     expect(left).toEqual(leaves ? [{ lineage: younger, partsAt: 1 }] : [])
   })
+})
+
+it('[N12] a peer that has decided to leave its history makes no claim when its look ends', () => {
+  lead()
+  write()
+  const lookout = { isLooking: true, doubts: () => false, tick() {} }
+  Object.assign(context, { lookout })
+  const actions = { logged: () => context.machine, archived: () => [] }
+  const history = new OwnHistory(context, { lineage: mine, actions, late: Late.of(lateCode) } as never)
+  const sent = vi.spyOn(context.peers, 'sendToStranger')
+  history.claimed(stranger(fork), claimOf(fork))
+  expect(history.ending?.successor).toBe(fork)
+
+  lookout.isLooking = false
+  merge = history.merge.value as HistoryMerge
+  merge.tick()
+  confirm(context.machine.appliedIndex)
+  expect(sent).not.toHaveBeenCalled()
 })
