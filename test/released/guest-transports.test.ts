@@ -3,9 +3,9 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { importRelease } from '../../bench/release.js'
 import { createHall, today } from '../../src/guests/test-hall.js'
 import { Bus } from '../../src/signaling/transport/test-bus.js'
-import { isInHistory } from './builds.js'
+import { isDue, isInHistory } from './builds.js'
 
-describe.runIf(isInHistory('0.6.0'))('[U5] beside release 0.6.0', () => {
+describe.runIf(isDue('0.6.0') && isInHistory('0.6.0'))('[U5] beside release 0.6.0', () => {
   let old: typeof today
   beforeAll(async () => {
     const files = ['member/door', 'places/ways', 'guest/visit'].map((name) => `src/guests/${name}.ts`)
