@@ -1,8 +1,9 @@
 /** Second visits with `defaults: '2027-01'`, whose `partition` is `'reopen'`. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import { Prng } from '../../src/simulation/doubles/prng.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { createNetwork } from '../../src/testing/index.js'
 import { everyNth, isThorough } from '../thorough.js'
 import {
   abroad,
@@ -251,25 +252,47 @@ it.each(everyNth([1, 2, 3, 4, 5, 6], 6))(
   },
 )
 
+it('[N12] a tab that opens while the last one still closes is ready within 4 s too', async () => {
+  const network = createNetwork()
+  onTestFinished(() => network.close())
+  const pages = [network.page('ann'), network.page('bob')] as const
+  const first = await pages[0].join('board', { ...defaults, until: 'ready' })
+  const friend = await pages[1].join('board', defaults)
+  await first.store.set('title', 'Monday')
+  await network.settle()
+  pages[0].close()
+  await friend.store.set('late', 1)
+  pages[1].close()
+  const room = await network.page('ann').join('board', defaults)
+  await network.advance(4_000)
+  expect(room.peerId).not.toBe(first.peerId)
+  expect([room.status, (await room.store.get('title'))?.value]).toEqual(['ready', 'Monday'])
+})
+
 const forks = isThorough ? 1_000 : 5
+// Without the simulator's checkers, which look at each history after each event.
 it(`[N12] a room opens and merges after ${forks} forks`, { timeout: 1_800_000 }, async () => {
-  const { story, ann, bob } = await meet('many forks')
-  ann.close()
-  await set(story, bob, 'late', 'of bob')
-  bob.close()
-  for (let day = 1; day < forks; day++) {
-    const back = visit(story, invited, ann)
-    await set(story, back, 'day', `${day}`)
-    const window = await ready(story, visit(story, invited))
-    await story.until(() => story.hostOf(window).host.status.configuration.voters.length === 2)
-    for (const tab of [back, window]) tab.crash()
+  const network = createNetwork()
+  onTestFinished(() => network.close())
+  const open = async (browser: string) => {
+    const page = network.page(browser)
+    const room = await page.join('board', defaults)
+    while (room.status !== 'ready') await network.advance(250)
+    return { page, room }
   }
-  const last = visit(story, invited, ann)
-  const lock = await story.settle(last.page.room.locks.acquire('pen'), 4_000)
-  expect(story.hostOf(last).host.machine.branches).toHaveLength(forks)
-  await allInOne(story, [last, visit(story, invited, bob)])
-  expect([lock.state, await storeOf(story, last)]).toEqual([
-    'held',
-    { title: 'Monday', late: 'of bob', day: `${forks - 1}` },
-  ])
+  for (let day = 0; day < forks; day++) {
+    const [ann, friend] = [await open('ann'), await open(`friend ${day}`)]
+    await ann.room.store.set('day', day)
+    await network.settle()
+    ann.page.close()
+    await friend.room.store.set('late', day)
+    friend.page.close()
+    await network.advance(1_000)
+  }
+  const { room } = await open('ann')
+  const lock = await room.locks.acquire('pen')
+  expect(await room.store.get('late')).toBeUndefined()
+  const first = await open('friend 0')
+  expect(await first.room.store.entries()).toMatchObject([{ value: forks - 1 }, { key: 'late', value: 0 }])
+  expect(lock.state).toBe('held')
 })

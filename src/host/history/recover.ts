@@ -100,7 +100,7 @@ export class Recovery {
 
   /** The page calls `recover()`. */
   begin(done: Done, founds: Founding = 'after-search'): void {
-    const { raft, self, now, lookout } = this.#context
+    const { raft, self, now, lookout, visit, peers } = this.#context
     if (raft.hasQuorum) {
       done(refused('the room has its quorum: there is nothing to recover'))
       return
@@ -109,7 +109,9 @@ export class Recovery {
       done(refused('this peer has just started, woken up or joined a fork, and still looks for the others'))
       return
     }
-    const isOutside = raft.configuration.voters.length === 0
+    // N12: a new tab has found the room if the log of a closed tab has it.
+    const hasLog = visit && peers.all().some(({ resident, founded }) => resident && founded)
+    const isOutside = raft.configuration.voters.length === 0 && !hasLog
     if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {
       done(refused(`this peer has not reached the room yet, and looks for it for ${foundAnewAfter} ms`))
       return

@@ -222,7 +222,7 @@ export class WaitWatch {
     wait.isAlone &&= !seesPeer
     // Without a copy of the room, `loaded` and `synced` wait too.
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
-    if (holdsUp && !this.#options.isLeft()) this.#warnOnce(wait, why, surroundings)
+    if (holdsUp && reviewed === found && !this.#options.isLeft()) this.#warnOnce(wait, why, surroundings)
     if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
     const shown = this.#withHint(why)
     const text = JSON.stringify(shown)
