@@ -4,9 +4,8 @@
  */
 import module from 'node:module'
 import { pathToFileURL } from 'node:url'
-import { root } from '../scripts/tree.js'
 
-const hooks = `${root}/test/native-hooks.mjs`
+const hooks = `${import.meta.dirname}/native-hooks.mjs`
 /** Vitest runs this file again for each test file of a worker. */
 const isRegistered = Symbol.for('comity.native-hooks')
 

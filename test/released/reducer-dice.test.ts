@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { type Replicated, type Rules, replicate } from '../../src/reducer/index.js'
 import { Table } from '../../src/reducer/test-pages.js'
 import { isThorough } from '../thorough.js'
-import { isDue, isInHistory } from './builds.js'
+import { isInHistory } from './builds.js'
 import { loadReleasedReducer } from './reducer.js'
 
 type Dice = Record<string, number>
@@ -43,7 +43,7 @@ async function race(table: Table, pages: readonly { game: Replicated<Dice, strin
   return confirmed
 }
 
-describe.runIf(isDue('0.5.0') && isInHistory('0.5.0'))('if reduce refuses some draws', () => {
+describe.runIf(isInHistory('0.5.0'))('if reduce refuses some draws', () => {
   const gaps = isThorough ? [0, 3, 7, 10, 15, 20, 30, 50] : [3, 15]
 
   it.each(gaps)('pages of 0.5.0 are told, and no confirmed action is lost: %i ms apart', async (gap) => {

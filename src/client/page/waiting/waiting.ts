@@ -328,7 +328,9 @@ export class WaitWatch {
       reopening
         ? 'room.recover() goes on without them'
         : !leaseIfContinuing() && "partition: 'continue' works on alone",
-      !knowsKeeper(surroundings) && 'a keeper (comity signal --keep) is always online',
+      knowsKeeper(surroundings)
+        ? 'a keeper of this room may be down'
+        : 'a keeper (comity signal --keep) is always online',
     ].filter(Boolean)
     return ways.map((way, i) => (i === 0 ? '. ' : i < ways.length - 1 ? ', ' : ', and ') + way).join('')
   }
