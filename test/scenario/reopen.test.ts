@@ -276,13 +276,16 @@ it(`[N12] a room opens and merges after ${forks} forks`, { timeout: 1_800_000 },
   onTestFinished(() => network.close())
   const open = async (browser: string) => {
     const page = network.page(browser)
-    const room = await page.join('board', defaults)
-    while (room.status !== 'ready') await network.advance(250)
+    const room = await page.join('board', { ...defaults, limits: { snapshotEvery: 100 } })
+    for (let ms = 0; ms < 4_000 && room.status !== 'ready'; ms += 250) await network.advance(250)
+    expect([room.status, room.error], browser).toEqual(['ready', null])
     return { page, room }
   }
   for (let day = 0; day < forks; day++) {
     const [ann, friend] = [await open('ann'), await open(`friend ${day}`)]
     await ann.room.store.set('day', day)
+    // The sessions of absent friends end only in a visit of over a minute.
+    if (day % 25 === 24) await network.advance(70_000)
     await network.settle()
     ann.page.close()
     await friend.room.store.set('late', day)
