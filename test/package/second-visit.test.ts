@@ -8,6 +8,7 @@ import { freePort } from '../../scripts/port.js'
 import type { Room } from '../../src/index.js'
 import { strfry } from '../../src/nostr/test-policies.js'
 import { startRelay } from '../../src/nostr/test-relay.js'
+import { blockOf } from '../recipes/blocks.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { expect, samplesOf } from '../tools/desk.js'
 import { pack } from '../tools/pack.js'
@@ -174,6 +175,26 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     bob.mend()
     for (const text of ['Another page speaks', 'Applause: 2']) await bob.sees(text)
     await ann.sees('You speak')
+  })
+
+  it.runIf(hosting === 'npm run dev')("README's quiz opens for a lone player, and goes on by one click", async () => {
+    app.write('quiz.ts', blockOf('README.md', 'buzzer').text)
+    app.write('quiz.html', '<body><script type="module" src="/quiz.ts"></script></body>')
+    const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
+    const buzz = async (one: Visitor) => {
+      await one.press('Buzz')
+      for (const text of ['Your answer!', 'Buzz']) await one.sees(text)
+    }
+    for (const isReturn of [false, true]) {
+      if (isReturn) for (const one of [ann, bob]) await one.close()
+      for (const one of [ann, bob]) {
+        await one.open(`${url}quiz.html`)
+        await buzz(one)
+      }
+    }
+    await ann.closeLid()
+    await bob.press('Waiting for the others')
+    await buzz(bob)
   })
 
   it("a developer clears the site's data: one click starts her room again", async () => {
