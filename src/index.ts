@@ -52,6 +52,7 @@ export type { Member, Metrics, Room, RoomEventMap, RoomReset, RoomStatus, Settin
 export { createSecret, roomAddress, type SecretOptions } from './client/secret.js'
 export type { Permit } from './client/semaphore/permit.js'
 export type { AcquireOptions, Semaphore, SemaphoreOptions } from './client/semaphore/semaphore.js'
+export { type Edit, type EditState, editKey } from './client/store/edit.js'
 export {
   createFence,
   type FenceClaim,
@@ -65,6 +66,7 @@ export type {
   Expectation,
   Fence,
   MergeOptions,
+  ObserveOptions,
   ReadOptions,
   Revised,
   SetOptions,
@@ -101,6 +103,7 @@ export type {
 export type { VariableVersion } from './client/variables/versions.js'
 export type { Limits, Timing } from './machine/command.js'
 export type { ConnectionReason } from './shared/failure.js'
+export type { Register } from './shared/register.js'
 export type { StorageReason } from './shared/storage-fault.js'
 export type { Storable, Value } from './shared/value.js'
 export type { SignalingTransport } from './signaling/transport/transport.js'

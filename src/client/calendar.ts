@@ -135,7 +135,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     const slot = checkSlot(booking, 'booking')
     const value = checkValue({ ...slot, attributes: booking.attributes, peerId: this.#identity.peerId }, 'booking')
     const stored = { key: this.#guard + this.#newId(), value, ephemeral: Boolean(booking.ephemeral) }
-    return this.#inTurn(options, async (bounds) => {
+    return this.#inTurn(stored.key, options, async (bounds) => {
       const isBooked = await this.#put(stored, slot, 0, bounds).catch((error) => {
         if (!(error instanceof IncompatiblePeerError)) throw error
         return this.#transact(stored, slot, bounds)
@@ -150,7 +150,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     this.#checkKey(key)
     const slot = checkSlot(to, 'to')
     let attempts = 0
-    return this.#inTurn(options, async (bounds) => {
+    return this.#inTurn(key, options, async (bounds) => {
       // The room compares the revision, so the first attempt saves a round trip by reading this peer's copy.
       const isLocal = attempts++ === 0 && this.#scope.connection.status?.phase === 'ready'
       const { entries } = await this.#scope.writing.ask(
@@ -175,7 +175,7 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     const given = checkOptions(options, 'a calendar', `consistency, ${waitOptions}`)
     const consistency = checkConsistency(given.consistency ?? 'linearizable')
     this.#scope.check()
-    const { bookings } = await this.#read(slot, consistency, this.#scope.boundsOf({ ...given }))
+    const { bookings } = await this.#read(slot, consistency, this.#scope.boundsOf({ ...given }), this.#scope)
     return bookings.map(bookingOf<A>).sort(byStart)
   }
 
@@ -222,7 +222,11 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
    * Repeats `attempt` while it returns null, because another page has changed what it read. The calls
    * of a page take turns, so that a booking finds the slot that an earlier move has freed.
    */
-  #inTurn(options: unknown, attempt: (bounds: WaitBounds) => Promise<Booking<A> | null>): Promise<Booking<A>> {
+  #inTurn(
+    key: string,
+    options: unknown,
+    attempt: (bounds: WaitBounds) => Promise<Booking<A> | null>,
+  ): Promise<Booking<A>> {
     const bounds = this.#scope.boundsOf(optionsOf(options, 'a calendar', waitOptions))
     const turns = this.#scope.once(`calendar ${this.prefix}`, (): { last?: Promise<unknown> } => ({}))
     const write = async () => {
@@ -231,8 +235,11 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
         if (booking) return booking
       }
     }
-    const written = this.#scope.writeInSteps(() => turns.last?.then(write, write) ?? write())
-    turns.last = written
+    const written = this.#scope.writeKey(key, bounds, () => {
+      const inTurn = turns.last?.then(write, write) ?? write()
+      turns.last = inTurn
+      return inTurn
+    })
     return unlessAborted(written, bounds.signal)
   }
 
@@ -266,13 +273,13 @@ export class RoomCalendar<A = Value> implements Calendar<A> {
     if (conflicts.length > 0) throw new ConflictError(this.prefix, slot, conflicts.sort(byStart))
   }
 
-  #read(range: Slot, consistency: 'linearizable' | 'local', { whenNoQuorum }: WaitBounds): Promise<CalendarRecord> {
-    return this.#scope.writing.view(
-      'calendar',
-      this.#nameOf(range),
-      consistency,
-      consistency === 'local' ? 'wait' : whenNoQuorum,
-    )
+  #read(
+    range: Slot,
+    consistency: 'linearizable' | 'local',
+    { whenNoQuorum }: WaitBounds,
+    scope = this.#scope.writing,
+  ): Promise<CalendarRecord> {
+    return scope.view('calendar', this.#nameOf(range), consistency, consistency === 'local' ? 'wait' : whenNoQuorum)
   }
 
   #nameOf({ start, end }: Slot): string {

@@ -1,4 +1,5 @@
 import { completeWorker } from '../bridge/client.js'
+import type { DeclaredPresence, DeclaredState, Given } from '../shared/register.js'
 import type { Storable, Value } from '../shared/value.js'
 import type { JoinOptions } from './options.js'
 import { browserPlatform, forgetRoom } from './page/browser-platform.js'
@@ -34,9 +35,9 @@ export const installed: PageRooms[] = []
  *
  * This module can be imported on a server; only the call needs a page.
  */
-export function join<P = Value, S = Value>(
+export function join<P = DeclaredState, S = DeclaredPresence>(
   room: string,
-  options: JoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
+  options: JoinOptions<Given<'state', P>> & { state?: Value | NoInfer<Storable<P>> | undefined } = {},
 ): Promise<Room<P, S>> {
   const page = installed.at(-1)
   if (page) return page.join(room, options)

@@ -1,8 +1,9 @@
 import type { Limits, RoomSettings, Timing } from '../machine/command.js'
 import { defaultLimits, defaultTiming, durationMax, limitMax, votersMax } from '../machine/settings.js'
+import type { DeclaredState } from '../shared/register.js'
 import { type RoomKeys, roomNameMax } from '../shared/secret.js'
 import { userMax } from '../shared/user.js'
-import { encodeValue, type Value, valueBytesMax } from '../shared/value.js'
+import { encodeValue, valueBytesMax } from '../shared/value.js'
 import { parseSignaling } from '../signaling/client/urls.js'
 import type { SignalingTransport } from '../signaling/transport/transport.js'
 import { checkMembers, checkSignal } from './arguments.js'
@@ -10,7 +11,7 @@ import { type DefaultSet, type DefaultsDate, setOf, withDefaults } from './defau
 import { LimitExceededError } from './errors.js'
 import type { Waiting } from './page/waiting/waiting.js'
 
-export interface JoinOptions<P = Value> {
+export interface JoinOptions<P = DeclaredState> {
   /**
    * The options that a new app should have, as a dated set that never changes. `'2027-01'` stands for
    * `until: 'local'`, `partition: 'reopen'`, `merge: 'keys'`, `largeStore` and `warnOfUnsaved` here,

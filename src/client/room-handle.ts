@@ -30,7 +30,7 @@ import { type RolePeer, setRole } from './role.js'
 import type { Member, Metrics, Room, RoomReset, RoomStatus, Settings, StatusView } from './room.js'
 import { Scope } from './scope.js'
 import { RoomSemaphore, type Semaphore, type SemaphoreOptions } from './semaphore/semaphore.js'
-import { RoomStore, type Store } from './store/store.js'
+import { RoomStore } from './store/store.js'
 import { memoize } from './unchanged.js'
 import type { PageUnmerged, Unmerged } from './unmerged.js'
 import { openVariableMap, type VariableMap } from './variables/map.js'
@@ -137,7 +137,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     // A function of its own, since two handles may have one listener.
     if (onWaiting) this.#stop.push(shared.waiting.listen((why) => onWaiting(why)))
     Object.defineProperty(this, Symbol.for(peerKey), { value: shared })
-    const writes: EntryWrites = { scope: this.#scope, store: new RoomStore(this.#scope.writing) }
+    const writes: EntryWrites = { scope: this.#scope, store: new RoomStore(this.#scope.lasting) }
     Object.defineProperty(this, Symbol.for('comity.writes'), { value: writes })
     endWithBlock(this, 'asyncDispose', () => this.leave())
     this.#show()
@@ -206,7 +206,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return this.#locks
   }
 
-  get store(): Store {
+  get store(): Room['store'] {
     return this.#store
   }
 

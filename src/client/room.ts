@@ -2,26 +2,26 @@
 
 import type { HostMetrics } from '../contract/messages.js'
 import type { Limits, Timing } from '../machine/command.js'
+import type { DeclaredPresence, DeclaredState, IfDeclared } from '../shared/register.js'
 import type { Value } from '../shared/value.js'
 import type { ImportResult } from './backup.js'
 import type { Ballots } from './ballots/ballots.js'
 import type { Barrier, BarrierOptions } from './barrier.js'
 import type { Calendar, CalendarOptions } from './calendar.js'
-import type { Channel } from './channels/channel.js'
 import type { Counter } from './counter.js'
 import type { Election, ElectionOptions } from './election.js'
 import type { ComityError } from './errors.js'
 import type { LockMetrics } from './holds/metrics.js'
 import type { LockManager } from './locks/locks.js'
+import type { RoomChannels, RoomVariables } from './named-parts.js'
 import type { Loadable, Observable } from './observable.js'
 import type { Intents } from './presence/intents.js'
 import type { Presence } from './presence/presence.js'
 import type { WorkQueue } from './queue.js'
 import type { Semaphore, SemaphoreOptions } from './semaphore/semaphore.js'
+import type { DeclaredStore } from './store/declared.js'
 import type { Store } from './store/store.js'
 import type { Unmerged } from './unmerged.js'
-import type { VariableMap } from './variables/map.js'
-import type { Variable, VariableOptions } from './variables/variable.js'
 
 /**
  * The state of the room for this page.
@@ -39,7 +39,7 @@ export type RoomStatus = 'joining' | 'ready' | 'no-quorum' | 'suspended' | 'fail
 export type StatusView = Pick<Room, 'status' | 'missing' | 'error' | 'peerId'>
 
 /** A peer that belongs to the room. */
-export interface Member<P = Value> {
+export interface Member<P = DeclaredState> {
   readonly peerId: string
   /** True for this page's own peer. */
   readonly self: boolean
@@ -103,7 +103,7 @@ export type Metrics = HostMetrics & {
   readonly semaphores: LockMetrics
 }
 
-export interface RoomEventMap<P = Value> {
+export interface RoomEventMap<P = DeclaredState> {
   /**
    * `missing` has the voters that this peer cannot reach while there is no quorum. The event fires
    * again when that list changes.
@@ -184,7 +184,11 @@ export interface RoomReset {
  *
  * `P` is the type of the `state` given to `join`, and `S` that of the states in `presence`.
  */
-export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable {
+export interface Room<P = DeclaredState, S = DeclaredPresence>
+  extends EventTarget,
+    AsyncDisposable,
+    RoomVariables,
+    RoomChannels {
   readonly name: string
   /**
    * The id of this peer. It identifies a tab and not a person, and a new tab can take over the id
@@ -215,7 +219,7 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    */
   readonly unmerged: Loadable<readonly Unmerged[]>
   readonly locks: LockManager
-  readonly store: Store
+  readonly store: IfDeclared<'store', DeclaredStore, Store>
   /** A state of each page that is there at the moment, such as a cursor. */
   readonly presence: Presence<S>
   /** What pages do or are about to do, and the conflicts between them. */
@@ -267,25 +271,6 @@ export interface Room<P = Value, S = Value> extends EventTarget, AsyncDisposable
    * their attributes. Throws on wrong arguments, and sends nothing.
    */
   calendar<A = Value>(prefix: string, options?: CalendarOptions): Calendar<A>
-  /**
-   * Returns the variable of this name. Each peer can set it at any time, without a quorum, a server
-   * or a network. It is saved in this browser, and peers that are connected come to the same value.
-   * Throws on wrong arguments, and sends nothing.
-   */
-  variable<T = Value>(name: string, options: VariableOptions<T> & { initial: T }): Variable<T, T>
-  /** Returns the variable of this name. Without `initial`, `current` is undefined until it is set. */
-  variable<T = Value>(name: string, options?: VariableOptions<T>): Variable<T>
-  /**
-   * Returns all variables whose names begin with `prefix`, including those that other peers add,
-   * for example as a list that several people edit. `conflict` applies to each of them. Throws on
-   * wrong arguments, and sends nothing.
-   */
-  variables<T = Value>(prefix: string, options?: Pick<VariableOptions<T>, 'conflict' | 'until'>): VariableMap<T>
-  /**
-   * Returns the channel of that name, for messages between pages: the same object for each call.
-   * Throws `TypeError`, and `LimitExceededError` for a name of more than 256 code units.
-   */
-  channel<T = Value>(name: string): Channel<T>
   /**
    * Resolves with the metrics of this page's peer. Sends nothing to other peers. Rejects with
    * `RoomLeftError`, or with `error` if the room has failed.

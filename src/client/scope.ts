@@ -9,8 +9,9 @@ import { checkSignal, checkWhenNoQuorum } from './arguments.js'
 import { RoomLeftError } from './errors.js'
 import type { Loadable } from './observable.js'
 import { type Feed, Observation } from './observation.js'
-import type { RoomConnection } from './page/connection/connection.js'
-import { ask, type WaitBounds, type WhenNoQuorum } from './wait.js'
+import { mayBeKept, type RoomConnection } from './page/connection/connection.js'
+import { keysOf } from './page/connection/order.js'
+import { ask, boundWait, type WaitBounds, type WhenNoQuorum } from './wait.js'
 
 export interface Defaults {
   readonly whenNoQuorum: WhenNoQuorum
@@ -24,13 +25,28 @@ export class Scope {
   readonly #open = new Set<() => void>()
   readonly #kept = new Map<string, unknown>()
   #isLeft = false
-  /** The scope in which this handle's writes take their steps. It outlasts `leave()` (S15). */
+  /**
+   * The scope in which this handle's writes take their steps. It outlasts `leave()` (S15). Its calls skip the page's
+   * line, since that line waits for them (S16).
+   */
   readonly writing: Scope
+  /** True for the scope of the app's own calls, which `room.unsaved` counts. */
+  readonly #isOfApp: boolean
 
-  constructor(connection: RoomConnection, defaults: Defaults, isWriting = false) {
-    this.writing = isWriting ? this : new Scope(connection, defaults, true)
+  constructor(connection: RoomConnection, defaults: Defaults, writing?: Scope | 'itself') {
+    this.writing = writing === 'itself' ? this : (writing ?? new Scope(connection, defaults, 'itself'))
+    this.#isOfApp = !writing
     this.connection = connection
     this.defaults = defaults
+  }
+
+  /** A scope that ends with `writing`, and whose calls wait in the page's line. */
+  get lasting(): Scope {
+    return this.once('lasting', () => {
+      const scope = new Scope(this.connection, this.defaults, this.writing)
+      this.writing.whenLeft(() => scope.leave())
+      return scope
+    })
   }
 
   /** True once this handle was left. */
@@ -50,7 +66,7 @@ export class Scope {
     whenNoQuorum?: WhenNoQuorum,
   ): Promise<AnswerTo<K>> {
     const answer = this.ask({ type: 'write', command: command as Command }, whenNoQuorum)
-    const settled = this.writing === this ? null : this.connection.unsaved.add({ scope: this })
+    const settled = this.#isOfApp ? this.connection.unsaved.add({ scope: this }) : null
     try {
       return (await answer) as AnswerTo<K>
     } finally {
@@ -70,27 +86,73 @@ export class Scope {
     }
   }
 
+  /** As `writeInSteps`, for a write of one key. It begins in the order of the calls, and later calls on the key follow it. */
+  writeKey<T>(key: string, bounds: WaitBounds, steps: () => Promise<T>, fence?: string): Promise<T> {
+    const begin = (): Promise<T> => this.connection.order.occupy(key, steps())
+    return this.writeInSteps(() => this.#inOrder(bounds, (go) => this.follow(go), begin), fence)
+  }
+
+  /** Calls `run` when it is next in the page's line. See `CallOrder.follow`. */
+  follow(run: () => void, keys?: readonly string[]): (() => void) | undefined {
+    return this.writing === this ? void run() : this.connection.order.follow(run, keys)
+  }
+
+  /** Calls `run` within the call of `go`, unless `bounds` end the wait first. `wait` returns what withdraws it. */
+  #inOrder<T>(
+    bounds: WaitBounds,
+    wait: (go: () => void) => (() => void) | undefined,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      bounds.signal?.throwIfAborted()
+      let isOver = false
+      let stop: (() => void) | undefined
+      const withdraw = wait(() => {
+        stop?.()
+        if (!isOver) resolve(run())
+        isOver = true
+      })
+      const giveUp = (error: unknown): void => {
+        isOver = true
+        stop?.()
+        // Later, since the same cause may end the calls behind this one.
+        if (withdraw) queueMicrotask(withdraw)
+        reject(error)
+      }
+      // These calls have no `timeout`, so the error of one is never made.
+      if (!isOver) stop = boundWait(this.connection, bounds, () => new Error(), giveUp)
+    })
+  }
+
   /** Calls `run` when this handle's writes have settled, or `leave()` may wait no longer for them. */
   afterWrites(run: () => void): void {
     this.connection.unsaved.after(({ scope }) => scope === this, run, true)
   }
 
   /**
-   * Calls `release` after the updates that these names fence. Once the handle is left, it follows all
-   * of its writes, and those that have not ended send nothing more.
+   * Calls `release` after the calls in the page's line, and the updates that these names fence.
+   * Once the handle is left, it follows all of its writes, and those that have not ended send nothing more.
    */
-  beforeRelease(names: readonly string[], release: () => void): void {
+  beforeRelease(names: readonly string[], release: () => void, owner?: unknown): void {
     const { unsaved } = this.connection
     const isLeft = this.#isLeft
-    const delayed = { names, followers: [] as (() => void)[] }
-    unsaved.releases.add(delayed)
+    const delayed = { names, owner, followers: [] as (() => void)[] }
+    let waits = 2
+    const endWait = (): void => {
+      if (--waits > 0) return
+      unsaved.releases.delete(delayed)
+      release()
+      for (const follow of delayed.followers) follow()
+    }
+    this.follow(() => {
+      unsaved.releases.add(delayed)
+      endWait()
+    })
     unsaved.after(
       ({ scope, hasSteps, fence }) => (isLeft && hasSteps && scope === this) || names.includes(fence as string),
       () => {
         if (isLeft && !this.writing.isLeft) this.writing.leave()
-        unsaved.releases.delete(delayed)
-        release()
-        for (const follow of delayed.followers) follow()
+        endWait()
       },
       isLeft,
     )
@@ -112,7 +174,25 @@ export class Scope {
     whenNoQuorum: WhenNoQuorum = this.defaults.whenNoQuorum,
   ): Promise<Answers[T]> {
     this.check()
-    return ask(this.connection, whenNoQuorum, call)
+    const { connection } = this
+    const { order } = connection
+    const given: Call = call
+    const send = (more?: object): Promise<Answers[T]> => ask<T>(connection, whenNoQuorum, { ...call, ...more })
+    if (order.isFree || this.writing === this || !mayBeKept(given)) return send()
+    if (given.type === 'write') {
+      const losses = connection.lossesFromNow()
+      return this.#inOrder(
+        { whenNoQuorum },
+        (go) => order.follow(go, keysOf(given.command)),
+        () => send({ losses: losses() }),
+      )
+    }
+    const afterUpdates = (go: () => void): void => {
+      const earlier = order.begun((key) => readsKey(given, key))
+      if (earlier.length > 0) void Promise.allSettled(earlier).then(go)
+      else go()
+    }
+    return this.#inOrder({ whenNoQuorum }, (go) => order.follow(() => afterUpdates(go)), send)
   }
 
   /** Checks `signal` and `whenNoQuorum` among the options of a call that may have to wait. */
@@ -162,4 +242,9 @@ export class Scope {
     for (const end of [...this.#open]) end()
     this.#open.clear()
   }
+}
+
+function readsKey(call: Call, key: string): boolean {
+  if (call.type === 'store.entries') return key.startsWith(call.prefix)
+  return call.type === 'view' ? call.primitive === 'store' && call.name === key : call.type === 'export'
 }

@@ -206,8 +206,8 @@ export type Notice =
         | { readonly type: 'lock'; readonly name: string; readonly current?: true; readonly live?: true }
         /** Every grant and every end of a lock with this prefix, in order and without a gap. */
         | { readonly type: 'locks'; readonly prefix: string }
-        | { readonly type: 'store'; readonly key: string; readonly current?: true }
-        | { readonly type: 'entries'; readonly prefix: string; readonly current?: true }
+        | { readonly type: 'store'; readonly key: string; readonly current?: true; readonly optimistic?: true }
+        | { readonly type: 'entries'; readonly prefix: string; readonly current?: true; readonly optimistic?: true }
         /** The state of a primitive (`machine/define.ts`) under a name. */
         | {
             readonly type: 'part'
@@ -288,9 +288,13 @@ export type HostEvent =
       readonly outcome: Outcome
       readonly isHeld: boolean
       readonly views?: readonly ChangedView[]
+      readonly written?: readonly number[]
     }
-  /** All views of the log that have changed. The page sets them before it calls a subscriber (S13). */
-  | { readonly type: 'views'; readonly views: readonly ChangedView[] }
+  /**
+   * All views of the log that have changed. The page sets them before it calls a subscriber (S13). `written`, for a
+   * page with an optimistic view: the ids of its unanswered writes that these views contain (S17).
+   */
+  | { readonly type: 'views'; readonly views: readonly ChangedView[]; readonly written?: readonly number[] }
   /**
    * A hold has ended: the whole of it, or only `name`. The host repeats requests that only waited,
    * without such an event.

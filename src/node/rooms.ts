@@ -6,6 +6,7 @@ import { type Joining, type JoinOptions, localNameOf } from '../client/options.j
 import { createRooms, type ForgetOptions, type PageRooms } from '../client/page-rooms.js'
 import type { Room } from '../client/room.js'
 import { keysOf } from '../client/secret.js'
+import type { DeclaredPresence, DeclaredState, Given } from '../shared/register.js'
 import { storageFailure } from '../shared/storage-fault.js'
 import type { Storable, Value } from '../shared/value.js'
 import { NodePeer } from './peer.js'
@@ -16,7 +17,7 @@ import { NodePlatform, type NodeSettings } from './platform.js'
 const browserOnly = ['worker', 'links', 'channels', 'storage'] as const
 
 /** The options of a page, without those that only a browser has. `linger` is 0 by default. */
-export interface NodeJoinOptions<P = Value> extends Omit<JoinOptions<P>, (typeof browserOnly)[number]> {
+export interface NodeJoinOptions<P = DeclaredState> extends Omit<JoinOptions<P>, (typeof browserOnly)[number]> {
   /**
    * Where the peer stores its identity, its log and the variables: a path on a local disk, created
    * if it is missing. It takes any number of rooms, and one process at a time. Needs the package
@@ -37,9 +38,9 @@ export interface NodeForgetOptions extends Omit<ForgetOptions, 'worker'> {
 }
 
 export interface NodeRooms {
-  join<P = Value, S = Value>(
+  join<P = DeclaredState, S = DeclaredPresence>(
     room: string,
-    options?: NodeJoinOptions<P> & { state?: Value | NoInfer<Storable<P>> | undefined },
+    options?: NodeJoinOptions<Given<'state', P>> & { state?: Value | NoInfer<Storable<P>> | undefined },
   ): Promise<Room<P, S>>
   forget(room: string, options: NodeForgetOptions): Promise<void>
 }

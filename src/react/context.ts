@@ -1,13 +1,14 @@
 import { type Context, createContext, useContext } from 'react'
 import type { Room } from '../client/room.js'
-import type { Value } from '../shared/value.js'
+import type { DeclaredPresence, DeclaredState } from '../shared/register.js'
 
-/** An app adds the types `state` and `presence` of its room to this interface, by module augmentation. */
+/** The types `state` and `presence` for the hooks alone, by module augmentation. `Register` of `comity` types `join` too. */
 // biome-ignore lint/suspicious/noEmptyInterface: only an interface can be augmented
 export interface Register {}
 
-export type RegisteredState = Register extends { state: infer P } ? P : Value
-export type RegisteredRoom = Room<RegisteredState, Register extends { presence: infer S } ? S : Value>
+export type RegisteredState = Register extends { state: infer P } ? P : DeclaredState
+export type RegisteredPresence = Register extends { presence: infer S } ? S : DeclaredPresence
+export type RegisteredRoom = Room<RegisteredState, RegisteredPresence>
 
 /** A hook that needs a room was called in a component that has no `RoomProvider` above it. */
 export class MissingProviderError extends Error {

@@ -2,6 +2,7 @@ import { major } from './cbor.js'
 import { readCbor, type TagDecoder } from './cbor-reader.js'
 import { type CborWriter, writeCbor } from './cbor-writer.js'
 import { compareStrings } from './codec.js'
+import type { DeclaredValue } from './register.js'
 
 /** Largest encoded value, bytes. */
 export const valueBytesMax = 64 * 1024
@@ -31,9 +32,9 @@ export type Value =
 /**
  * T, if all its members can be stored. An interface is not a `Value` by itself, because TypeScript
  * gives it no index signature. A member that cannot be stored becomes `never`, so that the compiler
- * names it.
+ * names it. A type that `Register` declares is taken as it is.
  */
-export type Storable<T> = T extends Value
+export type Storable<T> = T extends Value | DeclaredValue
   ? T
   : T extends (...parameters: never) => unknown
     ? never

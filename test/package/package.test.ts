@@ -17,7 +17,7 @@ import { shareLock } from '../tools/main-job.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
-import { compilePage, compileServer, resolutions } from '../tools/types.js'
+import { compileDeclared, compilePage, compileServer, resolutions } from '../tools/types.js'
 import { createOffline } from './offline-starter.js'
 import { followTutorial } from './tutorial.js'
 
@@ -348,6 +348,8 @@ describe('in TypeScript', () => {
   it.each(['nodenext', 'bundler'] as const)('compiles a page with resolution %s', async (name) => {
     await compilePage(consumer, ours('tsc'), resolutions[name])
   })
+
+  it('checks the calls of an app that declares its types', () => compileDeclared(consumer, ours('tsc')))
 
   it('compiles a signaling server', () => compileServer(consumer, ours('tsc')))
 })

@@ -11,7 +11,7 @@ import { nextApp, react18 } from './react.js'
 import { site } from './site.js'
 import { react18Board, reactStarter, starter } from './starter.js'
 import { jest, vitest } from './test-runners.js'
-import { compilePage, compileServer, resolutions } from './types.js'
+import { compileDeclared, compilePage, compileServer, resolutions } from './types.js'
 
 export interface Tool {
   /** Beside Comity itself: names with exact versions, from npm. */
@@ -40,6 +40,8 @@ function typescript(version: string, ...names: readonly (keyof typeof resolution
     packages: [`typescript@${version}`],
     async check(project) {
       for (const name of names) await compilePage(project, project.own('tsc'), resolutions[name])
+      // The types of `comity/testing` reach those of `lib0`, which need TypeScript 5.7.
+      await compileDeclared(project, project.own('tsc'), version.startsWith('5.6'))
       await compileServer(project, project.own('tsc'))
     },
   }

@@ -1,4 +1,5 @@
 /** What a TypeScript user writes, and the options under which it has to compile. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/tree.js'
 import type { Project } from './project.js'
@@ -36,6 +37,19 @@ export const resolutions = {
 /** Compiles a page, without the types of Node. Throws with what the compiler says. */
 export async function compilePage(project: Project, tsc: string, resolution: object): Promise<void> {
   await compile(project, tsc, 'page.ts', page, { ...resolution, lib: ['ES2022', 'DOM'], types: [] })
+}
+
+/** Compiles an app that declares its types in `Register`, with right and wrong calls. Throws with what the compiler says. */
+export async function compileDeclared(project: Project, tsc: string, skipLibCheck = false): Promise<void> {
+  const text = readFileSync(join(root, 'test/tools/declared-types.ts.txt'), 'utf8')
+  const paths = { react: [join(root, 'node_modules/@types/react')] }
+  await compile(project, tsc, 'declared.ts', text, {
+    ...resolutions.bundler,
+    lib: ['ES2022', 'DOM'],
+    types: [],
+    paths,
+    skipLibCheck,
+  })
 }
 
 /** Compiles a signaling server, with the types of Node. Throws with what the compiler says. */

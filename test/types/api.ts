@@ -264,7 +264,9 @@ export async function storing({ store }: Room, lock: Lock): Promise<void> {
   if (found) await store.set('key', found.value)
   const existed: boolean = await store.delete('key')
   for await (const revised of store.observe<string>('key'))
-    same<typeof revised, { readonly value: string; readonly revision: number } | undefined>(true)
+    same<typeof revised, { readonly value: string; readonly revision: number; readonly pending?: true } | undefined>(
+      true,
+    )
   const isSet: boolean = await store.compareAndSet('key', { revision: found?.revision ?? 0 }, { next: 1n })
   await store.compareAndSet('key', { value: new Map([[1, undefined]]) }, undefined)
   await store.compareAndSet('key', { value: undefined }, null)

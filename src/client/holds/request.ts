@@ -9,6 +9,7 @@ import type { Outcome, Recall } from '../../machine/outcome.js'
 import { isWriteLost } from '../../shared/storage-fault.js'
 import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { ComityError, OutcomeUnknownError, RoomLeftError } from '../errors.js'
+import { keysOf } from '../page/connection/order.js'
 import type { Scope } from '../scope.js'
 import { boundWait, type WaitBounds } from '../wait.js'
 import type { LockCount } from './metrics.js'
@@ -77,8 +78,8 @@ export class Request<K extends Command['type']> {
   /** What other pages asked back before the grant was delivered. */
   #recalls: Recall[] = []
   #isSent = false
-  /** It waits behind a release of its name that this page has not sent yet (S15), or for a visit's first `ready` (N12). */
-  #isDeferred = false
+  /** It waits in the page's line (S16), behind a release that is not sent yet (S15), or for a visit's first `ready` (N12). */
+  #isDeferred = true
   #isCounted = false
   /** What it asks for or holds. A task has its name from the grant on. */
   #names: readonly string[]
@@ -93,7 +94,7 @@ export class Request<K extends Command['type']> {
     const command: Command | AboutCommand = options.command
     this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
-    this.#send()
+    scope.follow(() => this.#resume(), keysOf(command))
     this.#stopScope = scope.whenLeft(() => this.#leave())
     const late = (timeout: number) => {
       listener.count?.('timeouts')
@@ -112,6 +113,11 @@ export class Request<K extends Command['type']> {
     return this.#phase === 'granted' || this.#phase === 'held'
   }
 
+  /** True if it holds what keeps other pages out. A party and the turn of an update do not. */
+  get isExcluding(): boolean {
+    return this.isHolding && this.#options.command.type !== 'barrier.join' && this.scope.writing !== this.scope
+  }
+
   /**
    * Releases what is held, or withdraws the request while it waits. Resolves when the room has
    * agreed. No callback is called any more. With `name`, releases only that one of several names.
@@ -126,7 +132,7 @@ export class Request<K extends Command['type']> {
         const call = { type: 'release', handle: this.#handle, ...(name !== undefined && { name }) } as const
         const send = (): unknown => connection.call(call).then(resolve, reject)
         // The release of the last name frees all others too, so it has to follow their updates.
-        if (isHeld) this.scope.beforeRelease(name === undefined ? this.#names : [name], send)
+        if (isHeld) this.scope.beforeRelease(name === undefined ? this.#names : [name], send, this.#owner)
         else send()
       })
     } catch (error) {
@@ -215,17 +221,25 @@ export class Request<K extends Command['type']> {
     return this.#options.of === undefined && !('lease' in this.#options.command)
   }
 
+  get #owner(): unknown {
+    return (this.#options.command as { readonly owner?: unknown }).owner
+  }
+
+  #resume(): void {
+    this.#isDeferred = false
+    this.restarted()
+  }
+
   #send(): void {
     const { command, of } = this.#options
     const [handle, { connection }] = [this.#handle, this.scope]
-    const resume = (): void => {
-      this.#isDeferred = false
-      this.restarted()
-    }
+    const resume = (): void => this.#resume()
     this.#isDeferred ||= connection.keep(resume)
     if (!connection.attached || this.#isDeferred) return
-    for (const { names, followers } of connection.unsaved.releases) {
-      if (of !== undefined || !names.some((name) => this.#names.includes(name))) continue
+    for (const { names, owner, followers } of connection.unsaved.releases) {
+      // The room would take the owner for a holder that waits, and might find a deadlock. An upgrade names no owner.
+      const mayDeadlock = owner && (owner === this.#owner || command.type === 'lock.upgrade')
+      if (!mayDeadlock && (of !== undefined || !names.some((name) => this.#names.includes(name)))) continue
       this.#isDeferred = true
       followers.push(resume)
       return

@@ -1,6 +1,8 @@
 import type { StoreRecord } from '../../contract/messages.js'
+import type { AnswerTo } from '../../machine/answers.js'
+import type { Command } from '../../machine/command.js'
 import { decodeValue, type Storable, type Value } from '../../shared/value.js'
-import { checkSignal, checkWhenNoQuorum, typeOf } from '../arguments.js'
+import { checkSignal, checkWhenNoQuorum } from '../arguments.js'
 import type { Lock } from '../locks/lock.js'
 import type { Loadable } from '../observable.js'
 import type { Scope } from '../scope.js'
@@ -15,7 +17,7 @@ import {
 } from './arguments.js'
 import { observeKey, observePrefix } from './observe.js'
 import { checkTransaction, outcomeOf, type Transaction, type TransactionOutcome } from './transaction.js'
-import { addUpdate, type Update } from './update.js'
+import { predictionOf, runUpdate, type Update } from './update.js'
 import { type Change, checkFrom, StoreWatch, type WatchOptions } from './watch.js'
 
 /**
@@ -25,6 +27,17 @@ import { type Change, checkFrom, StoreWatch, type WatchOptions } from './watch.j
 export interface Revised<T> {
   readonly value: T
   readonly revision: number
+  /** In an optimistic view: the value has a waiting write of this page. `revision` is the last confirmed one, or 0. */
+  readonly pending?: true
+}
+
+export interface ObserveOptions {
+  /**
+   * Shows this page's waiting writes on top of the confirmed values: `set`, `delete`, `update`, edits, and `transact`
+   * without comparisons. Once the view has loaded, `current` changes within the call. A write that rejects is taken
+   * back. Default: false.
+   */
+  optimistic?: boolean
 }
 
 /** The lock that a write depends on: a lock of this room, or its name and token. */
@@ -136,8 +149,8 @@ export interface Store {
    * and its revision, after one round trip unless another write came first.
    *
    * `change` may run several times, also with a value that is out of date, so it must have no side
-   * effects. Exactly one of its results is written. A page's updates of one key run in the
-   * order of their calls, and pages that compete for a key take turns.
+   * effects. Exactly one of its results is written. A page's later calls on the key follow the
+   * update, and pages that compete for a key take turns.
    *
    * Rejects with `UpdateRefusedError` if `change` throws for the present value, and with `TypeError`
    * if it returns undefined, a promise or a value that cannot be stored. Also rejects as `set` does.
@@ -211,14 +224,16 @@ export interface Store {
    * the latest value, but may miss some in between. After the back/forward cache the old value
    * stays until this peer is connected again.
    */
-  observe<T = Value>(key: string): Loadable<Revised<T> | undefined>
+  observe<T = Value>(key: string, options?: ObserveOptions): Loadable<Revised<T> | undefined>
   /**
    * Observes all keys that begin with `prefix`, as `observe` does one. The map has the whole keys,
    * sorted, and never shows half a transaction. An unchanged entry stays the same object. Throws
    * `TypeError` or `LimitExceededError` for a wrong prefix.
    */
-  observeAll<T = Value>(prefix: string): Loadable<ReadonlyMap<string, Revised<T>>>
+  observeAll<T = Value>(prefix: string, options?: ObserveOptions): Loadable<ReadonlyMap<string, Revised<T>>>
 }
+
+type Predictable = Extract<Command, { readonly type: 'store.set' | 'store.delete' | 'store.transact' }>
 
 const writeOptions = 'fence, whenNoQuorum'
 const setOptions = `ephemeral, ${writeOptions}`
@@ -233,6 +248,11 @@ export class RoomStore implements Store {
     this.#batch = batch
     this.#scope = scope
     this.#merge = merge
+  }
+
+  /** For `editKey`, which is no method, so that only an app that uses it downloads it. */
+  static scopeOf(store: RoomStore): Scope {
+    return store.#scope
   }
 
   get [Symbol.toStringTag](): string {
@@ -250,7 +270,7 @@ export class RoomStore implements Store {
     const storeKey = checkKey(key)
     const { ephemeral, fence: given, whenNoQuorum } = checkOptions(options, 'store.set()', setOptions)
     const fence = checkFence(given)
-    const { revision } = await this.#scope.write(
+    const { revision } = await this.#write(
       { type: 'store.set', key: storeKey, value: bytes, fence, ephemeral: Boolean(ephemeral) },
       checkWhenNoQuorum(whenNoQuorum),
     )
@@ -258,7 +278,7 @@ export class RoomStore implements Store {
   }
 
   async update<T>(key: string, change: unknown, options: UpdateOptions = {}): Promise<Revised<T>> {
-    if (typeof change !== 'function') throw new TypeError(`change: expected a function, got ${typeOf(change)}`)
+    const prediction = predictionOf(checkKey(key), change)
     const scope = this.#scope
     const { fence, ephemeral, signal, whenNoQuorum } = checkOptions(
       options,
@@ -266,22 +286,20 @@ export class RoomStore implements Store {
       `${setOptions}, batch, merge, signal`,
     )
     const update: Update = {
-      scope: scope.writing,
       batch: Boolean(options.batch ?? this.#batch),
-      key: checkKey(key),
-      change: change as Update['change'],
+      prediction,
       fence: checkFence(fence),
       ephemeral: Boolean(ephemeral),
       rule: checkMerge(options.merge ?? this.#merge),
       bounds: scope.boundsOf({ signal, whenNoQuorum }),
     }
-    return scope.writeInSteps(() => addUpdate(update), update.fence?.name) as Promise<Revised<T>>
+    return runUpdate(scope, update) as Promise<Revised<T>>
   }
 
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
     const { fence: given, whenNoQuorum } = checkOptions(options, 'store.delete()', writeOptions)
     const call = { type: 'store.delete', fence: checkFence(given), key: checkKey(key) } as const
-    const { existed } = await this.#scope.write(call, checkWhenNoQuorum(whenNoQuorum))
+    const { existed } = await this.#write(call, checkWhenNoQuorum(whenNoQuorum))
     return existed
   }
 
@@ -323,7 +341,7 @@ export class RoomStore implements Store {
     const { fence: given, whenNoQuorum } = checkOptions(options, 'store.transact()', `${writeOptions}, merge`)
     const rule = checkMerge(options.merge ?? this.#merge)
     const call = { type: 'store.transact', ...checked, ...rule, fence: checkFence(given) } as const
-    return outcomeOf(checked, await this.#scope.write(call, checkWhenNoQuorum(whenNoQuorum)))
+    return outcomeOf(checked, await this.#write(call, checkWhenNoQuorum(whenNoQuorum)))
   }
 
   async entries<T = Value>(prefix = '', options: ReadOptions = {}): Promise<Entries<T>> {
@@ -347,12 +365,28 @@ export class RoomStore implements Store {
     return watch
   }
 
-  observe<T = Value>(key: string): Loadable<Revised<T> | undefined> {
-    return observeKey(this.#scope, checkKey(key))
+  observe<T = Value>(key: string, options?: ObserveOptions): Loadable<Revised<T> | undefined> {
+    return observeKey(this.#scope, checkKey(key), isOptimistic(options))
   }
 
-  observeAll<T = Value>(prefix: string): Loadable<ReadonlyMap<string, Revised<T>>> {
-    return observePrefix(this.#scope, checkKey(prefix, 'prefix'))
+  observeAll<T = Value>(prefix: string, options?: ObserveOptions): Loadable<ReadonlyMap<string, Revised<T>>> {
+    return observePrefix(this.#scope, checkKey(prefix, 'prefix'), isOptimistic(options))
+  }
+
+  /** Sends a write that optimistic views show meanwhile. A comparison asks which page wins, so it is not predicted. */
+  #write<K extends Predictable['type']>(
+    command: Extract<Command, { readonly type: K }>,
+    whenNoQuorum: WriteOptions['whenNoQuorum'],
+  ): Promise<AnswerTo<K>> {
+    const scope = this.#scope
+    scope.check()
+    const write = command as Predictable
+    const parts = write.type !== 'store.transact' ? [write] : write.compare.length > 0 ? [] : write.success
+    const predictions = parts.flatMap((part) =>
+      part.type === 'get' ? [] : { key: part.key, apply: () => ('value' in part ? part.value : undefined) },
+    )
+    scope.connection.predictions.ofCommand.set(command, predictions)
+    return scope.connection.predictions.during(predictions, () => scope.write<K>(command, whenNoQuorum))
   }
 
   #checkRead(options: ReadOptions): Required<ReadOptions> {
@@ -362,4 +396,11 @@ export class RoomStore implements Store {
     // A local read needs no quorum.
     return { consistency, whenNoQuorum: consistency === 'local' ? 'wait' : whenNoQuorum }
   }
+}
+
+/** What is no object counts as no options, such as the index in `keys.map(store.observe, store)`. */
+function isOptimistic(options: ObserveOptions | undefined): boolean {
+  return Boolean(
+    checkOptions(typeof options === 'object' ? { ...options } : {}, 'a view of the store', 'optimistic').optimistic,
+  )
 }

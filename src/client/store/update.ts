@@ -8,12 +8,14 @@
  */
 import type { StoreRecord } from '../../contract/messages.js'
 import { lockNameMax } from '../../machine/lock/command.js'
-import type { FenceCheck } from '../../machine/store/command.js'
+import type { FenceCheck, StoreCommand } from '../../machine/store/command.js'
 import { decodeValue } from '../../shared/value.js'
+import { typeOf } from '../arguments.js'
 import { OutcomeUnknownError, UpdateRefusedError } from '../errors.js'
 import type { Lock } from '../locks/lock.js'
 import { RoomLocks } from '../locks/locks.js'
 import { warnOnce } from '../options.js'
+import { type Prediction, runOf } from '../page/connection/predictions.js'
 import type { Scope } from '../scope.js'
 import { isSameRecord } from '../unchanged.js'
 import { boundWait, type WaitBounds } from '../wait.js'
@@ -34,10 +36,10 @@ const turnMs = 1_000
 
 /** The checked arguments of one call. */
 export interface Update {
-  readonly scope: Scope
   readonly batch: boolean
-  readonly key: string
-  readonly change: (value: unknown) => unknown
+  readonly prediction: Prediction
+  /** For a change of an edit. Resolves when its fence has a token. */
+  readonly granted?: Promise<void>
   readonly fence: FenceCheck | null
   readonly ephemeral: boolean
   readonly rule: MergeRule
@@ -45,6 +47,7 @@ export interface Update {
 }
 
 interface Call extends Update {
+  readonly scope: Scope
   /** Monotonic time, ms. */
   readonly calledAt: number
   /** Its result is in a write that is under way, and cannot be called back. */
@@ -69,14 +72,30 @@ interface Updates {
 
 const pages = new WeakMap<object, Updates>()
 
-/** Runs the update after the page's earlier ones of its key. See `Store.update`. */
-export function addUpdate(update: Update): Promise<Revised<unknown>> {
-  const { scope, key, bounds } = update
+/** What an update with this function does to a value. Throws `TypeError` if `change` is no function. */
+export function predictionOf(key: string, change: unknown): Prediction {
+  if (typeof change !== 'function') throw new TypeError(`change: expected a function, got ${typeOf(change)}`)
+  return { key, apply: (found) => compute(key, change as (value: unknown) => unknown, found) }
+}
+
+/** Runs the update after the page's earlier calls on its key. See `Store.update`. */
+export async function runUpdate(scope: Scope, update: Update): Promise<Revised<unknown>> {
+  const { prediction, bounds, granted, fence } = update
+  scope.check()
   bounds.signal?.throwIfAborted()
+  // An edit releases after its own writes. Its release need not wait for those of the next edit.
+  const awaitedBy = granted ? undefined : fence?.name
+  return await scope.connection.predictions.during([prediction], () =>
+    scope.writeKey(prediction.key, bounds, () => addUpdate(scope.writing, update), awaitedBy),
+  )
+}
+
+function addUpdate(scope: Scope, update: Update): Promise<Revised<unknown>> {
+  const { key } = update.prediction
   const page: Updates = pages.get(scope.connection) ?? { lines: new Map(), releasing: new Set(), writeMs: 0 }
   pages.set(scope.connection, page)
   const line = page.lines.get(key) ?? new Line(page, key)
-  const written = line.add(update)
+  const written = line.add(scope, update)
   if (!page.lines.has(key)) void line.run()
   return written
 }
@@ -102,8 +121,8 @@ class Line {
     this.#lockName = `comity:update:${key}`.slice(0, lockNameMax)
   }
 
-  add(update: Update): Promise<Revised<unknown>> {
-    const { connection } = update.scope
+  add(scope: Scope, update: Update): Promise<Revised<unknown>> {
+    const { connection } = scope
     const { bounds } = update
     const calledAt = connection.clock.now().monotonic
     const [first] = this.#calls
@@ -119,7 +138,7 @@ class Line {
           if (this.#calls.size === 0) this.#asking?.abort()
           settle(result)
         }
-      const call: Call = { ...update, calledAt, resolve: end(resolve), reject: end(reject) }
+      const call: Call = { ...update, scope, calledAt, resolve: end(resolve), reject: end(reject) }
       this.#calls.add(call)
       // An update has no `timeout`, so the error of one is never made.
       const stop = boundWait(
@@ -142,6 +161,7 @@ class Line {
     for (const first of this.#calls) {
       while (this.#calls.has(first)) {
         try {
+          if (first.granted) await first.granted
           if (this.#turn?.state !== 'held') await this.#prepare(first.scope)
           if (this.#calls.has(first)) await this.#attempt(first)
         } catch (error) {
@@ -174,8 +194,10 @@ class Line {
 
   /** Runs the functions of the first call and of its batch, each on the result before it. */
   #compute(first: Call): Result[] {
+    // S16: all calls of the page wait for these updates, so they take one round trip.
+    const isAwaited = first.scope.connection.order.isAwaited(this.#key)
     const termsOf = ({ batch, fence, ephemeral, rule, bounds }: Call): unknown => [
-      batch,
+      batch || isAwaited,
       fence,
       ephemeral,
       rule,
@@ -183,21 +205,21 @@ class Line {
     ]
     const results: Result[] = []
     let value = this.#found
-    for (const call of first.batch ? [...this.#calls] : [first]) {
+    for (const call of first.batch || isAwaited ? [...this.#calls] : [first]) {
       if (call.scope !== first.scope || !isSameRecord(termsOf(call), termsOf(first))) break
-      try {
-        value = compute(call, value)
-        results.push({ call, value })
-      } catch (error) {
-        if (error instanceof AsyncChangeError) call.reject(error)
-        else results.push({ call, error })
-      }
+      const { prediction } = call
+      prediction.sent = runOf(prediction, value, prediction.shown)
+      const { to, error } = prediction.sent
+      value = to
+      if (error instanceof AsyncChangeError) call.reject(error)
+      else results.push(error ? { call, error } : { call, value: to as Uint8Array })
     }
     return results
   }
 
   async #attempt(first: Call): Promise<void> {
-    const { scope, key, fence, ephemeral, rule, bounds } = first
+    const { scope, fence, ephemeral, rule, bounds } = first
+    const key = this.#key
     const found = this.#found
     const results = this.#compute(first)
     // A function may have aborted a signal.
@@ -214,18 +236,18 @@ class Line {
     for (const one of results) one.call.isWriting = Boolean(one.value)
     const { clock } = scope.connection
     const sentAt = clock.now().monotonic
-    const writing = scope.write(
-      {
-        type: 'store.transact',
-        // Not the revision: after a merge, one revision can stand for another value.
-        compare: [found ? { key, is: '=', value: found } : { key, is: '=', revision: 0 }],
-        success: [{ type: 'set', key, value, fence: null, ephemeral }],
-        failure: [{ type: 'get', key }],
-        fence,
-        ...rule,
-      },
-      bounds.whenNoQuorum,
-    )
+    const command: Extract<StoreCommand, { type: 'store.transact' }> = {
+      type: 'store.transact',
+      // Not the revision: after a merge, one revision can stand for another value.
+      compare: [found ? { key, is: '=', value: found } : { key, is: '=', revision: 0 }],
+      success: [{ type: 'set', key, value, fence: null, ephemeral }],
+      failure: [{ type: 'get', key }],
+      fence,
+      ...rule,
+    }
+    const predictions = results.map(({ call }) => call.prediction)
+    scope.connection.predictions.ofCommand.set(command, predictions)
+    const writing = scope.write(command, bounds.whenNoQuorum)
     // Right behind the write, so that the next page gets its turn with the new value.
     if (--this.#writesLeft === 0 || results.length === this.#calls.size) this.#release()
     const {
@@ -258,7 +280,7 @@ class Line {
 class AsyncChangeError extends TypeError {}
 
 /** Calls the user's function, and encodes its result. */
-function compute({ key, change }: Update, found: Uint8Array | undefined): Uint8Array {
+function compute(key: string, change: (value: unknown) => unknown, found: Uint8Array | undefined): Uint8Array {
   let next: unknown
   try {
     next = change(found && decodeValue(found))

@@ -187,6 +187,8 @@ class RoomGuests implements KeeperGuests {
     checkText(name, 'name', 'shareName', nameMax)
     if (typeof source?.subscribe !== 'function' || !('current' in source))
       throw new TypeError('source: expected an observable, such as room.store.observe(key) or room.variable(name)')
+    if ('isOptimistic' in source)
+      throw new TypeError('source: expected a view without `optimistic`, since guests must not see unconfirmed writes')
     if ('dispatch' in source)
       throw new TypeError(
         "source: expected no game, since a game's current value is a prediction of its whole state: use shareGame()",

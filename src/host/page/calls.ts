@@ -130,6 +130,7 @@ export class PageSide {
       inquiry: this.#inquiry,
       requests: this.#requests,
       wrote: options.wrote,
+      predicts: () => this.#watches.predicts,
     })
     this.#lease = new OwnLease(
       context,
@@ -139,6 +140,7 @@ export class PageSide {
     this.#reads = new Reads(context)
     const whenCurrent = (run: () => void) => this.#reads.read(needsNothing, run, () => {})
     this.#watches = new Watches(context, (view) => this.#record(view), whenCurrent)
+    this.#watches.applied = () => this.#writes.applied()
     this.#watches.saved = () => this.#readSaved()
     this.#storeWatches = new StoreWatches(context, whenCurrent)
     this.#status = new RoomStatus(context, () => !this.#deferred && this.#isCurrent, options)
@@ -382,7 +384,7 @@ export class PageSide {
     this.#reads.serve()
     this.#lease.deliver()
     const saved = this.#status.hasNoQuorum ? this.#readSaved() : null
-    this.#watches.flush(this.#status.hasRoom || saved !== null)
+    if (this.#watches.flush(this.#status.hasRoom || saved !== null)) this.#writes.answer()
     const { isAlone } = this.#status
     if (saved) this.#storeWatches.showSaved(saved)
     else if (!this.#deferred || isAlone) this.#storeWatches.flush(isAlone)
@@ -447,6 +449,7 @@ export class PageSide {
   }
 
   fail(failure: Failure): void {
+    this.#writes.answer()
     this.#session.fail(failure)
     this.#reads.fail(failure)
   }

@@ -3,7 +3,7 @@
  * has been told about it.
  */
 
-import type { Call, ChangedView, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
+import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
 import type { Command } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
@@ -12,6 +12,7 @@ import type { Failure } from '../../shared/failure.js'
 import type { HostContext } from '../context.js'
 import { Arrival } from './arrival.js'
 import { type OwnSession, type SubmitOptions, unknownOutcome } from './session.js'
+import type { Views } from './watches.js'
 
 interface Request {
   readonly handle: LockHandle
@@ -33,7 +34,7 @@ interface Request {
 export class PageRequests {
   readonly #context: HostContext
   readonly #session: OwnSession
-  readonly #takeViews: () => ChangedView[]
+  readonly #takeViews: () => Views | null
   readonly #requests = new Map<LockHandle, Request>()
   readonly #byNumber = new Map<number, Request>()
   /** The number of `lost` events so far. */
@@ -42,7 +43,7 @@ export class PageRequests {
   lossesToHear = 0
 
   /** `takeViews` gives the views that the page shows before it hears that a request has succeeded. */
-  constructor(context: HostContext, session: OwnSession, takeViews: () => ChangedView[] = () => []) {
+  constructor(context: HostContext, session: OwnSession, takeViews: () => Views | null = () => null) {
     this.#takeViews = takeViews
     this.#context = context
     this.#session = session
@@ -254,7 +255,7 @@ export class PageRequests {
 
   #answer(request: Request, answer: Outcome): void {
     const outcome = request.arrival?.answerFor(answer) ?? answer
-    const views = outcome.type === 'failed' ? [] : this.#takeViews()
+    const views = outcome.type === 'failed' ? null : this.#takeViews()
     const isHeld = request.kind === 'hold' && outcome.type !== 'failed' && !outcome.type.endsWith('.unavailable')
     if (isHeld) request.state = 'held'
     else this.#forget(request)
@@ -263,7 +264,7 @@ export class PageRequests {
       handle: request.handle,
       outcome,
       isHeld,
-      ...(views.length > 0 && { views }),
+      ...views,
     })
   }
 

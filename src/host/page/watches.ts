@@ -1,4 +1,12 @@
-import type { ChangedView, EntryRecord, LockHandle, LockRecord, Notice, WatchId } from '../../contract/messages.js'
+import type {
+  ChangedView,
+  EntryRecord,
+  HostEvent,
+  LockHandle,
+  LockRecord,
+  Notice,
+  WatchId,
+} from '../../contract/messages.js'
 import { observeLock } from '../../machine/lock/view.js'
 import type { MachineState } from '../../machine/machine.js'
 import type { Applied, LockView, MachineEvent } from '../../machine/outcome.js'
@@ -6,6 +14,10 @@ import { changesView, viewOf } from '../../machine/registry.js'
 import { listStore, readStore } from '../../machine/store/view.js'
 import type { HostContext } from '../context.js'
 import { LockWatch } from './lock-events.js'
+import type { AppliedWrites } from './writes.js'
+
+/** The fields of an event that has views. */
+export type Views = Omit<Extract<HostEvent, { type: 'views' }>, 'type'>
 
 /** What the page can observe, except for changes of the store (`StoreWatches`) and the inspector's watches. */
 type WatchTarget = Exclude<Extract<Notice, { type: 'watch' }>['what'], { type: 'changes' | 'log' | 'inventory' }>
@@ -44,6 +56,9 @@ export class Watches {
   #askedAt = 0
   /** Returns the state that views show instead of this peer's own, while its writes wait to be carried (N3). */
   saved: () => MachineState | null = () => null
+  /** Returns the page's unanswered writes that the machine has applied (S17). */
+  applied: () => AppliedWrites | null = () => null
+  readonly #optimistic = new Set<WatchId>()
 
   constructor(context: HostContext, record: (view: LockView) => LockRecord, whenCurrent: (run: () => void) => void) {
     this.#context = context
@@ -58,6 +73,7 @@ export class Watches {
    */
   watch(id: WatchId, what: WatchTarget, isOpening = false): void {
     if (isOpening) this.#opening.add(id)
+    if ('optimistic' in what) this.#optimistic.add(id)
     if (what.type !== 'locks' && !what.current) {
       this.#begin(id, what)
       return
@@ -66,6 +82,11 @@ export class Watches {
     this.#whenCurrent(() => {
       if (this.#waiting.delete(id)) this.#begin(id, what)
     })
+  }
+
+  /** True if the page has an optimistic view. */
+  get predicts(): boolean {
+    return this.#optimistic.size > 0
   }
 
   /** The page has opened all watches of its task. */
@@ -103,6 +124,7 @@ export class Watches {
   unwatch(id: WatchId): void {
     this.#waiting.delete(id)
     this.#shown.delete(id)
+    this.#optimistic.delete(id)
     this.#lockWatches.delete(id)
     this.#watches.delete(id)
     this.#dirty.delete(id)
@@ -159,25 +181,40 @@ export class Watches {
    * States wait while `hasRoom` is false: a machine that is behind shows a held lock as free. Keys
    * that this peer's copy has do not wait while there is no leader, as after a start alone (R2).
    * An absent key waits, since each reload begins without a leader.
+   *
+   * Returns false if the views of the store were held back, so that the answers to writes have to wait too (S17).
    */
-  flush(hasRoom = true): void {
+  flush(hasRoom = true): boolean {
     const isLeaderless = this.#context.raft.leader === null
-    const views = this.#take(
-      (what, id) => !this.#opening.has(id) && (hasRoom || (isLeaderless && hasKeys(this.#machine, what))),
-    )
-    if (views.length > 0) this.#context.emit({ type: 'views', views })
+    const applied = this.applied()
+    // A view that an earlier host has shown would step back if it lost a prediction before it had the write.
+    const isBehind = (id: WatchId): unknown =>
+      this.#waiting.has(id) || (this.#opening.has(id) && this.#watches.get(id)?.current)
+    const isHeldBack = applied && (applied.isInDoubt || [...this.#optimistic].some(isBehind))
+    const views = this.#take((what, id) => {
+      if (this.#opening.has(id)) return false
+      if (applied && isOfStore(what)) return !isHeldBack
+      return hasRoom || (isLeaderless && hasKeys(this.#machine, what))
+    })
+    if (views.length > 0)
+      this.#context.emit({ type: 'views', views, ...(applied && !isHeldBack && { written: applied.ids }) })
     for (const [id, lockWatch] of this.#lockWatches)
       for (const batch of lockWatch.take())
         this.#context.emit({ type: 'watched', id, value: { type: 'locks', ...batch } })
+    return !isHeldBack
   }
 
   /**
    * The views that travel with a grant (S13): all that have changed, if one of the store is among
    * them. Otherwise the grant goes first, and they follow at the end of the turn.
    */
-  takeForGrant(): ChangedView[] {
+  takeForGrant(): Views | null {
     const isDue = [...this.#dirty].some((id) => isOfStore(this.#watches.get(id)))
-    return this.#take((what, id) => isDue && (isOfStore(what) || this.#shown.has(id)))
+    if (!isDue) return null
+    // A grant cannot wait for a write in doubt. That write is named, since it must not show twice.
+    const applied = this.applied()
+    const views = this.#take((what, id) => isOfStore(what) || this.#shown.has(id))
+    return { views, ...(applied && { written: applied.ids }) }
   }
 
   #take(isDue: (what: StateTarget, id: WatchId) => boolean): ChangedView[] {

@@ -7,6 +7,7 @@ import type { Call, Reply } from '../../contract/messages.js'
 import type { WriteTrace } from '../../contract/records.js'
 import type { Command, SessionId } from '../../machine/command.js'
 import type { Outcome } from '../../machine/outcome.js'
+import { storedAnswer } from '../../machine/session/view.js'
 import type { Failure } from '../../shared/failure.js'
 import type { Late } from '../../shared/late.js'
 import type { HostContext } from '../context.js'
@@ -22,6 +23,15 @@ export interface WritesParts {
   readonly requests: Pick<PageRequests, 'isExcluding' | 'lossesToHear'>
   /** A write was answered. */
   wrote(): void
+  /** True if the page has an optimistic view. */
+  predicts(): boolean
+}
+
+/** The writes that have changed the machine, and whose answers the page does not have. */
+export interface AppliedWrites {
+  readonly ids: readonly number[]
+  /** Some of them may not have, since their session has ended unseen. */
+  readonly isInDoubt: boolean
 }
 
 interface Write {
@@ -48,6 +58,8 @@ export class PageWrites {
   readonly #open: Set<Write> = new Set()
   /** The page was asked to drop its traces, and has not confirmed that yet. */
   #isWithdrawing = false
+  /** The answers that wait for the next views (S17). */
+  readonly #answers: Map<Write, Outcome> = new Map()
 
   constructor(context: HostContext, parts: WritesParts) {
     this.#context = context
@@ -93,6 +105,34 @@ export class PageWrites {
       write.isTraced = true
     }
     if (traces.length > 0) this.#context.emit({ type: 'traces', traces })
+  }
+
+  /**
+   * Null if there is no such write, or no optimistic view. Asks the machine, since a grant takes its views before the
+   * session has answered all writes of an entry or a snapshot.
+   */
+  applied(): AppliedWrites | null {
+    if (!this.#parts.predicts()) return null
+    const { machine } = this.#context
+    const ids = [...this.#answers].flatMap(([{ id }, answer]) => (hasWritten(answer) ? id : []))
+    let isInDoubt = false
+    for (const { id, trace } of this.#open) {
+      if (!trace.sent) break
+      const { session, number } = trace.sent
+      const isOpen = machine.sessions.has(session)
+      const mayBeApplied = !isOpen && number <= (this.#parts.endedSessions.known.get(session)?.lastNumber ?? Infinity)
+      isInDoubt ||= mayBeApplied
+      if (mayBeApplied || (isOpen && hasWritten(storedAnswer(machine, session, number)))) ids.push(id)
+    }
+    return ids.length > 0 ? { ids, isInDoubt } : null
+  }
+
+  /** Sends the answers that have waited for views. */
+  answer(): void {
+    for (const [write, result] of this.#answers) {
+      this.#answers.delete(write)
+      write.reply(result.type === 'failed' ? { ok: false, failure: result.failure } : { ok: true, value: result })
+    }
   }
 
   /** The page has dropped all its traces. */
@@ -150,7 +190,8 @@ export class PageWrites {
     if (!this.#open.delete(write)) return
     this.#parts.wrote()
     if ('type' in result) {
-      write.reply(result.type === 'failed' ? { ok: false, failure: result.failure } : { ok: true, value: result })
+      this.#answers.set(write, result)
+      if (!this.#parts.predicts()) this.answer()
       return
     }
     // The machine's refusal of a later version comes as a failure too.
@@ -158,6 +199,10 @@ export class PageWrites {
     const details = { ...result.details, outcomeUnknown: true }
     write.reply({ ok: false, failure: isUnknown ? { ...result, details } : result })
   }
+}
+
+function hasWritten(answer: Outcome | null | undefined): boolean {
+  return !!answer && answer.type !== 'failed' && !('succeeded' in answer && !answer.succeeded)
 }
 
 function isFenced(command: Command): boolean {

@@ -9,6 +9,7 @@ import type {
   Answers,
   Call,
   CallType,
+  ChangedView,
   HostEvent,
   HostStatus,
   MemberRecord,
@@ -30,8 +31,11 @@ import { type ComityError, RoomLeftError } from '../../errors.js'
 import type { Certainty } from '../../holds/hold.js'
 import { LockMeter, type MeasuredPermit, type Timelines } from '../../holds/metrics.js'
 import type { Request } from '../../holds/request.js'
+import { together } from '../../observable.js'
 import { Declarations } from '../../presence/declarations.js'
 import { LeaseClock } from './lease-clock.js'
+import { CallOrder } from './order.js'
+import { Predictions } from './predictions.js'
 import { Unsaved } from './unsaved.js'
 import { HostWatches, type Watched, type WatchTarget } from './watches.js'
 
@@ -56,10 +60,11 @@ export interface ConnectionListener {
 
 type AnyRequest = Pick<
   Request<never>,
-  'isHolding' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
+  'isHolding' | 'isExcluding' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
 >
 
 interface Waiting {
+  readonly command: Command | undefined
   readonly reject: (error: ComityError) => void
   /** The host has gone without an answer. */
   readonly detached: (failure: Failure) => void
@@ -105,6 +110,8 @@ export class RoomConnection {
   readonly watches = new HostWatches((notice) => this.notify(notice))
 
   readonly unsaved: Unsaved = new Unsaved(this)
+  readonly order: CallOrder = new CallOrder()
+  readonly predictions: Predictions = new Predictions()
 
   /** Until when this page is certain of what it holds. */
   readonly leaseClock: LeaseClock
@@ -214,6 +221,8 @@ export class RoomConnection {
     const attached = this.#attached
     this.#attached = []
     for (const go of attached) go()
+    // After those calls, so that the host can name the repeated writes that its first views contain (S17).
+    this.watches.showSoon()
     for (const request of [...this.#requests.values()]) request.restarted()
   }
 
@@ -284,6 +293,7 @@ export class RoomConnection {
       this.#lastCall += 1
       const id = this.#lastCall
       const waiting: Waiting = {
+        command: write?.command,
         trace: write?.trace,
         reject: (error) => reject(write && waiting.trace?.sent !== null ? withUnknownOutcome(error) : error),
         detached: (failure) => {
@@ -299,9 +309,19 @@ export class RoomConnection {
         else reject(errorOf(reply.failure))
       }
       port
-        .call<T>(write ? { ...call, id, losses: this.#losses } : call)
+        .call<T>(write ? { ...call, id, losses: Math.min(write.losses ?? Infinity, this.#losses) } : call)
         .then(settle, (error: unknown) => settle({ ok: false, failure: broken(error) }))
     })
+  }
+
+  /**
+   * For a write that is sent after its call (S16). The result gives its `losses` at that time, with which the host
+   * refuses it if the page has lost what it holds now. No hold outlives a host, so a later host gets -1.
+   */
+  lossesFromNow(): () => number {
+    const [port, losses] = [this.#port, this.#losses]
+    const isExcluding = [...this.#requests.values()].some((request) => request.isExcluding)
+    return () => (!isExcluding ? Infinity : port === this.#port ? losses : -1)
   }
 
   /**
@@ -406,13 +426,13 @@ export class RoomConnection {
         this.#checkClocks()
         break
       case 'answered':
-        if (event.views) this.watches.hearAll(event.views)
+        if (event.views) this.#show(event.views, event.written)
         this.#requests.get(event.handle)?.handleEvent(event)
         // A lock's view has come before the grant, which changes its `mine`.
         if (event.views) this.#checkClocks()
         break
       case 'views':
-        this.watches.hearAll(event.views)
+        this.#show(event.views, event.written)
         break
       case 'queued':
       case 'lost':
@@ -483,6 +503,15 @@ export class RoomConnection {
     }
   }
 
+  #show(views: readonly ChangedView[], written: readonly number[] = []): void {
+    const { predictions } = this
+    for (const id of written) predictions.end(predictions.ofCommand.get(this.#waiting.get(id)?.command as Command))
+    together(() => {
+      for (const view of views) this.watches.hear(view)
+      predictions.show()
+    })
+  }
+
   #dropTraces(): void {
     for (const waiting of this.#waiting.values()) waiting.trace = undefined
   }
@@ -517,7 +546,7 @@ export class RoomConnection {
 }
 
 /** True for a call that needs a majority, and that no earlier host has had. */
-function mayBeKept(call: Call): boolean {
+export function mayBeKept(call: Call): boolean {
   if ('consistency' in call) return call.consistency !== 'local'
   return call.type === 'write' ? !call.trace : !['metrics', 'recover', 'leave', 'dismiss'].includes(call.type)
 }

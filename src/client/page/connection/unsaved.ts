@@ -16,8 +16,12 @@ export interface UnsavedWrite {
 
 export class Unsaved {
   readonly count: ObservableValue<number> = new ObservableValue(0)
-  /** The releases that wait for writes. Each has the page's later requests for its names, which follow it. */
-  readonly releases: Set<{ readonly names: readonly string[]; readonly followers: (() => void)[] }> = new Set()
+  /** The releases that wait for writes. Each has the page's later requests for its names or of its owner, which follow it. */
+  readonly releases: Set<{
+    readonly names: readonly string[]
+    readonly owner: unknown
+    readonly followers: (() => void)[]
+  }> = new Set()
   readonly #connection: RoomConnection
   readonly #writes = new Set<UnsavedWrite>()
   readonly #waits = new Set<(settled: UnsavedWrite) => void>()

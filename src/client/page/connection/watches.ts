@@ -40,7 +40,7 @@ export class HostWatches {
     const id = this.#lastId
     this.#watches.set(id, { target, tell, restarted })
     this.#send({ type: 'watch', id, what: target() })
-    queueMicrotask(() => id === this.#lastId && this.#send({ type: 'showViews' }))
+    this.showSoon()
     return {
       stop: () => {
         this.#watches.delete(id)
@@ -56,7 +56,12 @@ export class HostWatches {
       restarted()
       this.#send({ type: 'watch', id, what: last ? asCurrent(target()) : target() })
     }
-    if (this.#watches.size > 0) this.#send({ type: 'showViews' })
+  }
+
+  /** Lets the host send the first values, once the present task has opened all its watches. */
+  showSoon(): void {
+    const id = this.#lastId
+    if (this.#watches.size > 0) queueMicrotask(() => id === this.#lastId && this.#send({ type: 'showViews' }))
   }
 
   /** The host has gone, so what it has sent as live no longer is. */
@@ -64,13 +69,6 @@ export class HostWatches {
     together(() => {
       for (const [id, { last }] of this.#watches)
         if ((last as Liveness | undefined)?.isLive) this.hear({ id, value: { ...last, isLive: false } as Watched })
-    })
-  }
-
-  /** Sets all these views, and only then calls their subscribers. */
-  hearAll(views: readonly ChangedView[]): void {
-    together(() => {
-      for (const view of views) this.hear(view)
     })
   }
 

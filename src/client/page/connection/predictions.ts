@@ -1,0 +1,138 @@
+/** A page's waiting writes, and the optimistic views that show them on top of the confirmed values (S17). */
+import type { StoreRecord } from '../../../contract/messages.js'
+import { together } from '../../observable.js'
+import { isSameRecord } from '../../unchanged.js'
+import type { HostWatches, Watched, WatchTarget } from './watches.js'
+
+/** An encoded value. Undefined: the key does not exist. */
+export type Bytes = Uint8Array | undefined
+export type StoreTarget = Extract<WatchTarget, { type: 'store' | 'entries' }>
+export type ShownRecord = StoreRecord & { readonly pending?: true }
+/** The keys of a view that have changed, or all of them. Null: the key does not exist. */
+export type ShowRecords = (records: readonly (readonly [string, ShownRecord | null])[], isAll: boolean) => void
+
+/** What a write has made of one value. A function that throws leaves the value as it is. */
+export interface Run {
+  from: Bytes
+  readonly to: Bytes
+  readonly error?: unknown
+}
+
+/** What a waiting write will do to one key. */
+export interface Prediction {
+  readonly key: string
+  readonly apply: (value: Bytes) => Bytes
+  /** The first and the last run that views have shown, and the last one that the write has used. */
+  first?: Run
+  shown?: Run
+  sent?: Run
+}
+
+/** Applies the write to a value, unless one of the `known` runs has had that value. */
+export function runOf({ apply }: Prediction, from: Bytes, ...known: (Run | undefined)[]): Run {
+  const same = known.find((run) => run && isSameRecord(run.from, from))
+  // With the same array, the next comparison need not read the bytes.
+  if (same) return Object.assign(same, { from })
+  try {
+    return { from, to: apply(from) }
+  } catch (error) {
+    return { from, to: from, error }
+  }
+}
+
+/** Watches the confirmed records of a key or a prefix. Returns a function that ends this. */
+export function watchRecords(watches: HostWatches, what: StoreTarget, show: ShowRecords): () => void {
+  const tell = (told: Watched): void => {
+    if (told.type === 'entries') show(told.records, told.isAll)
+    else if (told.type === 'store' && what.type === 'store') show([[what.key, told.record]], true)
+  }
+  return watches.open(() => what, tell).stop
+}
+
+export class Predictions {
+  /** The predictions that a command makes true if it succeeds. */
+  readonly ofCommand: WeakMap<object, readonly Prediction[]> = new WeakMap()
+  /** By key, in the order of the calls. */
+  readonly #waiting = new Map<string, Set<Prediction>>()
+  /** The keys whose predictions have changed since `show`. */
+  #changed: string[] = []
+  readonly #views = new Set<(changed: readonly string[]) => void>()
+
+  /** Shows the predictions until views contain their write, or `write` has settled. */
+  during<T>(predictions: readonly Prediction[], write: () => Promise<T>): Promise<T> {
+    for (const one of predictions) {
+      this.#waiting.set(one.key, (this.#waiting.get(one.key) ?? new Set<Prediction>()).add(one))
+      this.#changed.push(one.key)
+    }
+    const show = (): void => together(() => this.show())
+    const end = (): void => {
+      this.end(predictions)
+      // A microtask later, so that the writes of a refused batch go in one step.
+      if (this.#views.size > 0) queueMicrotask(show)
+    }
+    // Before the views change, since a subscriber may write too.
+    const written = write()
+    written.then(end, end)
+    show()
+    return written
+  }
+
+  /** The views go without these predictions from the next `show` on. */
+  end(predictions: Iterable<Prediction> = []): void {
+    for (const one of predictions) {
+      const ofKey = this.#waiting.get(one.key)
+      if (ofKey?.delete(one)) this.#changed.push(one.key)
+      if (ofKey?.size === 0) this.#waiting.delete(one.key)
+    }
+  }
+
+  /** Sets each optimistic view whose confirmed records or predictions have changed. */
+  show(): void {
+    const changed = this.#changed
+    this.#changed = []
+    for (const view of this.#views) view(changed)
+  }
+
+  /** As `watchRecords`, with the waiting writes applied. */
+  watch(watches: HostWatches, what: StoreTarget, show: ShowRecords): () => void {
+    const confirmed = new Map<string, StoreRecord>()
+    const due = new Set<string>()
+    let isAllDue = false
+    const view = (changed: readonly string[]): void => {
+      const isAll = isAllDue
+      for (const key of isAll ? this.#waiting.keys() : changed)
+        if (what.type === 'store' ? key === what.key : key.startsWith(what.prefix)) due.add(key)
+      if (due.size === 0 && !isAll) return
+      const keys = [...due]
+      due.clear()
+      isAllDue = false
+      const records = keys.map((key) => [key, this.#predict(key, confirmed.get(key))] as const)
+      show(records, isAll)
+    }
+    const stop = watchRecords(watches, { ...what, optimistic: true }, (records, isAll) => {
+      isAllDue = isAll
+      if (isAll) confirmed.clear()
+      for (const [key, record] of records) {
+        due.add(key)
+        if (record) confirmed.set(key, record)
+        else confirmed.delete(key)
+      }
+      this.#views.add(view)
+    })
+    return () => {
+      this.#views.delete(view)
+      stop()
+    }
+  }
+
+  #predict(key: string, record: StoreRecord | undefined): ShownRecord | null {
+    let shown: ShownRecord | null = record ?? null
+    for (const one of this.#waiting.get(key) ?? []) {
+      const run = runOf(one, shown?.value, one.shown, one.sent)
+      one.shown = run
+      one.first ??= run
+      if (!run.error) shown = run.to ? { value: run.to, revision: record?.revision ?? 0, pending: true } : null
+    }
+    return shown
+  }
+}
