@@ -50,6 +50,7 @@ const coreNames = [
   'guest-views',
   'hidden-member',
   'large-store',
+  'own-writes',
   'crowd',
   'crowd-simulated',
 ] as const

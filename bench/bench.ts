@@ -32,6 +32,7 @@ import { benchKeptDocuments } from './kept-documents.js'
 import { benchLargeStore } from './large-store.js'
 import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
+import { benchOwnWrites } from './own-writes.js'
 import { openPlace, type Place } from './place.js'
 import { writePlots } from './plot.js'
 import { benchPouring } from './pouring.js'
@@ -79,6 +80,7 @@ async function main(args: BenchArguments): Promise<void> {
       'guest-views',
       'hidden-member',
       'large-store',
+      'own-writes',
     ].includes(name),
   )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
@@ -118,6 +120,7 @@ async function main(args: BenchArguments): Promise<void> {
     }
     if (args.cores.includes('returning')) add(await benchReturning(folder, args.rounds))
     if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
+    if (args.cores.includes('own-writes')) add(await benchOwnWrites(folder, args.rounds))
     if (args.cores.includes('large-store')) add(await benchLargeStore(folder, args.rounds))
     if (args.cores.includes('guest-views')) add(await benchGuestViews(folder, args.rounds))
     if (args.cores.includes('hidden-member')) add(await benchHiddenMember(folder, args.rounds))
