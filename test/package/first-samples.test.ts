@@ -94,7 +94,15 @@ const stories: Record<string, Story> = {
   },
   'private-rooms': (a, b) => follow(a, b, 'Members: 1', 'Members: 2'),
   queues: (a, b) => follow(a, b, 'Results: 1', 'Results: 2'),
-  react: typeInTurns,
+  async react(a, b) {
+    await field(a).fill('Monday')
+    await follow(a, b, 'Likes: 0', 'Likes: 0')
+    await expect(field(b)).toHaveValue('Monday')
+    await expect(field(b)).not.toBeEditable()
+    for (const name of ['Likes', 'Finish']) for (const page of [a, b]) await press(page, name)
+    for (const page of [a, b]) await shows(page, 'Likes: 2Finish item 2')
+    await expect(field(b)).toBeEditable()
+  },
   async reducer(a, b) {
     await press(a, 'Roll')
     await follow(a, b, 'Roll', /Fields: \d$/)

@@ -52,14 +52,22 @@ function type(input: Element | null, text: string): void {
   input?.dispatchEvent(new window.Event('input', { bubbles: true }))
 }
 
-it('the title is shared in both directions', async () => {
-  const { element, until } = render(React.createElement(await component('App'), { name: 'r' }))
-  await other.variable('title').set('theirs')
-  await until('Shared')
-  await eventually(() => expect(element.querySelector('input')?.value).toBe('theirs'))
-  type(element.querySelector('input'), 'mine')
-  expect(element.querySelector('input')?.value).toBe('mine')
-  await eventually(() => expect(other.variable('title').current).toBe('mine'))
+it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
+  const mine = render(React.createElement(await component('App'), { name: 'agenda' }))
+  await mine.until(/Likes: 0/)
+  const theirs = renderIn(await network.page().join('agenda'), React.createElement(await component('Agenda')))
+  const [field, theirField] = [mine, theirs].map(({ element }) => element.querySelector('input'))
+  await eventually(() => expect(field?.readOnly).toBe(false))
+  type(field ?? null, 'mine')
+  expect(field?.value).toBe('mine')
+  await eventually(() => expect([theirField?.value, theirField?.readOnly]).toEqual(['mine', true]))
+  field?.dispatchEvent(new window.Event('focusout', { bubbles: true }))
+  await eventually(() => expect(theirField?.readOnly).toBe(false))
+  for (const { element } of [mine, theirs]) {
+    await eventually(() => expect(element.querySelector(':disabled')).toBeNull())
+    for (const button of element.querySelectorAll('button')) button.click()
+  }
+  for (const { until } of [mine, theirs]) await until('Likes: 2Finish item 2')
 })
 
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
@@ -165,4 +173,8 @@ it("Svelte's component shares its field in both directions", async () => {
   await module.exports.unmount(mounted)
 })
 
-itRunsEveryBlock(manual)
+itRunsEveryBlock(manual, { 'interface Register': 'it has only types' })
+itRunsEveryBlock('docs/reference/react-flow.md', {
+  'interface Register': 'test/package/react-flow.test.ts compiles it',
+  'function Diagram': 'test/package/react-flow.test.ts runs it in two browsers',
+})

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { WatchPosition } from '../../src/index.js'
+import { editKey, type WatchPosition } from '../../src/index.js'
 import { createNetwork } from '../../src/testing/index.js'
 import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
 
@@ -31,6 +31,30 @@ it('pages that add to the score at once lose no point, and each shows the sum', 
   const button = await story.end(click(a))
   await story.pass(500)
   expect(button.textContent).toBe('Score: 4')
+})
+
+it('one of two pages edits the title, and the other keeps its draft and edits later', async () => {
+  const { story, a, b } = await threeTabs('title')
+  const open = async (tab: typeof a) => {
+    const input = { value: '', readOnly: false, onfocus() {}, oninput() {}, onblur() {} }
+    const showNotSaved = vi.fn()
+    await story.run(tab, block('editKey'), { input, showNotSaved, editKey })
+    const type = (value: string) => {
+      input.onfocus()
+      Object.assign(input, { value }).oninput()
+      return story.pass(500)
+    }
+    return { input, showNotSaved, type }
+  }
+  const [ann, ben] = [await open(a), await open(b)]
+  await ann.type('of Ann')
+  await ben.type('of Ben')
+  expect(ben.input).toMatchObject({ value: 'of Ann', readOnly: true })
+  expect(ben.showNotSaved.mock.calls).toEqual([['of Ben']])
+  for (const { input } of [ann, ben]) input.onblur()
+  await story.pass(500)
+  await ben.type('of both')
+  expect([ann.input.value, ben.input.readOnly]).toEqual(['of both', false])
 })
 
 it('withdraws while the balance is enough, and rejects after leave()', async () => {
