@@ -149,8 +149,9 @@ export interface JoinOptions<P = DeclaredState> {
    */
   merge?: 'store' | 'keys'
   /**
-   * True: from this page's first write on, the room's store takes 65,536 keys instead of 4,096, and
-   * pages of 0.8.0 or earlier cannot join. While such a page is a member, the limit stays at 4,096.
+   * True: from this page's first write on, the room's store takes 65,536 keys instead of 4,096. That
+   * needs machine version 7 (docs/reference/upgrading.md#machine-versions), so older pages can no
+   * longer join. While such a page is a member, the limit stays at 4,096.
    * Default: false.
    */
   largeStore?: boolean

@@ -10,7 +10,8 @@ it('joins with valid options, as the same peer after a reload', async () => {
   const { story, a } = await threeTabs('joining')
   const { peerId } = a.page
   a.reload()
-  expect(await story.run(a, block('other members see it'), {}, '[room.status, room.peerId]')).toEqual(['ready', peerId])
+  const result = 'room.ready.then(() => [room.status, room.peerId])'
+  expect(await story.run(a, block('other members see it'), {}, result)).toEqual(['ready', peerId])
 })
 
 it('shows each person once, until their page closes', async () => {
@@ -59,6 +60,18 @@ it('hears of a lost quorum, a recovery and leave()', async () => {
   expect(keepForThePerson.mock.calls).toMatchObject([['forked', { store: [] }]])
   expect(showStatus).toHaveBeenLastCalledWith('left', [])
   expect(report).not.toHaveBeenCalled()
+})
+
+it('the banner asks for a reload when the room has failed', async () => {
+  const { story, a } = await threeTabs('failed')
+  const document = blankPage()
+  await story.run(a, block('Reconnecting…'), { document })
+  const { condition } = a.browser.disks.get(a.page.peerId) ?? expect.fail()
+  condition.isFull = true
+  story.watch(a.page.room.store.set('title', 'too much'))
+  await story.until(() => a.page.room.status === 'failed')
+  await story.pass(100)
+  expect(document.body.textContent).toBe(`Please reload: ${a.page.room.error?.message}`)
 })
 
 it('shows the banner only while the page is cut off', async () => {
