@@ -173,9 +173,10 @@ export type Notice =
   | { readonly type: 'shown'; readonly peerIds: readonly string[] | null }
   /**
    * A command that may have to wait, of the kind `hold` or `verdict` (`machine/define.ts`). Events
-   * with the same handle tell the result.
+   * with the same handle tell the result. `isEarly`: a vote waits in the page's line, and comes again. The host only
+   * notes its phase (S16).
    */
-  | { readonly type: 'request'; readonly handle: LockHandle; readonly command: Command }
+  | { readonly type: 'request'; readonly handle: LockHandle; readonly command: Command; readonly isEarly?: true }
   /** A command of the kind `about`. `of` is the request whose hold it is about. */
   | {
       readonly type: 'about'

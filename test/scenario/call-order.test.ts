@@ -85,6 +85,27 @@ describe('[S16] after an unawaited update', () => {
     expect([late.error, await stored()]).toEqual([expect.any(StaleFenceError), 'of Ann, updated'])
   })
 
+  it.each([0, 1_200, 3 * lease])(
+    'a vote behind a waiting write counts for no later round, after an outage of %i ms',
+    async (outage) => {
+      const { story, ann, ben, cy, store } = await open('vote')
+      const round = (tab: SimTab) => tab.page.room.barrier('vote', { parties: 2, count: 'users', timeout: 600 })
+      for (const tab of [ann, ben, cy]) await story.settle(round(tab).join())
+      if (outage > 0) story.cutOff(cy, [ann, ben])
+      void [store.update('k', tick), store.set('k', 7)]
+      const vote = round(cy)
+        .wait({ value: 'first' })
+        .then(
+          ({ phase }) => phase,
+          ({ code }) => code,
+        )
+      for (const tab of [ann, ben]) void round(tab).wait({ value: 'first' })
+      await story.pass(outage)
+      story.heal()
+      expect(await story.settle(vote)).toBe(outage > 0 ? 'outcome-unknown' : 1)
+    },
+  )
+
   it('a waiting call keeps its signal and its `whenNoQuorum`, and a local read does not wait', async () => {
     const { story, ann, ben, cy, store, stored } = await open('bounds')
     story.cutOff(cy, [ann, ben])

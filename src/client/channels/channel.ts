@@ -45,7 +45,7 @@ export interface Channel<T = Value> {
    */
   readonly listen: (listener: ChannelListener<T>, options?: { signal?: AbortSignal }) => Unsubscribe
   /**
-   * Sends a value to the `peers` of this moment, and right after `join` also to those that this page
+   * Sends a value to the `peers` of this moment, and right after the room is ready also to those that this page
    * is still finding. Resolves when each target has called its listeners or has no stream. Await it
    * to send no faster than the targets read.
    *

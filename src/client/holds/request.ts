@@ -95,6 +95,12 @@ export class Request<K extends Command['type']> {
     this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
     scope.follow(() => this.#resume(), keysOf(command))
+    const { connection } = scope
+    // S12: a vote that waits has to count for the phase that is open now.
+    if (this.#isDeferred && command.type === 'barrier.wait' && connection.attached && !connection.keepsCalls) {
+      this.#isSent = true
+      connection.notify({ type: 'request', handle: this.#handle, command, isEarly: true })
+    }
     this.#stopScope = scope.whenLeft(() => this.#leave())
     const late = (timeout: number) => {
       listener.count?.('timeouts')

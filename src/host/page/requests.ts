@@ -4,7 +4,7 @@
  */
 
 import type { Call, LockHandle, LockLoss, Notice, Reply } from '../../contract/messages.js'
-import type { Command } from '../../machine/command.js'
+import type { Command, SessionId } from '../../machine/command.js'
 import type { Kind, SessionClaim } from '../../machine/define.js'
 import type { MachineEvent, Outcome, Recall } from '../../machine/outcome.js'
 import { claimsOf, traitsOf } from '../../machine/registry.js'
@@ -37,6 +37,8 @@ export class PageRequests {
   readonly #takeViews: () => Views | null
   readonly #requests = new Map<LockHandle, Request>()
   readonly #byNumber = new Map<number, Request>()
+  /** The votes that wait in the page's line. `session`: that of the call, if the vote was free to count for any phase. */
+  readonly #early = new Map<LockHandle, { readonly request: Request; readonly session?: SessionId | null }>()
   /** The number of `lost` events so far. */
   #losses = 0
   /** A page that has heard fewer `lost` events than this still relies on a hold that has expired. */
@@ -50,8 +52,15 @@ export class PageRequests {
   }
 
   /** `isShown`: the page has a view of the barrier at which the command waits. */
-  ask({ handle, command }: Extract<Notice, { type: 'request' }>, isShown = false): void {
-    this.#begin(handle, command, null, isShown)
+  ask({ handle, command, isEarly }: Extract<Notice, { type: 'request' }>, isShown = false): void {
+    const early = this.#early.get(handle)
+    if (!early) {
+      this.#begin(handle, command, null, isShown, isEarly)
+      return
+    }
+    this.#early.delete(handle)
+    this.#requests.set(handle, early.request)
+    this.#submit(early.request, early.session !== null && early.session !== this.#session.id)
   }
 
   /**
@@ -78,6 +87,7 @@ export class PageRequests {
    */
   release({ handle, name }: Extract<Call, { type: 'release' }>, reply: (reply: Reply<null>) => void): void {
     const request = this.#requests.get(handle)
+    this.#early.delete(handle)
     const done = () => reply({ ok: true, value: null })
     if (!request || (name !== undefined && !request.names.delete(name))) {
       done()
@@ -187,7 +197,7 @@ export class PageRequests {
     return this.#requests.get(request.handle) === request
   }
 
-  #begin(handle: LockHandle, command: Command, of: LockHandle | null, isShown = false): void {
+  #begin(handle: LockHandle, command: Command, of: LockHandle | null, isShown = false, isEarly = false): void {
     const hasPhase = command.type === 'barrier.wait' && (command.value || command.count)
     const request: Request = {
       ...{ handle, command, kind: traitsOf(command).kind, of, number: null, state: 'asked' },
@@ -195,8 +205,14 @@ export class PageRequests {
       arrival: hasPhase ? new Arrival(this.#context, this.#session, command) : null,
       settle: (result) => this.#settled(request, result),
     }
+    const session = this.#session.id
+    const isTied = session === null ? isShown : request.arrival?.isExpected(this.#byNumber)
+    if (isEarly) {
+      this.#early.set(handle, isTied ? { request } : { request, session })
+      return
+    }
     this.#requests.set(handle, request)
-    this.#submit(request, this.#session.id === null ? isShown : request.arrival?.isExpected(this.#byNumber))
+    this.#submit(request, isTied)
   }
 
   /** `isTied`: an arrival may count only for its own phase. */

@@ -1,4 +1,4 @@
-import type { Room, Unmerged } from 'comity'
+import type { Room, Store, Unmerged } from 'comity'
 import { describeError } from './status.ts'
 
 /** The page offers to go on after this long without a majority, ms. Shorter outages mostly end by themselves. */
@@ -45,7 +45,9 @@ function wayOut(room: Room, hasRoom: boolean): HTMLElement {
 function conflict(room: Room, { id, kind, key, value = null }: Unmerged): HTMLElement {
   const discard = (): Promise<void> => room.dismiss([id])
   const keep = async (): Promise<void> => {
-    await (kind === 'key' ? room.store.set(key, value) : room.store.delete(key))
+    // This type takes any key, whatever the app has declared.
+    const store: Store = room.store
+    await (kind === 'key' ? store.set(key, value) : store.delete(key))
     await discard()
   }
   const text = JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? String(part) : part))

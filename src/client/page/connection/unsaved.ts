@@ -19,7 +19,7 @@ export class Unsaved {
   /** The releases that wait for writes. Each has the page's later requests for its names or of its owner, which follow it. */
   readonly releases: Set<{
     readonly names: readonly string[]
-    readonly owner: unknown
+    readonly owner?: unknown
     readonly followers: (() => void)[]
   }> = new Set()
   readonly #connection: RoomConnection
