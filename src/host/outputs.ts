@@ -20,6 +20,7 @@ import type { WriteQueue } from './log/write-queue.js'
 import type { Departures } from './members/departures.js'
 import type { PageConditions } from './members/page-condition.js'
 import type { HostOptions } from './options.js'
+import type { AbsentParties } from './page/absent-parties.js'
 import type { PageSide } from './page/calls.js'
 import type { HostTiming } from './timing/timing.js'
 import type { Turns } from './turns.js'
@@ -60,6 +61,7 @@ export interface OutputsParts {
   readonly inherited: Pick<InheritedLosses, 'applied'>
   readonly history: Pick<OwnHistory, 'merge' | 'noticeSuccessor' | 'persisted' | 'written'>
   readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
+  readonly absentParties: Pick<AbsentParties, 'applied'>
   readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
   readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
@@ -151,6 +153,7 @@ export class Outputs {
     options.listener?.applied?.(entry, stateMachine.machine)
     history.noticeSuccessor()
     if (entry.type === 'configuration') this.#isReviewDue = true
+    this.#parts.absentParties.applied(entry)
     page.applied(entry, applied)
     if (leadership.leading) for (const event of applied.events) this.#tellConcerned(event)
   }

@@ -39,6 +39,7 @@ import { Relay } from './members/relay.js'
 import { readMetrics } from './metrics.js'
 import type { HostOptions } from './options.js'
 import { Outputs } from './outputs.js'
+import { AbsentParties } from './page/absent-parties.js'
 import { PageSide } from './page/calls.js'
 import { Loading } from './page/loading.js'
 import { linksForChannels, linksForPresence, type NeighbourParts } from './replica-neighbours.js'
@@ -247,6 +248,7 @@ export class HostParts {
       reachOf: (peerId) => reachOf(peerId, peers, relay),
     })
     this.outputs = new Outputs({
+      absentParties: new AbsentParties(context, (command) => page.submit(command)),
       context,
       options,
       turns,

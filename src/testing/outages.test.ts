@@ -116,6 +116,77 @@ describe('[S12] a value counts for its own phase', () => {
     expect(await run(vote(ben, 'ben 2', options))).toEqual(['ann 2', 'ben 2'])
   })
 
+  describe('after a missed round', () => {
+    const timed = { ...people, timeout: 5_000 }
+    async function table() {
+      const { network, run, ...more } = await poker('missed', timed)
+      /** The rooms vote in this order, half a second apart. */
+      const round = async (n: number, ...rooms: Room[]) => {
+        const votes: Promise<unknown>[] = []
+        for (const room of rooms) {
+          votes.push(vote(room, `${room.user} ${n}`, timed))
+          await network.advance(500)
+        }
+        return run(Promise.all(votes))
+      }
+      return { network, run, round, ...more }
+    }
+    const allThree = (n: number) => Array(3).fill([`ann ${n}`, `ben ${n}`, `cy ${n}`])
+
+    it.each(['first', 'second'])('counts a player who votes %s, and waits for her again', async (place) => {
+      const { round, ann, ben, cy } = await table()
+      await round(1, ann, ben)
+      expect(await round(2, ...(place === 'first' ? [cy, ann] : [ann, cy]), ben)).toEqual(allThree(2))
+      for (const n of [3, 4]) expect(await round(n, ann, ben, cy)).toEqual(allThree(n))
+    })
+
+    it.each(['counted', 'refused'])('waits for a player whose vote from a tab without a party was %s', async (end) => {
+      const { round, open, ann, ben } = await table()
+      const tab = await open('cy')
+      await round(1, ann, ben)
+      if (end === 'counted') expect(await round(2, tab, ann, ben)).toEqual(allThree(2))
+      else
+        expect((await round(2, ann, tab, tab, ben)).slice(1, 3)).toEqual([
+          expect.any(OutcomeUnknownError),
+          allThree(2)[0],
+        ])
+      expect(await round(3, ann, ben, tab)).toEqual(allThree(3))
+    })
+
+    it('waits for a player who votes when the broken first round is tried again', async () => {
+      const { round, ann, cy, ben } = await table()
+      expect(await round(1, ann)).toMatchObject([{ name: 'BarrierBrokenError' }])
+      await round(1, ann, cy)
+      expect(await round(2, ann, ben, cy)).toEqual(allThree(2))
+    })
+
+    it('refuses a vote that the others overtake, and waits for its player in the next round', async () => {
+      const { network, run, round, ann, ben, cy, cutCy } = await table()
+      await round(1, ann, ben)
+      await network.advance(500)
+      cutCy()
+      const late = vote(cy, 'cy 2', timed)
+      await round(2, ann, ben)
+      network.heal()
+      expect(await run(late)).toBeInstanceOf(OutcomeUnknownError)
+      expect(await round(3, ann, ben, cy)).toEqual(allThree(3))
+    })
+
+    it('costs one more time-out if the player walks away again', async () => {
+      const { network, round, ann, ben, cy } = await table()
+      const view = ann.barrier('estimate', timed).observe()
+      view.subscribe(() => {})
+      await round(1, ann, ben)
+      await round(2, cy, ann, ben)
+      await round(3, ann, ben)
+      await network.advance(100)
+      expect(view.current.last).toMatchObject({ phase: 3, missing: ['cy'] })
+      for (const room of [ann, ben]) void vote(room, '4', timed)
+      await network.advance(500)
+      expect(view.current.last).toMatchObject({ phase: 4, missing: [] })
+    })
+  })
+
   it('keeps a move through two outages while its phase needs it, and leaves no party behind', async () => {
     const { network, run, ann, cy, cutCy } = await threePeople('turn')
     const view = ann.barrier('estimate', people).observe()

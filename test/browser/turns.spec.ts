@@ -101,3 +101,37 @@ test('a player who has moved and reloads keeps the move', async ({ meet }) => {
   await buttonOf(bob).click()
   await expect.poll(() => turnsOf(bob)).toEqual([{ ada: 'rock', bob: 'paper' }])
 })
+
+test('a player who has missed a round and votes again is counted and waited for', async ({ meet }) => {
+  const meadow = await meet('three browsers')
+  const timed = { ...options, timeout: 5_000 }
+  const tabs = { ada: await sit(meadow, 'ada', ''), bob: await sit(meadow, 'bob', ''), cy: await sit(meadow, 'cy', '') }
+  for (const { page } of Object.values(tabs))
+    await page.evaluate(async (timed) => void (await window.kit.room.barrier('turn', timed).join()), timed)
+  const rounds = [
+    ['ada', 'bob'],
+    ['ada', 'cy', 'bob'],
+    ['ada', 'bob', 'cy'],
+    ['ada', 'bob', 'cy'],
+  ] as const
+  for (const [i, users] of rounds.entries()) {
+    const value = `round ${i + 1}`
+    for (const user of users)
+      await tabs[user].page.evaluate(
+        async ({ timed, value }) => {
+          const { room } = window.kit
+          void room
+            .barrier<string>('turn', timed)
+            .wait({ value })
+            .then((turn) => window.turns.push(turn))
+          // A read follows the page's earlier commands, so the next player votes after this one.
+          await room.store.get('anything')
+        },
+        { timed, value },
+      )
+    const last = Object.fromEntries(users.map((user) => [user, value]))
+    for (const tab of Object.values(tabs))
+      await expect.poll(async () => (await viewOf(tab)).last, { timeout: 15_000 }).toEqual(last)
+  }
+  expect((await turnsOf(tabs.cy)).map(({ cy }) => cy)).toEqual(['round 2', 'round 3', 'round 4'])
+})

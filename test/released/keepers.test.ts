@@ -85,6 +85,32 @@ describe.runIf(keeping.every(isInHistory) && process.platform !== 'win32')(
       },
     )
 
+    it.runIf(isDue('0.9.0'))('[S12] peers of 0.9.0 count the votes of a player who has missed a round', async () => {
+      const entry = pathToFileURL(join(await buildRelease('0.9.0'), 'node/index.js')).href
+      const old: typeof today = await import(/* @vite-ignore */ entry)
+      const server = await createSignalingServer({ port: 0, host: '127.0.0.1', settleMs: 0 })
+      onTestFinished(() => server.close())
+      const sit = async (build: typeof today, user: string) => {
+        const room = await build.join('hall', { signaling: server.url, webrtc: false, linger: 0, user })
+        onTestFinished(() => room.leave())
+        const round = room.barrier('round', { parties: 1, count: 'users', timeout: 3_000 })
+        await round.join()
+        return { round, catchUp: () => room.store.get('anything') }
+      }
+      const [ann, cy] = [await sit(old, 'ann'), await sit(today, 'cy')]
+      expect(await ann.round.wait({ value: 1 })).toMatchObject({ missing: ['cy'] })
+      await cy.catchUp()
+      for (const [value, first, second] of [
+        [2, cy, ann],
+        [3, ann, cy],
+      ] as const) {
+        const early = first.round.wait({ value })
+        await first.catchUp()
+        for (const { values } of await Promise.all([early, second.round.wait({ value })]))
+          expect(Object.fromEntries(values)).toEqual({ ann: value, cy: value })
+      }
+    })
+
     it.runIf(isDue('0.8.0'))(
       '[F5] largeStore keeps 4,096 keys beside a peer and a keeper of 0.8.0, and tells that peer once it has more',
       async () => {

@@ -9,6 +9,7 @@ import type { Outcome } from '../../machine/outcome.js'
 import { longestLease } from '../../machine/session/view.js'
 import { userOf } from '../../machine/state.js'
 import type { HostContext } from '../context.js'
+import { comeBack } from './absent-parties.js'
 import type { OwnSession, SubmitOptions } from './session.js'
 
 type Wait = Extract<BarrierCommand, { type: 'barrier.wait' }>
@@ -45,11 +46,11 @@ export class Arrival {
     return this.#wait.count ? userOf(machine, this.#session.id ?? 0) : self.peerId
   }
 
-  /** Whether the user is a party of the open phase. `held` has the numbers that this page has not released. */
+  /** Whether the user is a party of the open phase, or absent. `held` has the numbers that this page has not released. */
   isExpected(held: ReadonlyMap<number, unknown>): boolean {
     const name = this.#name
     return (this.#barrier?.seats ?? []).some(({ user, once, kept, at, session, request }) => {
-      const isParty = user === name && !once && !kept && (at === 'due' || at === 'arrived')
+      const isParty = user === name && !once && !kept && at !== 'next'
       return isParty && (session !== this.#session.id || held.has(request))
     })
   }
@@ -102,8 +103,16 @@ export class Arrival {
     this.#joined = (result) => {
       if (result && (!('type' in result) || result.type === 'failed')) options.settle(result)
     }
+    this.#comeBack()
     this.#session.submit({ ...barrier, type: 'barrier.join', lease }, { ...options, numbered, settle: this.#joined })
     this.#session.submit(arrive, options)
+  }
+
+  /** A phase that is closed to new parties admits this one only if its user is due. */
+  #comeBack(): void {
+    const barrier = this.#barrier
+    const seat = barrier?.seats.find(({ session, at }) => session === this.#session.id && at === 'absent')
+    if (seat && barrier?.count && barrier.last) this.#session.submit(comeBack(barrier, seat), { settle: () => {} })
   }
 
   /** The code is the one that callers of `wait()` handle after any outage. */
