@@ -21,6 +21,8 @@ export interface EndedStore {
    * into its commands as they are. Absent if such a tab has saved the store.
    */
   readonly narrow?: ReadonlyMap<string, Narrow>
+  /** True if its history had the larger limit of keys. Absent if release 0.9.0 has saved the store. */
+  readonly isLarge?: boolean
   /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
   readonly forgotten?: DotClock
   readonly counters: readonly { readonly name: string; readonly value: number; readonly dots: Dots }[]

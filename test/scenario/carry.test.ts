@@ -155,6 +155,23 @@ describe('[N4] a carry', () => {
     expect([await get(story, a, 'more'), b.page.room.unmerged.current]).toEqual(['of b', []])
   })
 
+  it('[F5] without largeStore, brings the larger limit of its ended history along', async () => {
+    const { story, a, b, meet } = await twoRooms('large')
+    const fill = Array.from({ length: 3_999 }, (_, i) => ({ set: `k${i}`, value: i }))
+    while (fill.length > 0) await story.settle(a.page.room.store.transact({ then: fill.splice(0, 128) }))
+    const reload = (largeStore: boolean) => {
+      b.browser.joinOptions = { largeStore }
+      b.reload()
+      return ready(story, b)
+    }
+    await reload(true)
+    await story.settle(Promise.all(Array.from({ length: 1_000 }, (_, i) => b.page.room.store.set(`b${i}`, i))))
+    await reload(false)
+    await meet()
+    const stored = await story.settle(b.page.room.store.entries())
+    expect([stored.length, b.page.room.unmerged.current.length]).toEqual([5_000, 0])
+  })
+
   it('[F5] waits until the last member of an older release has updated', async () => {
     let isOld = true
     const abilities = ({ browserId }: { browserId: string }) => (browserId === 'a' && isOld ? { canApply: 3 } : {})

@@ -75,14 +75,14 @@ export class Carrier {
   }
 
   /**
-   * Asks once for version 7 if that store has narrow writes or is large, and with `largeStore`. The pass begins
-   * after any answer, since a room with an older member takes what it can.
+   * Asks once for version 7 if that store has narrow writes or had the larger limit, and with `largeStore`.
+   * The pass begins after any answer, since a room with an older member takes what it can.
    */
-  #asksForVersion({ id, narrow, changes }: EndedStore): boolean {
+  #asksForVersion({ id, narrow, changes, isLarge }: EndedStore): boolean {
     const { machine, largeStore } = this.#context
     if (machine.version >= narrowSince || this.#asked.has(id)) return false
-    const isLarge = changes.filter(({ value }) => value).length > storeKeysMax
-    if (!narrow?.size && !isLarge && !largeStore) return false
+    const hasManyKeys = changes.filter(({ value }) => value).length > storeKeysMax
+    if (!narrow?.size && !isLarge && !hasManyKeys && !largeStore) return false
     this.#asked.add(id)
     this.#isBusy = true
     const settle = (): void => {

@@ -1,6 +1,7 @@
 import type { Calls, EndedStore, Tie } from '../../contract/merges.js'
 import { counter, readCounter } from '../../machine/counter/counter.js'
 import type { MachineState } from '../../machine/machine.js'
+import { largeStoreSince } from '../../machine/store/limits.js'
 import { beginOrigins, lastChange, originsSince } from '../../machine/store/origins.js'
 import type { Lineage } from '../../storage/storage.js'
 import { forgottenOf } from './marks.js'
@@ -35,5 +36,7 @@ export function endedStoreOf(
     return { name, value: readCounter(machine, name), dots: [origins.counters.get(name) ?? last] as const }
   })
   const id = [...last, lastCall].join('.')
-  return { id, lineage, clock: origins.clock, changes, narrow, forgotten: forgottenOf(origins), counters, ties, calls }
+  const isLarge = machine.version >= largeStoreSince
+  const forgotten = forgottenOf(origins)
+  return { id, lineage, clock: origins.clock, changes, narrow, isLarge, forgotten, counters, ties, calls }
 }
