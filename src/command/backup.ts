@@ -72,7 +72,7 @@ export async function importRoom(args: readonly string[]): Promise<void> {
 /** The refusal of a small store names an option of `join`, for which this command has a flag. */
 function nameFlag(error: unknown): never {
   if (!(error instanceof LimitExceededError) || !isSmallStoreFull({ ...error })) throw error
-  throw new UsageError(error.message.replace('join with largeStore: true', 'pass --large-store'))
+  throw new UsageError(error.message.replace(/join with largeStore[^,]*/, 'pass --large-store'))
 }
 
 /** This peer is in memory, so its variables last only once a member has saved them. An equal value makes no new version. */

@@ -86,8 +86,8 @@ export async function startKeeper(
   for (const name of ['secretOf', 'serve', 'log'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw new TypeError(`keep.${name}: expected a function`)
-  if (typeof (options.trustStoredTickets ?? false) !== 'boolean')
-    throw new TypeError('keep.trustStoredTickets: expected a boolean')
+  for (const name of ['trustStoredTickets', 'largeStore'] as const)
+    if (typeof (options[name] ?? false) !== 'boolean') throw new TypeError(`keep.${name}: expected a boolean`)
   if (!['all', 'keepers'].includes(options.voters ?? 'all'))
     throw new TypeError(`keep.voters: expected 'all' or 'keepers', got ${String(options.voters)}`)
   const limits = limitsOf(options.limits)
@@ -417,7 +417,12 @@ class ServerKeeper implements RoomKeeper {
       directory: this.#directory,
       voters: this.#options.voters,
       name,
-      join: { ...this.#join, signaling: 'ws://localhost', ...(secret !== undefined && { secret }) },
+      join: {
+        ...this.#join,
+        signaling: 'ws://localhost',
+        largeStore: this.#options.largeStore ?? false,
+        ...(secret !== undefined && { secret }),
+      },
       createSocket: () => {
         const socket = new LocalSocket()
         socket.on('message', ({ data }) => {
