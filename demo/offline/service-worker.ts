@@ -18,6 +18,8 @@ const networkTimeoutSeconds = 3
 const failOnServerError: WorkboxPlugin = {
   async fetchDidSucceed({ response }) {
     if (response.status >= 500) throw new Error(`the server answered ${response.status}`)
+    // The time-out has to cover the body, since a line can go silent after the headers.
+    await response.clone().arrayBuffer()
     return response
   },
 }

@@ -4,12 +4,16 @@ import { VitePWA } from 'vite-plugin-pwa'
 
 /**
  * Asks the network first, so that a reload gets a new build or a proxy's sign-in. The stored page opens if the server
- * is down, or silent for 3 s. Workbox copies this function's text into the service worker.
+ * is down, or has not sent the whole page in 3 s. Workbox copies this function's text into the service worker.
  */
 async function openPage({ request }: { request: Request }): Promise<Response> {
   const stored = await caches.match('/index.html', { ignoreSearch: true })
   if (!stored) return fetch(request)
-  const fresh = fetch(request).then((response) => (response.status < 500 ? response : stored))
+  const fresh = fetch(request).then(async (response) => {
+    if (response.status >= 500) return stored
+    if (response.headers.get('content-type')?.includes('html')) await response.clone().arrayBuffer()
+    return response
+  })
   return Promise.race([
     fresh.catch(() => stored),
     new Promise<Response>((resolve) => setTimeout(resolve, 3000, stored)),

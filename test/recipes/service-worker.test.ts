@@ -2,23 +2,44 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../scripts/tree.js'
 
 const [, options] = /generateSW(\(.*?^\}\))/ms.exec(readFileSync(join(root, 'docs/guide/offline.md'), 'utf8')) ?? []
+const [, teamBody] =
+  /function openPage.*?\n(.*?)^\}/ms.exec(readFileSync(join(root, 'starter/team/vite.config.ts'), 'utf8')) ?? []
+const handlers = {
+  guide: `${options}.runtimeCaching[0].handler`,
+  'team app': `async ({ request }) => {${teamBody?.replaceAll('<Response>', '')}}`,
+}
 
-it.each([
-  ['is silent', 'stored', () => new Promise(() => {})],
-  ['refuses', 'stored', () => Promise.reject(new TypeError('Failed to fetch'))],
-  ['is stopped behind a proxy', 'stored', async () => ({ status: 502, page: 'error' })],
-  ['has a new build', 'new', async () => ({ status: 200, page: 'new' })],
-  ['redirects to a login', 'login', async () => ({ status: 0, page: 'login' })],
-])('if the server %s, the %s page opens', async (_server, page, fetch) => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
-  const caches = { match: async () => ({ page: 'stored' }) }
-  const opened = vi.fn()
-  runInNewContext(String(options), { caches, fetch, setTimeout }).runtimeCaching[0].handler({}).then(opened)
-  await vi.advanceTimersByTimeAsync(3_000)
-  expect(opened.mock.calls).toMatchObject([[{ page }]])
+function answer(page: string, body: BodyInit, status = 200, type = 'text/html; charset=utf-8') {
+  return Object.assign(new Response(body, { status, headers: { 'content-type': type } }), { page })
+}
+
+describe.each(Object.entries(handlers))('the service worker of the %s', (_name, handler) => {
+  it.each([
+    ['is silent', 'stored', () => new Promise(() => {})],
+    ['is silent after the headers', 'stored', async () => answer('half', new ReadableStream())],
+    ['breaks off', 'stored', async () => answer('half', new ReadableStream({ pull: (body) => body.error() }))],
+    ['refuses', 'stored', () => Promise.reject(new TypeError('Failed to fetch'))],
+    ['is stopped behind a proxy', 'stored', async () => answer('error', '', 502)],
+    ['has a new build', 'new', async () => answer('new', '<p>')],
+    ['sends a long download', 'PDF', async () => answer('PDF', new ReadableStream(), 200, 'application/pdf')],
+    ['redirects to a login', 'login', async () => ({ status: 0, headers: new Headers(), page: 'login' })],
+  ])('if the server %s, the %s page opens', async (_server, page, fetch) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const caches = { match: async () => ({ page: 'stored' }) }
+    const opened = vi.fn()
+    runInNewContext(handler, { caches, fetch, setTimeout })({}).then(opened)
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(opened.mock.calls.map(([response]) => response.page)).toEqual([page])
+  })
+})
+
+it("the guide's service worker leaves the server's own routes to the browser", () => {
+  const [{ urlPattern }] = runInNewContext(String(options)).runtimeCaching
+  const isHandled = (pathname: string): boolean => urlPattern({ request: { mode: 'navigate' }, url: { pathname } })
+  expect(['/', '/notes/7', '/apiary', '/api/report'].filter(isHandled)).toEqual(['/', '/notes/7', '/apiary'])
 })
