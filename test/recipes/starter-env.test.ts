@@ -39,6 +39,7 @@ it.each([
   ['spaces at the ends of lines', clean.replaceAll('\n', ' \r\n')],
   ['indented comments', clean.replaceAll('VITE', '  # a note\n\tVITE')],
   ['a BOM', `\ufeff${clean}`],
+  ['CR alone', `# a comment\n${clean}`.replace(/\r?\n/g, '\r')],
   ['UTF-16', utf16(`\ufeff${clean}`)],
   ['UTF-16 with the high byte first', utf16(`\ufeff${clean}`).swap16()],
   ['UTF-16 behind UTF-8, from >> in PowerShell', Buffer.concat([Buffer.from('VITE_RELAYS=\n'), utf16(clean)])],

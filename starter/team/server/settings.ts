@@ -21,8 +21,8 @@ function readEnvFile(): NodeJS.Dict<string> {
   const text = existsSync('.env') ? readFileSync('.env', 'utf8') : ''
   // Windows PowerShell writes UTF-16, and some editors begin a file with a mark that `trim` removes.
   if (text.includes('\0')) throw new TypeError('.env: expected a file in UTF-8')
-  // Node 20 drops the setting after a line of spaces or an indented comment.
-  return parseEnv(text.trim().replace(/\n\s+/g, '\n'))
+  // Node 20 drops the setting after a line of spaces or an indented comment, and CR alone ends no line for it.
+  return parseEnv(text.trim().replace(/[\r\n]\s*/g, '\n'))
 }
 
 function readFolder(text: string): string {
