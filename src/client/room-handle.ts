@@ -283,6 +283,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
   }
 
   async metrics(): Promise<Metrics> {
+    this.#refuseIfLeft()
     const { connection } = this.#shared
     const metrics = await connection.call({ type: 'metrics' })
     const refused = { ...metrics.refused, unsealed: connection.unsealedSignals }
@@ -305,12 +306,14 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     const { create } = options
     if (create !== undefined && typeof create !== 'boolean')
       throw new TypeError(`options.create: expected a boolean, got ${typeof create}`)
+    this.#refuseIfLeft()
     await this.#shared.recover(undefined, create)
   }
 
   async dismiss(ids: readonly string[]): Promise<void> {
     if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string'))
       throw new TypeError('ids: expected an array with ids of room.unmerged')
+    this.#refuseIfLeft()
     await this.#scope.ask({ type: 'dismiss', ids: this.#shared.unmerged.hide(ids) }, 'wait')
   }
 
@@ -323,8 +326,14 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return importRoom(this.#scope, this.#allVariables(), this.#shared.documents, data, options)
   }
 
-  persist(): Promise<boolean> {
+  async persist(): Promise<boolean> {
+    this.#refuseIfLeft()
     return this.#shared.persist()
+  }
+
+  /** The peer outlives this handle while it lingers, or while the page has other handles. */
+  #refuseIfLeft(): void {
+    if (this.#scope.isLeft) this.#scope.check()
   }
 
   async #leave(): Promise<void> {

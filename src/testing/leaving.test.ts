@@ -222,6 +222,40 @@ describe('[S15] after leave()', () => {
     await next.leave()
     expect(await seen()).toBeUndefined()
   })
+
+  it('a declared presence passes to each next handle that updates one of its fields', async () => {
+    const { network, ann, ben, join } = await annAndBen()
+    const seen = () => network.advance(200).then(() => ann.presence.current.get(ben.peerId))
+    let route = await join()
+    route.presence.declare({ name: 'Ben', view: 'lobby' })
+    route.presence.update({ typing: true })
+    ben.presence.update({ cursor: 1 })
+    for (const view of ['game', 'scores']) {
+      const next = await join()
+      next.presence.update({ view })
+      await route.leave()
+      expect(await seen()).toEqual({ name: 'Ben', view, cursor: 1 })
+      route = next
+    }
+    await route.leave()
+    expect(await seen()).toEqual({ cursor: 1 })
+  })
+
+  it('a handle that was left reaches its peer no more', async () => {
+    const { table, join } = await annAndBen()
+    const room = await join()
+    await room.leave()
+    const calls = [
+      room.metrics(),
+      room.recover({ acceptDataLoss: true }),
+      room.persist(),
+      room.dismiss([]),
+      room.setRole('learner'),
+      room.export(),
+    ]
+    const results = await table.run(Promise.allSettled(calls))
+    expect(results).toMatchObject(calls.map(() => ({ reason: { name: 'RoomLeftError' } })))
+  })
 })
 
 describe('[S15] a release', () => {

@@ -41,6 +41,8 @@ export type Field = readonly [key: string, value: unknown, by: object]
 export class Declarations {
   /** The oldest first. A field that a later one hides comes back when the handle of that one is left. */
   fields: readonly Field[] = []
+  /** The keys of the last `declare`, and the handle with which they end. */
+  declared: { readonly keys: readonly string[]; by: object } | undefined
   readonly #clock: Clock
   #port: Pick<HostPort, 'notice'> | null = null
   #number = 0

@@ -20,7 +20,7 @@ export interface Presence<S> extends Observable<ReadonlyMap<string, S>> {
   /**
    * Sets the state of this page; `undefined` removes it. Other pages get the newest state, at most
    * 20 times a second. The state ends when `leave()` is called on the room through which it was
-   * declared.
+   * declared. If another handle has updated one of its fields, it passes to that handle instead.
    *
    * Throws `TypeError` if the state cannot be encoded, `LimitExceededError` if it has more than 4
    * KiB encoded, and `RoomLeftError`.
@@ -65,7 +65,9 @@ export class RoomPresence<S> extends ObservableValue<ReadonlyMap<string, S>> imp
   declare(state: (S & Storable<S>) | undefined): void {
     const bytes = state === undefined ? null : encodeValue(state, 'state')
     const copy = bytes && decodeValue(bytes)
-    this.#declare(bytes, kindOf(copy) === 'Object' ? this.#fieldsOf(copy as object) : [])
+    const fields = kindOf(copy) === 'Object' ? this.#fieldsOf(copy as object) : []
+    this.#declare(bytes, fields)
+    this.#scope.connection.declarations.declared = { keys: fields.map(([key]) => key), by: this.#scope }
   }
 
   update(part: Partial<S & Storable<S>>): void {
@@ -96,6 +98,15 @@ export class RoomPresence<S> extends ObservableValue<ReadonlyMap<string, S>> imp
   #takeBack(): void {
     const { declarations } = this.#scope.connection
     const fields = declarations.fields.filter(([, , by]) => by !== this.#scope)
+    const { declared } = declarations
+    const isDeclared = ([key]: Field) => declared?.keys.includes(key)
+    // A handle that has updated a declared field continues that state, as the next route of an app does.
+    const heir = fields.filter(isDeclared).pop()?.[2]
+    if (heir && declared?.by === this.#scope) {
+      declared.by = heir
+      const own = declarations.fields.filter((field) => field[2] === this.#scope && isDeclared(field))
+      fields.unshift(...own.map(([key, value]): Field => [key, value, heir]))
+    }
     // A field that comes back can be larger than the one that has hidden it.
     while (encodeFields(fields).byteLength > stateBytesMax) fields.shift()
     declarations.fields = fields
