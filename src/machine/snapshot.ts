@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { decode, encode } from '../shared/codec.js'
+import { isSameBytes } from '../shared/same-bytes.js'
 import { createMachine } from './create.js'
 import { outcomeSchema, registered } from './registry.js'
 import { bytes, id, incarnation, label, natural, positive, successorSchema } from './schema.js'
@@ -110,7 +111,7 @@ export function decodeMachine(data: Uint8Array, canApply: number = machineVersio
   }
   for (const [name, primitive] of registered) primitive.load(state, primitives[name])
   // Comparing the bytes checks all rules about order and duplicates at once.
-  if (!equal(encodeMachine(state), data)) throw new TypeError('a snapshot is not in its canonical form')
+  if (!isSameBytes(encodeMachine(state), data)) throw new TypeError('a snapshot is not in its canonical form')
   return state
 }
 
@@ -119,8 +120,4 @@ function loadSession({ answers, ...session }: v.InferOutput<typeof sessionSchema
     throw new TypeError('a snapshot has a session without some of its answers')
   }
   return { ...session, answers: new Map(answers.map((outcome, i) => [session.answered + 1 + i, outcome])) }
-}
-
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i])
 }

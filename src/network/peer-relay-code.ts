@@ -4,9 +4,9 @@
  */
 import { PeerRelayLink } from './peer-relay-link.js'
 import { readRelayMessage, writeRelayMessage } from './peer-relay-message.js'
-import { isEqual, RelayIdentity } from './peer-relay-seal.js'
+import { RelayIdentity } from './peer-relay-seal.js'
 
-export const relayCode = { PeerRelayLink, RelayIdentity, isEqual, readRelayMessage, writeRelayMessage }
+export const relayCode = { PeerRelayLink, RelayIdentity, readRelayMessage, writeRelayMessage }
 
 export type RelayCode = typeof relayCode
 

@@ -128,7 +128,3 @@ function nonceOf(lane: SealedLane, number: number): Uint8Array {
   new DataView(nonce.buffer).setBigUint64(4, BigInt(number))
   return nonce
 }
-
-export function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.byteLength === b.byteLength && a.every((byte, i) => byte === b[i])
-}

@@ -15,6 +15,7 @@
  */
 import type { Incarnation } from '../raft/entry.js'
 import { neighboursMax } from '../shared/room-size.js'
+import { isSameBytes } from '../shared/same-bytes.js'
 import { type CarriedNetwork, type Carrier, windowBytes } from './carried.js'
 import type { DownReason, Lane, LinkListener, SealedLane } from './link.js'
 import type { LateRelayCode, RelayCode } from './peer-relay-code.js'
@@ -259,7 +260,7 @@ export class PeerRelayNetwork implements CarriedNetwork {
   #onAccept(carrier: Carrier, via: string, from: string, message: RelayMessage & { readonly type: 'accept' }): void {
     const remote = this.#remotes.get(from)
     const opening = remote?.opening
-    if (!remote || opening?.via !== via || !this.#code.isEqual(opening.nonce, message.echo)) return
+    if (!remote || opening?.via !== via || !isSameBytes(opening.nonce, message.echo)) return
     const link = this.#link(carrier, via, from, opening.nonce, message, true)
     if (!link) return
     remote.opening = null
@@ -278,8 +279,8 @@ export class PeerRelayNetwork implements CarriedNetwork {
     const remote = this.#remotes.get(from)
     if (!remote) return
     const { current, unproven } = remote
-    if (current?.via === via && this.#code.isEqual(current.tag, tag)) current.receive(lane, number, sealed, carrier.now)
-    else if (unproven?.via === via && this.#code.isEqual(unproven.tag, tag)) {
+    if (current?.via === via && isSameBytes(current.tag, tag)) current.receive(lane, number, sealed, carrier.now)
+    else if (unproven?.via === via && isSameBytes(unproven.tag, tag)) {
       // Only a side that has the keys brings the new link up and ends the old one.
       if (!unproven.isNext(lane, number, sealed)) return
       if (this.#options.linkKey && !unproven.isOpener) unproven.ready()

@@ -1,5 +1,6 @@
 /** The present versions of a variable, as a page sees them. */
 import type { ShownVersion } from '../../contract/variables.js'
+import { isSameBytes } from '../../shared/same-bytes.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { checkObject, typeOf } from '../arguments.js'
 
@@ -107,9 +108,9 @@ export function payloadOf(version: ShownVersion): Uint8Array {
 
 /** False if one of the two is missing. */
 export function isEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
-  return !!a && a.length === b?.length && (a === b || startsWith(a, b))
+  return !!a && !!b && isSameBytes(a, b)
 }
 
 function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
-  return bytes.length >= start.length && start.every((byte, i) => byte === bytes[i])
+  return isSameBytes(bytes.subarray(0, start.length), start)
 }

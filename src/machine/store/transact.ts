@@ -3,6 +3,7 @@
  * not at all (etcd's Txn).
  */
 import { unreachable } from '../../shared/assert.js'
+import { isSameBytes } from '../../shared/same-bytes.js'
 import type { Outcome, TransactionResult } from '../outcome.js'
 import { type Caller, type Context, limitExceeded } from '../state.js'
 import type { Comparison, FenceCheck, StoreCommand, TransactionOperation } from './command.js'
@@ -144,7 +145,7 @@ function holds(item: Item | undefined, comparison: Comparison): boolean {
   const { is } = comparison
   if ('value' in comparison) {
     const { value } = comparison
-    return item !== undefined && isEqual(item.value, value) === (is === '=')
+    return item !== undefined && isSameBytes(item.value, value) === (is === '=')
   }
   const { revision } = comparison
   const actual = item?.revision ?? 0
@@ -160,10 +161,6 @@ function holds(item: Item | undefined, comparison: Comparison): boolean {
     default:
       return unreachable(is)
   }
-}
-
-function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i])
 }
 
 /** The first refusal, with the item of the list that caused it. */
