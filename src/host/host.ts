@@ -34,46 +34,47 @@ export class Host {
     const { options, networks, shutdown, turns } = this.#parts
     options.storage.whenLost((fault) => this.fail(storageFailure(fault, 'the log cannot be reached')))
     if (shutdown.isStopped) return
-    options.variables?.attach(neighboursForVariables(this.#parts.neighbours))
+    options.variables?.attach(neighboursForVariables(this.#parts.replicas.neighbours))
     for (const network of networks) this.#listen(network)
     this.#parts.startLookout()
     turns.run(() => this.#enterStoredRoom())
   }
 
   #listen(network: Network): void {
-    const { turns, peers, presence, inbox, admission } = this.#parts
+    const { turns, inbox, admission, wire, replicas } = this.#parts
     network.listen({
       up: (link) =>
         turns.run(() => {
-          this.#parts.log.link(link, null)
+          this.#parts.events.link(link, null)
           this.#parts.timing.trips.relinked(link.peerId)
-          peers.up(link)
+          wire.peers.up(link)
         }),
       frame: (link, lane, frame) => turns.gather(() => inbox.frame(link, lane, frame)),
       down: (link, reason) =>
         turns.run(() => {
-          this.#parts.log.link(link, reason)
-          peers.down(link, reason)
-          presence.parted(link.peerId)
-          if (link.kind !== 'peer-relay') this.#parts.channels.parted(link.peerId)
+          this.#parts.events.link(link, reason)
+          wire.peers.down(link, reason)
+          replicas.presence.parted(link.peerId)
+          if (link.kind !== 'peer-relay') replicas.channels.parted(link.peerId)
         }),
       foreign: (peerId, version) => turns.run(() => admission.foreign(peerId, version)),
     })
   }
 
   #enterStoredRoom(): void {
-    const { history, historyActions, raft, options } = this.#parts
+    const { options, log } = this.#parts
+    const { history, historyActions } = this.#parts.histories
     history.noticeSuccessor()
     if (history.lineage) historyActions.entered(history.lineage)
     // A single voter needs no other vote, so it need not wait for an election time-out.
-    const { voters, outgoing } = raft.configuration
-    if (voters.length === 1 && voters[0] === options.self.peerId && outgoing.length === 0) raft.campaign()
+    const { voters, outgoing } = log.raft.configuration
+    if (voters.length === 1 && voters[0] === options.self.peerId && outgoing.length === 0) log.raft.campaign()
   }
 
   /** Handles a call of the page. It gets one reply, which is a failure if the host stops first. */
   call<T extends CallType>(call: Extract<Call, { type: T }>, reply: (reply: Reply<Answers[T]>) => void): void {
-    const { shutdown, turns, page, timing, options } = this.#parts
-    const handle = () => page.call(call as HostCall, reply as (reply: Reply<never>) => void)
+    const { shutdown, turns, timing, options, pageSide } = this.#parts
+    const handle = () => pageSide.page.call(call as HostCall, reply as (reply: Reply<never>) => void)
     if (shutdown.isStopped) reply({ ok: false, failure: left })
     else if (!options.late.value && needsLateCode(call)) options.late.need(() => this.call(call, reply))
     else if (call.type === 'leave') turns.run(() => this.#beginToLeave(reply as (reply: Reply<null>) => void))
@@ -98,23 +99,24 @@ export class Host {
 
   /** Handles a message of the page that gets no reply. */
   notice(notice: Exclude<Notice, { type: 'note' }>): void {
-    const { turns, shutdown, presence, timing, page, options } = this.#parts
+    const { turns, shutdown, timing, options, replicas, pageSide } = this.#parts
     if (!options.late.value && needsLateCode(notice)) options.late.need(() => this.notice(notice))
     else if (notice.type === 'declare') {
       // Presence needs no turn, and does not wake an idle room.
-      if (!shutdown.isStopped) presence.declare(notice.declaration)
+      if (!shutdown.isStopped) replicas.presence.declare(notice.declaration)
     } else if (notice.type === 'channel') {
-      if (!shutdown.isStopped) this.#parts.channels.notice(notice.notice)
+      if (!shutdown.isStopped) replicas.channels.notice(notice.notice)
     } else if (notice.type === 'request' || notice.type === 'about' || notice.type === 'amend') {
       turns.gather(() => {
         timing.idle.noteActivity()
-        page.notice(notice)
+        pageSide.page.notice(notice)
       })
     } else turns.run(() => this.#noticeInTurn(notice))
   }
 
   #noticeInTurn(notice: Exclude<Notice, { type: 'declare' | 'channel' | 'note' }>): void {
-    const { inbox, admission, conditions, relay, page, leadership, context } = this.#parts
+    const { inbox, admission, leadership, context, pageSide } = this.#parts
+    const { conditions, relay } = this.#parts.members
     const isShown = notice.type === 'condition' && notice.condition.visible && !conditions.isVisible
     if (isShown || notice.type === 'online') context.lookout?.returned?.()
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
@@ -125,7 +127,7 @@ export class Host {
       admission.learnerOnly = notice.learnerOnly
       conditions.roleKnown()
     } else if (notice.type === 'signal') relay.signal(notice.to, notice.text)
-    else if (notice.type !== 'online') page.notice(notice)
+    else if (notice.type !== 'online') pageSide.page.notice(notice)
     // The page has destroyed the vote that it held (M2), which the leader may wait for. Or the page
     // is about to stop, and has no later turn to hand over leadership.
     const isDecisive = notice.type === 'testament' || notice.type === 'condition'
@@ -148,7 +150,9 @@ export class Host {
 
   /** True if a link within this browser leads to that peer. */
   isLocal(peerId: PeerId): boolean {
-    return this.#parts.peers.linksTo(peerId).some(({ link }) => link.kind === 'broadcast' || link.kind === 'memory')
+    return this.#parts.wire.peers
+      .linksTo(peerId)
+      .some(({ link }) => link.kind === 'broadcast' || link.kind === 'memory')
   }
 
   /** Says goodbye on each link and stops. */
@@ -171,30 +175,32 @@ export class Host {
    * election time-out at most, the leader accepts no commands (dissertation 3.10).
    */
   handOver(to: PeerId): TransferResult {
-    const { turns, raft } = this.#parts
+    const { turns, log } = this.#parts
     let result: TransferResult = 'not-leader'
     turns.run(() => {
-      result = raft.transferLeadership(to)
+      result = log.raft.transferLeadership(to)
     })
     return result
   }
 
   get status(): ReturnType<Raft['status']> {
-    return this.#parts.raft.status()
+    return this.#parts.log.raft.status()
   }
 
   /** The voters that this host cannot reach. */
   get unreachableVoters(): readonly PeerId[] {
-    const { raft, options, peers } = this.#parts
-    return votersOf(raft.configuration).filter((peerId) => peerId !== options.self.peerId && !peers.isReachable(peerId))
+    const { options, log, wire } = this.#parts
+    return votersOf(log.raft.configuration).filter(
+      (peerId) => peerId !== options.self.peerId && !wire.peers.isReachable(peerId),
+    )
   }
 
   /**
    * True if a frame of that peer has arrived within the given time, ms. Always true for this peer.
    */
   isHeard(peerId: PeerId, within: number): boolean {
-    const { options, peers } = this.#parts
-    return peerId === options.self.peerId || peers.isReachable(peerId, within)
+    const { options, wire } = this.#parts
+    return peerId === options.self.peerId || wire.peers.isReachable(peerId, within)
   }
 
   /** Leader only: the peer that leads next if this one leaves now (M1). */
@@ -213,17 +219,17 @@ export class Host {
 
   /** The history whose entries this peer's core writes. */
   get lineage(): Lineage | null {
-    return this.#parts.history.written
+    return this.#parts.histories.history.written
   }
 
   /** For checkers: the term of an entry that is still in the log. */
   entryTerm(index: number): number | null {
-    return this.#parts.raft.entryTerm(index)
+    return this.#parts.log.raft.entryTerm(index)
   }
 
   /** For checkers: the entries after one that is still in the log, or that its snapshot ends with. */
   entriesAfter(index: number): ReturnType<Raft['entriesAfter']> {
-    return this.#parts.raft.entriesAfter(index)
+    return this.#parts.log.raft.entriesAfter(index)
   }
 }
 

@@ -34,44 +34,57 @@ import type { ChannelItem, Item } from './wire/frame.js'
 import type { Peer, Peers, PeersListener, Stranger } from './wire/peers.js'
 import type { Refusal, Refusals } from './wire/refusals.js'
 
+/** In the groups of `parts.ts`. */
 export interface InboxParts {
+  readonly log: {
+    readonly raft: Pick<
+      Raft,
+      | 'configuration'
+      | 'term'
+      | 'doubtLeader'
+      | 'forgetLeader'
+      | 'leader'
+      | 'reportUnderWay'
+      | 'reportUnreachable'
+      | 'step'
+      | 'takePromisedVote'
+    >
+  }
+  readonly wire: {
+    readonly peers: Pick<Peers, 'all' | 'isSending' | 'noteRtt' | 'peer' | 'receive' | 'receiveFromPage' | 'send'>
+    readonly refusals: Pick<Refusals, 'count'>
+  }
+  readonly members: {
+    readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'orderly' | 'tick'>
+    readonly conditions: Pick<PageConditions, 'met' | 'told'>
+    readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'tick' | 'unreachable'>
+  }
+  readonly replicas: {
+    readonly presence: Pick<Presence, 'ended' | 'linksChanged' | 'met' | 'receive'>
+    readonly channels: Pick<Channels, 'departed' | 'met' | 'receive'>
+  }
+  readonly pageSide: {
+    readonly page: Pick<PageSide, 'beat' | 'echoed' | 'hearOfSession' | 'membersChanged'>
+    readonly loading: Pick<Loading, 'told'>
+  }
+  readonly histories: {
+    readonly history: Pick<
+      OwnHistory,
+      'claimed' | 'found' | 'isBetweenHistories' | 'lostVotes' | 'metStranger' | 'recovery'
+    >
+    readonly keptUnmerged: Late<KeptUnmerged> | undefined
+    readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
+  }
   readonly options: Pick<HostOptions, 'listener' | 'self' | 'variables'>
-  readonly log: Pick<EventLog, 'history' | 'note'>
+  readonly events: Pick<EventLog, 'history' | 'note'>
   readonly turns: Pick<Turns, 'now'>
   readonly housekeeping: Pick<Housekeeping, 'ping'>
   readonly admission: Pick<Admission, 'ask' | 'refused' | 'roomIsFull'>
-  readonly lastState: Pick<LastState, 'asked' | 'forget' | 'received'>
-  readonly keptUnmerged: Late<KeptUnmerged> | undefined
-  readonly raft: Pick<
-    Raft,
-    | 'configuration'
-    | 'term'
-    | 'doubtLeader'
-    | 'forgetLeader'
-    | 'leader'
-    | 'reportUnderWay'
-    | 'reportUnreachable'
-    | 'step'
-    | 'takePromisedVote'
-  >
-  readonly peers: Pick<Peers, 'all' | 'isSending' | 'noteRtt' | 'peer' | 'receive' | 'receiveFromPage' | 'send'>
-  readonly refusals: Pick<Refusals, 'count'>
-  readonly departures: Pick<Departures, 'heard' | 'isBelievable' | 'isOver' | 'note' | 'orderly' | 'tick'>
-  readonly conditions: Pick<PageConditions, 'met' | 'told'>
-  readonly relay: Pick<Relay, 'isLinkedTo' | 'met' | 'receive' | 'tick' | 'unreachable'>
   readonly leadership: Pick<Leadership, 'admit' | 'leases' | 'submit' | 'tick' | 'welcome'>
-  readonly history: Pick<
-    OwnHistory,
-    'claimed' | 'found' | 'isBetweenHistories' | 'lostVotes' | 'metStranger' | 'recovery'
-  >
-  readonly presence: Pick<Presence, 'ended' | 'linksChanged' | 'met' | 'receive'>
-  readonly channels: Pick<Channels, 'departed' | 'met' | 'receive'>
-  readonly page: Pick<PageSide, 'beat' | 'echoed' | 'hearOfSession' | 'membersChanged'>
-  readonly loading: Pick<Loading, 'told'>
   readonly timing: Pick<HostTiming, 'idle' | 'replied' | 'trips'>
   readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
-  isActingLeader(): boolean
+  readonly isActingLeader: boolean
 }
 
 export class Inbox implements PeersListener {
@@ -83,33 +96,34 @@ export class Inbox implements PeersListener {
 
   /** A frame has arrived over a link. */
   frame(link: Link, lane: Lane, data: Uint8Array): void {
-    const { peers, departures, refusals, relay } = this.#parts
-    const received = peers.receive(link, data)
+    const { wire, members } = this.#parts
+    const received = wire.peers.receive(link, data)
     if (!received) return
-    if (departures.heard(received.peer)) refusals.count('departure')
+    if (members.departures.heard(received.peer)) wire.refusals.count('departure')
     for (const item of received.items) {
       this.item(received.peer, item)
-      relay.receive(received.peer, item, lane, link.kind === 'peer-relay')
+      members.relay.receive(received.peer, item, lane, link.kind === 'peer-relay')
     }
   }
 
   /** The page of another peer has sent a frame to this host's page, as it does when it closes. */
   frameOfPage(sender: PeerId, data: Uint8Array): void {
-    const received = this.#parts.peers.receiveFromPage(sender, data)
+    const received = this.#parts.wire.peers.receiveFromPage(sender, data)
     if (received) for (const item of received.items) this.item(received.peer, item)
   }
 
   item(peer: Peer, item: Item): void {
-    const { timing, leadership, refusals } = this.#parts
+    const { timing, leadership } = this.#parts
+    const { refusals } = this.#parts.wire
     if (this.#parts.context.lookout?.holdsBack(peer.peerId, item)) return
-    const isActingLeader = this.#parts.isActingLeader()
+    const isActingLeader = this.#parts.isActingLeader
     switch (item.type) {
       case 'links':
       case 'linksChanged':
-        this.#parts.presence.linksChanged()
+        this.#parts.replicas.presence.linksChanged()
         break
       case 'backlog':
-        this.#parts.loading.told(peer.peerId, item)
+        this.#parts.pageSide.loading.told(peer.peerId, item)
         break
       case 'hello':
       case 'part':
@@ -132,52 +146,52 @@ export class Inbox implements PeersListener {
         break
       case 'echo':
         // S5: only a leader may confirm a lease.
-        if (peer.peerId === this.#parts.raft.leader) this.#parts.page.echoed(item)
+        if (peer.peerId === this.#parts.log.raft.leader) this.#parts.pageSide.page.echoed(item)
         break
       case 'askAnswers':
       case 'answers':
-        this.#parts.page.hearOfSession(peer.peerId, item)
+        this.#parts.pageSide.page.hearOfSession(peer.peerId, item)
         break
       case 'admit':
         timing.idle.noteActivity()
         if (isActingLeader) leadership.admit(peer, item.learnerOnly)
-        this.#parts.lastState.asked(peer)
+        this.#parts.histories.lastState.asked(peer)
         break
       case 'newcomer':
         if (!isActingLeader) break
         // The leader's links travel before its log, so that the newcomer has a route to each member when it is ready.
-        this.#parts.relay.tick()
+        this.#parts.members.relay.tick()
         leadership.welcome(peer, item.instructions)
         break
       case 'full':
         this.#parts.admission.roomIsFull(item.max)
         break
       case 'lastState':
-        this.#parts.lastState.received(peer, item)
+        this.#parts.histories.lastState.received(peer, item)
         break
       case 'unmerged':
-        this.#parts.keptUnmerged?.need((kept) => {
+        this.#parts.histories.keptUnmerged?.need((kept) => {
           if (!kept.receive(peer, item.body)) refusals.count('malformed')
         })
         break
       case 'goodbye': {
-        const { isBetweenHistories } = this.#parts.history
+        const { isBetweenHistories } = this.#parts.histories.history
         this.departed(peer, 'goodbye', item.lastNumber, isBetweenHistories ? undefined : item.heir)
         if (item.vote !== null) this.#takeVote(peer, item.vote)
         break
       }
       case 'departed':
-        if (this.#parts.departures.isBelievable(item, item.proof, peer))
+        if (this.#parts.members.departures.isBelievable(item, item.proof, peer))
           this.departed(item, item.proof, item.lastNumber)
         else refusals.count('departure')
         break
       case 'recover':
       case 'position':
       case 'lead':
-        this.#parts.history.recovery.item(peer.peerId, item)
+        this.#parts.histories.history.recovery.item(peer.peerId, item)
         break
       case 'forgotten':
-        this.#parts.history.lostVotes.need((votes) => votes.receive(peer.peerId, item.body))
+        this.#parts.histories.history.lostVotes.need((votes) => votes.receive(peer.peerId, item.body))
         break
       case 'yield':
         this.#takeVote(peer, item.vote, true)
@@ -186,22 +200,22 @@ export class Inbox implements PeersListener {
         if (item.to === this.#parts.options.self.peerId) {
           this.departed(item, 'goodbye', 0)
           this.#takeVote(item, item.term)
-        } else if (item.peerId === peer.peerId) this.#parts.peers.send(item.to, item)
+        } else if (item.peerId === peer.peerId) this.#parts.wire.peers.send(item.to, item)
         break
       case 'condition':
-        this.#parts.conditions.told(peer, item)
+        this.#parts.members.conditions.told(peer, item)
         // M8: a voter that leaves waits for the leader.
-        if (item.learnerOnly && isActingLeader && isVoter(this.#parts.raft.configuration, peer.peerId)) {
+        if (item.learnerOnly && isActingLeader && isVoter(this.#parts.log.raft.configuration, peer.peerId)) {
           timing.idle.noteActivity()
           leadership.tick()
         }
         break
       case 'ping':
-        this.#parts.peers.send(peer.peerId, { type: 'pong', time: item.time })
+        this.#parts.wire.peers.send(peer.peerId, { type: 'pong', time: item.time })
         break
       case 'pong': {
         const { monotonic } = this.#parts.turns.now
-        this.#parts.peers.noteRtt(peer.peerId, Math.max(0, monotonic - item.time))
+        this.#parts.wire.peers.noteRtt(peer.peerId, Math.max(0, monotonic - item.time))
         timing.trips.answered(peer.peerId, 'ping', item.time, monotonic)
         break
       }
@@ -212,22 +226,23 @@ export class Inbox implements PeersListener {
   }
 
   #step(peer: Peer, message: Message): void {
-    const { departures, history, timing, raft, page } = this.#parts
-    if (history.isBetweenHistories) return
+    const { timing, members, histories, pageSide } = this.#parts
+    const { raft } = this.#parts.log
+    if (histories.history.isBetweenHistories) return
     // M1: late messages of a life that has said goodbye are void, above all that it leads. Its last
     // entries still count, since one of them may add the voter that the next election needs.
-    if (departures.isOver(peer)) {
+    if (members.departures.isOver(peer)) {
       if (message.type !== 'append' || raft.leader !== null || message.term !== raft.term) return
       raft.step(message)
       raft.forgetLeader()
       return
     }
     if (message.type === 'heartbeat') {
-      if (timing.idle.heartbeat(message)) page.beat()
+      if (timing.idle.heartbeat(message)) pageSide.page.beat()
       return
     }
     const isReply = message.type === 'heartbeatReply' || message.type === 'snapshotReply'
-    if (isReply && this.#parts.peers.isSending(peer.peerId)) raft.reportUnderWay(peer.peerId)
+    if (isReply && this.#parts.wire.peers.isSending(peer.peerId)) raft.reportUnderWay(peer.peerId)
     raft.step(message)
     if (message.type === 'heartbeatReply') timing.replied(message)
     else if (message.type === 'readIndex') timing.idle.noteActivity()
@@ -238,32 +253,33 @@ export class Inbox implements PeersListener {
    * one, since the new one would lack what is agreed there from now on.
    */
   #takeVote({ peerId }: PeerLife, vote: number, stays = false): void {
-    const { history, raft } = this.#parts
-    if (!history.isBetweenHistories) raft.takePromisedVote(peerId, vote, stays)
+    const { histories, log } = this.#parts
+    if (!histories.history.isBetweenHistories) log.raft.takePromisedVote(peerId, vote, stays)
   }
 
   /** That life has ended for good. `heir`: the peer that should lead after it. */
   departed(life: PeerLife, proof: 'goodbye' | 'death', lastNumber: number, heir: PeerId | null = null): void {
-    const { presence, departures, timing, options, peers, raft, leadership } = this.#parts
+    const { timing, options, leadership, replicas, wire, log } = this.#parts
+    const { departures } = this.#parts.members
     const { peerId, incarnation } = life
-    presence.ended(pageLifeOf(life), proof === 'death')
+    replicas.presence.ended(pageLifeOf(life), proof === 'death')
     if (!departures.note(peerId, incarnation, proof, lastNumber)) return
-    const present = peers.peer(peerId)
+    const present = wire.peers.peer(peerId)
     // The connected peer may be a later life, which has its own channels and may be the leader.
     const isOver = !present || departures.isOver(present)
-    if (isOver) this.#parts.channels.departed(peerId)
+    if (isOver) replicas.channels.departed(peerId)
     timing.idle.noteActivity()
-    this.#parts.log.note(
+    this.#parts.events.note(
       'member',
       `${shortId(peerId)} ${proof === 'goodbye' ? 'has left' : 'has ended without a goodbye'}`,
     )
     if (proof === 'goodbye') options.listener?.parted?.(life)
-    if (raft.leader === peerId && isOver) {
-      raft.forgetLeader(heir)
+    if (log.raft.leader === peerId && isOver) {
+      log.raft.forgetLeader(heir)
       this.#reportLeader({ type: 'departed', peerId, incarnation, proof, lastNumber })
     }
     departures.tick()
-    if (this.#parts.isActingLeader()) leadership.tick()
+    if (this.#parts.isActingLeader) leadership.tick()
   }
 
   /**
@@ -271,39 +287,40 @@ export class Inbox implements PeersListener {
    * browser can prove a death (L2), and goodbyes are not relayed (F4).
    */
   #reportLeader(departed: Extract<Item, { type: 'departed' }>): void {
-    const { options, peers, relay, departures } = this.#parts
-    for (const { peerId, browserId } of peers.all()) {
+    const { options, wire, members } = this.#parts
+    for (const { peerId, browserId } of wire.peers.all()) {
       const isDeath = departed.proof === 'death'
-      const knows = isDeath ? browserId === options.self.browserId : relay.isLinkedTo(peerId, departed.peerId)
+      const knows = isDeath ? browserId === options.self.browserId : members.relay.isLinkedTo(peerId, departed.peerId)
       if (peerId !== departed.peerId && !knows)
-        departures.orderly.report(peerId, departed, departed.proof, departed.lastNumber)
+        members.departures.orderly.report(peerId, departed, departed.proof, departed.lastNumber)
     }
   }
 
   met(peer: Peer): void {
-    const { timing, housekeeping, conditions, options, relay, presence, page, admission } = this.#parts
+    const { timing, housekeeping, options, admission, members, replicas, pageSide } = this.#parts
     timing.idle.noteActivity()
     // M5: the round trip has to be known before an election.
     housekeeping.ping(peer.peerId)
-    conditions.met(peer.peerId)
+    members.conditions.met(peer.peerId)
     options.listener?.met?.(peer)
-    relay.met(peer.peerId)
-    this.#parts.lastState.forget(peer.peerId)
-    this.#parts.keptUnmerged?.value?.met(peer)
+    members.relay.met(peer.peerId)
+    this.#parts.histories.lastState.forget(peer.peerId)
+    this.#parts.histories.keptUnmerged?.value?.met(peer)
     options.variables?.met(peer.peerId)
-    presence.met(pageLifeOf(peer))
-    this.#parts.channels.met(peer.peerId)
-    page.membersChanged()
+    replicas.presence.met(pageLifeOf(peer))
+    replicas.channels.met(peer.peerId)
+    pageSide.page.membersChanged()
     if (peer.founded) admission.ask([peer])
   }
 
   unreachable(peer: Peer, reason: DownReason): void {
     const { peerId } = peer
-    const { relay, page, timing, raft } = this.#parts
-    relay.unreachable(peerId)
-    this.#parts.lastState.forget(peerId)
-    this.#parts.keptUnmerged?.value?.unreachable(peerId)
-    page.membersChanged()
+    const { timing, members, pageSide } = this.#parts
+    const { raft } = this.#parts.log
+    members.relay.unreachable(peerId)
+    this.#parts.histories.lastState.forget(peerId)
+    this.#parts.histories.keptUnmerged?.value?.unreachable(peerId)
+    pageSide.page.membersChanged()
     timing.idle.noteActivity()
     timing.trips.forget(peerId)
     raft.reportUnreachable(peerId)
@@ -317,7 +334,7 @@ export class Inbox implements PeersListener {
   }
 
   roomFound(lineage: Lineage): void {
-    this.#parts.history.found(lineage)
+    this.#parts.histories.history.found(lineage)
   }
 
   refused(refusal: Refusal): void {
@@ -325,31 +342,31 @@ export class Inbox implements PeersListener {
   }
 
   dropped(reason: DropReason): void {
-    this.#parts.refusals.count(reason)
+    this.#parts.wire.refusals.count(reason)
   }
 
   strangerMet(stranger: Stranger): void {
-    const { timing, history, options, presence } = this.#parts
+    const { timing, options, histories, replicas } = this.#parts
     timing.idle.noteActivity()
-    this.#parts.log.history(`${shortId(stranger.peerId)} is in another history:`, stranger.lineage)
-    history.metStranger(stranger)
+    this.#parts.events.history(`${shortId(stranger.peerId)} is in another history:`, stranger.lineage)
+    histories.history.metStranger(stranger)
     options.variables?.met(stranger.peerId)
-    presence.met(pageLifeOf(stranger))
-    this.#parts.channels.met(stranger.peerId)
+    replicas.presence.met(pageLifeOf(stranger))
+    replicas.channels.met(stranger.peerId)
   }
 
   claimed(stranger: Stranger, claim: HistoryClaim): void {
     this.#parts.timing.idle.noteActivity()
-    this.#parts.history.claimed(stranger, claim)
+    this.#parts.histories.history.claimed(stranger, claim)
   }
 
   channelItem({ peerId }: Peer, item: ChannelItem): void {
-    this.#parts.channels.receive(peerId, item)
+    this.#parts.replicas.channels.receive(peerId, item)
   }
 
   replicated({ peerId }: Peer, body: Uint8Array): boolean {
-    const { presence, options } = this.#parts
-    if (isOfPresence(body)) return presence.receive(peerId, body)
+    const { options, replicas } = this.#parts
+    if (isOfPresence(body)) return replicas.presence.receive(peerId, body)
     return options.variables?.receive(peerId, body) ?? true
   }
 }

@@ -57,43 +57,74 @@ import { Refusals } from './wire/refusals.js'
 const commitNoticeEvery = 10
 const defaultIdleAfter = 5_000
 
+/** `log/`: the core, the machine under it, and the way to the disk. */
+interface LogParts {
+  readonly raft: Raft
+  readonly stateMachine: StateMachine
+  readonly proof: LifeProof
+  readonly writeQueue: WriteQueue
+}
+
+/** `wire/`: the other peers, as the links show them. */
+interface WireParts {
+  readonly peers: Peers
+  readonly refusals: Refusals
+}
+
+/** `members/`: which peers are gone, fit to lead, or reached through others. */
+interface MemberParts {
+  readonly departures: Departures
+  readonly conditions: PageConditions
+  readonly relay: Relay
+}
+
+/** `presence/` and `channels/`: what pages share without a quorum. */
+interface ReplicaParts {
+  readonly neighbours: NeighbourParts
+  readonly presence: PresencePart
+  readonly channels: ChannelsPart
+}
+
+/** `page/`: what a host does for its page. */
+interface PageParts {
+  readonly page: PageSide
+  readonly loading: Loading
+  readonly absentParties: AbsentParties
+}
+
+/** `history/` and `carry/`: which history this peer is in, and what is left of ended ones. */
+interface HistoryParts {
+  readonly history: OwnHistory
+  readonly historyActions: HistoryActions
+  readonly inherited: InheritedLosses
+  readonly lastState: LastState
+  readonly keptUnmerged: Late<KeptUnmerged> | undefined
+}
+
 export class HostParts {
   readonly options: HostOptions
   readonly context: HostContext
   /** The networks of the options, and that of the relayed links. */
   readonly networks: readonly Network[]
 
-  readonly log: EventLog
+  readonly log: LogParts
+  readonly wire: WireParts
+  readonly members: MemberParts
+  readonly leadership: Leadership
+  readonly replicas: ReplicaParts
+  readonly pageSide: PageParts
+  readonly histories: HistoryParts
+  readonly timing: HostTiming
+  readonly events: EventLog
+
   readonly turns: Turns
-  readonly inbox: Inbox
-  readonly outputs: Outputs
-  readonly housekeeping: Housekeeping
+  readonly clusterClock: ClusterClock
   readonly admission: Admission
-  readonly lastState: LastState
-  readonly keptUnmerged: Late<KeptUnmerged> | undefined
   readonly leaving: Leaving
   readonly shutdown: Shutdown
-  readonly historyActions: HistoryActions
-
-  readonly raft: Raft
-  readonly stateMachine: StateMachine
-  readonly clusterClock: ClusterClock
-  readonly proof: LifeProof
-  readonly writeQueue: WriteQueue
-  readonly peers: Peers
-  readonly refusals = new Refusals()
-  readonly departures: Departures
-  readonly conditions: PageConditions
-  readonly relay: Relay
-  readonly neighbours: NeighbourParts
-  readonly leadership: Leadership
-  readonly inherited: InheritedLosses
-  readonly history: OwnHistory
-  readonly presence: PresencePart
-  readonly channels: ChannelsPart
-  readonly page: PageSide
-  readonly loading: Loading
-  readonly timing: HostTiming
+  readonly inbox: Inbox
+  readonly housekeeping: Housekeeping
+  readonly outputs: Outputs
   readonly #copyWatch: CopyWatch
   #lookout: HostContext['lookout']
   #visit: Visit | undefined
@@ -102,200 +133,73 @@ export class HostParts {
 
   constructor(options: HostOptions) {
     this.options = options
-    const { self, storage, stored, clock } = options
     const abilities = { ...productAbilities, ...options.abilities }
     this.networks = [...options.networks, options.relays, options.fallback].filter((network) => network !== undefined)
-    this.log = new EventLog(clock, options.emit)
+    this.events = new EventLog(options.clock, options.emit)
 
-    const { snapshotSizes = defaultSnapshotSizes } = options
-    const snapshot = stored.groups.get(roomGroup)?.snapshot ?? null
-    this.stateMachine = new StateMachine(snapshot, snapshotSizes, abilities.canApply)
-    const timing = timingOf((this.machine.settings ?? defaultSettings).timing)
-    this.raft = createRaft(options, this.stateMachine, timing, snapshotSizes.chunkBytes)
-    const failed = (error: unknown) => this.shutdown.fail(storageFailure(error, 'the log could not be written'))
-    this.proof = new LifeProof(storage, clock, failed)
-    this.#copyWatch = new CopyWatch(options, failed)
+    // The parts that all others see through the context.
+    this.log = this.#createLog(abilities)
+    this.#copyWatch = new CopyWatch(options, this.#diskFailed)
     this.turns = this.#createTurns()
-    this.clusterClock = new ClusterClock(this.raft.lastTime, this.turns.now)
-    this.peers = new Peers(
-      self,
-      stored.lineage,
-      () => this.turns.now.monotonic,
-      this.#peersListener(),
-      abilities,
-      () => clock.now().monotonic,
-    )
-    this.peers.configured(this.raft.configuration)
-
-    this.writeQueue = new WriteQueue(this.proof, clock, {
-      lingerFor: () => (this.#isVoter ? 0 : learnerLingers),
-      together: (run) => this.turns.run(run),
-      durable: (_group, ready) => this.outputs.durable(ready),
-      failed,
-    })
-
+    this.clusterClock = new ClusterClock(this.log.raft.lastTime, this.turns.now)
+    this.wire = this.#createWire(abilities)
     this.context = this.#createContext(abilities)
+
+    // The parts in the folders, and those with which a peer enters and leaves its room.
     const wake = (): void => this.turns.run(() => this.timing.idle.noteActivity())
     this.#keeperRest = options.KeeperRest && new options.KeeperRest(this.context, options.fallback, wake)
-    this.#onlyKeepers = options.onlyKeepers?.(this.context, (command) => this.page.submit(command))
-    this.departures = new Departures(this.context, options.noted)
-    this.inherited = new InheritedLosses(options.shared ?? null)
-    this.conditions = new PageConditions(this.context, () => this.admission.isLearnerOnly)
-    this.leadership = new Leadership(this.context, this.departures, this.conditions, {
-      withdrawVote: () => this.page.withdrawVote(),
-      yielded: (vote) => this.page.yielded(vote),
-      submit: (command) => this.page.submit(command),
-      handedOver: (to) => {
-        this.log.note('election', `this peer hands leadership to ${shortId(to)}`)
-        options.listener?.handedOver?.(to)
-      },
-    })
-    this.relay = new Relay(this.context, options.relays ?? null)
-    this.neighbours = { options, peers: this.peers, relay: this.relay, isStopped: () => this.shutdown.isStopped }
-    this.presence = this.#createPresence()
-    this.channels = this.#createChannels()
-    const { log, turns, raft, stateMachine, clusterClock, writeQueue, peers, refusals, context } = this
-    this.page = new PageSide(this.context, {
-      state: options.state,
-      user: options.user,
-      tokenFloor: options.tokenFloor,
-      metrics: () => readMetrics({ raft, stateMachine, context, peers, refusals, writeQueue, turns }),
-      recover: (reply, founds) => this.history.recovery.begin(reply, founds),
-      merges: options.merges ?? null,
-      lineage: () => this.history.lineage,
-      continues: options.continues ?? false,
-      opening: (to) => this.departures.orderly.tellEarlier(to, options.self),
-      wrote: () => this.writeQueue.storeCommitSoon(),
-      heir: () => this.leadership.heir,
-      log: this.log,
-      late: options.late,
-    })
-    this.loading = new Loading(this.context)
+    this.#onlyKeepers = options.onlyKeepers?.(this.context, (command) => this.pageSide.page.submit(command))
+    this.members = this.#createMembers()
+    this.leadership = this.#createLeadership()
+    this.replicas = this.#createReplicas()
+    this.pageSide = this.#createPageSide()
+    this.leaving = new Leaving(this.context, { ...this.members, ...this.pageSide, leadership: this.leadership })
+    this.shutdown = this.#createShutdown()
+    this.histories = this.#createHistories()
+    this.timing = this.#createTiming()
+    this.admission = new Admission({ ...this.#ungrouped, ...this.histories, shutdown: this.shutdown })
 
-    const { networks, departures, inherited, conditions, leadership, relay, presence, channels, page, loading } = this
-    this.leaving = new Leaving(context, { conditions, departures, leadership, page })
-    this.shutdown = new Shutdown({
-      options,
-      networks,
-      turns,
-      writeQueue,
-      peers,
-      presence,
-      page,
-      failRecovery: (failure) => this.history.recovery.fail({ ok: false, failure }),
-    })
-    const { shutdown } = this
-    this.historyActions = new HistoryActions({
-      options,
-      log,
-      turns,
-      shutdown,
-      raft,
-      stateMachine,
-      clusterClock,
-      writeQueue,
-      peers,
-      conditions,
-      inherited,
-      page,
-      history: () => this.history,
-      askToBeAdmitted: () => this.admission.ask(peers.all()),
-    })
-    this.history = this.#createHistory()
-    void options.tombstones?.then((found) => {
-      if (found.length > 0) this.history.lostVotes.need((votes) => votes.read(found))
-    })
-    this.timing = new HostTiming(this.context, timing, {
-      after: options.idleAfter ?? defaultIdleAfter,
-      // N6: an idle room would notice too late that its majority is silent.
-      isWaiting: () => this.page.isWaiting || (options.continueAfter !== undefined && conditions.isVisible),
-      isLeaseEnding: () => this.leadership.leases.isAnyEnding,
-      woke: () => this.leadership.leases.expectRequests(),
-    })
+    // The parts that drive all others in a turn.
+    this.housekeeping = this.#createHousekeeping()
+    this.outputs = this.#createOutputs()
+    this.inbox = new Inbox(this)
+  }
 
-    const { history } = this
-    const isActingLeader = () => this.isActingLeader
-    this.admission = new Admission({ options, turns, shutdown, raft, stateMachine, peers, refusals, history, page })
-    this.lastState = new LastState({ options, raft, stateMachine, peers, history })
-    const { merges, late } = options
-    // The code arrives in a turn, which also begins a carry that has waited for it.
-    this.keptUnmerged =
-      merges &&
-      late.map(
-        ({ KeptUnmerged }) => new KeptUnmerged(context, merges),
-        (arrival) => turns.run(arrival),
-      )
-    const { admission, lastState } = this
-    this.housekeeping = new Housekeeping({
-      context,
-      options,
-      turns,
-      admission,
-      raft,
-      peers,
-      departures,
-      conditions,
-      relay,
-      leadership,
-      history,
-      presence,
-      channels,
-      page,
-      loading,
-      timing: this.timing,
-      lease: () => (this.machine.settings ?? defaultSettings).timing.lease,
-      isActingLeader,
-      reachOf: (peerId) => reachOf(peerId, peers, relay),
-    })
-    this.outputs = new Outputs({
-      absentParties: new AbsentParties(context, (command) => page.submit(command)),
-      context,
-      options,
-      turns,
-      raft,
-      stateMachine,
-      clusterClock,
-      writeQueue,
-      peers,
-      departures,
-      conditions,
-      leadership,
-      inherited,
-      history,
-      page,
-      timing: this.timing,
-      isActingLeader,
-    })
-    this.inbox = new Inbox({
-      context,
-      options,
-      log,
-      turns,
-      housekeeping: this.housekeeping,
-      admission,
-      lastState,
-      keptUnmerged: this.keptUnmerged,
-      raft,
-      peers,
-      refusals,
-      departures,
-      conditions,
-      relay,
-      leadership,
-      history,
-      presence,
-      channels,
-      page,
-      loading,
-      timing: this.timing,
-      isActingLeader,
-    })
+  /** The end of each turn, in its order. Returns false if this peer has left its history, and so has stopped. */
+  #finishTurn(): boolean {
+    this.housekeeping.run()
+    this.histories.keptUnmerged?.value?.serve()
+    // Sends, writes and applies. The steps below judge the machine as this leaves it.
+    this.outputs.handle()
+    this.leaving.review()
+    this.#judgeDisk()
+    return this.#staysInHistory()
+  }
+
+  /** Finds out whether this peer runs on a copied or restored disk. */
+  #judgeDisk(): void {
+    const { self, late } = this.options
+    // N10: members of release 0.7.0 name no life in their greetings, but their log does.
+    this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
+    // N11: a fork of a saved state has its machine before its lineage, so that machine says nothing about this history.
+    if (this.#copyWatch.standings.size > 0 && !this.histories.history.isBetweenHistories)
+      late.value?.judgeStandings(this.context, this.#copyWatch, this.log.stateMachine.standing(0))
+  }
+
+  #staysInHistory(): boolean {
+    const { late } = this.options
+    const { isMarked } = this.#copyWatch
+    const { ending } = this.histories.history
+    if (!isMarked && !ending) return true
+    if (late.value) this.histories.historyActions.leave(late.value, isMarked ? null : ending)
+    else late.need(() => {})
+    return !late.value
   }
 
   /** Begins to look for the others: at once with `'reopen'` (N12), and with `continueAfter` once its code is there (N6). */
   startLookout(): void {
     const { late, continueAfter, reopens } = this.options
-    if (reopens) this.#lookout = this.#visit = new Visit(this.context, () => this.page.leaderChanged())
+    if (reopens) this.#lookout = this.#visit = new Visit(this.context, () => this.pageSide.page.leaderChanged())
     if (continueAfter === undefined) return
     late.need(({ Lookout }) =>
       this.turns.run(() => {
@@ -306,11 +210,11 @@ export class HostParts {
 
   /** A snapshot replaces it, so do not keep it for longer than a turn. */
   get machine(): MachineState {
-    return this.stateMachine.machine
+    return this.log.stateMachine.machine
   }
 
   get #isVoter(): boolean {
-    return votersOf(this.raft.configuration).includes(this.options.self.peerId)
+    return votersOf(this.log.raft.configuration).includes(this.options.self.peerId)
   }
 
   /**
@@ -319,23 +223,174 @@ export class HostParts {
    */
   get isActingLeader(): boolean {
     if (this.#copyWatch.isOutdated) return false
-    return this.leadership.leading && !this.history.recovery.isStandingBy && !this.#lookout?.isLooking
+    return this.leadership.leading && !this.histories.history.recovery.isStandingBy && !this.#lookout?.isLooking
   }
 
-  #createPresence(): PresencePart {
+  /** The parts up to `pageSide` without their groups. The interface of each later part picks from them. */
+  get #ungrouped() {
+    const { options, context, turns, clusterClock, leadership } = this
+    const grouped = { ...this.log, ...this.wire, ...this.members, ...this.replicas, ...this.pageSide }
+    return { ...grouped, options, context, turns, clusterClock, leadership, isActingLeader: () => this.isActingLeader }
+  }
+
+  readonly #diskFailed = (error: unknown): void =>
+    this.shutdown.fail(storageFailure(error, 'the log could not be written'))
+
+  #createLog({ canApply }: Abilities): LogParts {
+    const { storage, stored, clock, snapshotSizes = defaultSnapshotSizes } = this.options
+    const snapshot = stored.groups.get(roomGroup)?.snapshot ?? null
+    const stateMachine = new StateMachine(snapshot, snapshotSizes, canApply)
+    const timing = timingOf((stateMachine.machine.settings ?? defaultSettings).timing)
+    const raft = createRaft(this.options, stateMachine, timing, snapshotSizes.chunkBytes)
+    const failed = this.#diskFailed
+    const proof = new LifeProof(storage, clock, failed)
+    const writeQueue = new WriteQueue(proof, clock, {
+      lingerFor: () => (this.#isVoter ? 0 : learnerLingers),
+      together: (run) => this.turns.run(run),
+      durable: (_group, ready) => this.outputs.durable(ready),
+      failed,
+    })
+    return { raft, stateMachine, proof, writeQueue }
+  }
+
+  #createWire(abilities: Abilities): WireParts {
+    const { self, stored, clock } = this.options
+    const peers = new Peers(
+      self,
+      stored.lineage,
+      () => this.turns.now.monotonic,
+      this.#peersListener(),
+      abilities,
+      () => clock.now().monotonic,
+    )
+    peers.configured(this.log.raft.configuration)
+    return { peers, refusals: new Refusals() }
+  }
+
+  #createMembers(): MemberParts {
+    const { context, options } = this
+    return {
+      departures: new Departures(context, options.noted),
+      conditions: new PageConditions(context, () => this.admission.isLearnerOnly),
+      relay: new Relay(context, options.relays ?? null),
+    }
+  }
+
+  #createLeadership(): Leadership {
+    return new Leadership(this.context, this.members.departures, this.members.conditions, {
+      withdrawVote: () => this.pageSide.page.withdrawVote(),
+      yielded: (vote) => this.pageSide.page.yielded(vote),
+      submit: (command) => this.pageSide.page.submit(command),
+      handedOver: (to) => {
+        this.events.note('election', `this peer hands leadership to ${shortId(to)}`)
+        this.options.listener?.handedOver?.(to)
+      },
+    })
+  }
+
+  #createPageSide(): PageParts {
+    const { options, context, turns } = this
+    const page = new PageSide(this.context, {
+      state: options.state,
+      user: options.user,
+      tokenFloor: options.tokenFloor,
+      metrics: () => readMetrics({ ...this.log, ...this.wire, context, turns }),
+      recover: (reply, founds) => this.histories.history.recovery.begin(reply, founds),
+      merges: options.merges ?? null,
+      lineage: () => this.histories.history.lineage,
+      continues: options.continues ?? false,
+      opening: (to) => this.members.departures.orderly.tellEarlier(to, options.self),
+      wrote: () => this.log.writeQueue.storeCommitSoon(),
+      heir: () => this.leadership.heir,
+      log: this.events,
+      late: options.late,
+    })
+    const absentParties = new AbsentParties(context, (command) => page.submit(command))
+    return { page, loading: new Loading(context), absentParties }
+  }
+
+  #createShutdown(): Shutdown {
+    return new Shutdown({
+      ...this.#ungrouped,
+      networks: this.networks,
+      failRecovery: (failure) => this.histories.history.recovery.fail({ ok: false, failure }),
+    })
+  }
+
+  #createHistories(): HistoryParts {
+    const { options, context, turns, shutdown } = this
+    const inherited = new InheritedLosses(options.shared ?? null)
+    const historyActions = new HistoryActions({
+      ...this.#ungrouped,
+      log: this.events,
+      shutdown,
+      inherited,
+      history: () => this.histories.history,
+      askToBeAdmitted: () => this.admission.ask(this.wire.peers.all()),
+    })
+    const history = this.#createHistory(historyActions)
+    void options.tombstones?.then((found) => {
+      if (found.length > 0) history.lostVotes.need((votes) => votes.read(found))
+    })
+    const lastState = new LastState({ ...this.#ungrouped, history })
+    const { merges, late } = options
+    // The code arrives in a turn, which also begins a carry that has waited for it.
+    const keptUnmerged =
+      merges &&
+      late.map(
+        ({ KeptUnmerged }) => new KeptUnmerged(context, merges),
+        (arrival) => turns.run(arrival),
+      )
+    return { history, historyActions, inherited, lastState, keptUnmerged }
+  }
+
+  #createTiming(): HostTiming {
+    const { options, conditions } = this.#ungrouped
+    const timing = timingOf((this.machine.settings ?? defaultSettings).timing)
+    return new HostTiming(this.context, timing, {
+      after: options.idleAfter ?? defaultIdleAfter,
+      // N6: an idle room would notice too late that its majority is silent.
+      isWaiting: () => this.pageSide.page.isWaiting || (options.continueAfter !== undefined && conditions.isVisible),
+      isLeaseEnding: () => this.leadership.leases.isAnyEnding,
+      woke: () => this.leadership.leases.expectRequests(),
+    })
+  }
+
+  #createHousekeeping(): Housekeeping {
+    return new Housekeeping({
+      ...this.#ungrouped,
+      ...this.histories,
+      admission: this.admission,
+      timing: this.timing,
+      lease: () => (this.machine.settings ?? defaultSettings).timing.lease,
+      reachOf: (peerId) => reachOf(peerId, this.wire.peers, this.members.relay),
+    })
+  }
+
+  #createOutputs(): Outputs {
+    return new Outputs({ ...this.#ungrouped, ...this.histories, timing: this.timing })
+  }
+
+  #createReplicas(): ReplicaParts {
+    const { options, wire, members } = this
+    const neighbours = { options, peers: wire.peers, relay: members.relay, isStopped: () => this.shutdown.isStopped }
+    return { neighbours, presence: this.#createPresence(neighbours), channels: this.#createChannels(neighbours) }
+  }
+
+  #createPresence(neighbours: NeighbourParts): PresencePart {
     const { late, self, clock, emit } = this.options
-    const options = { life: self.incarnation.counter, links: linksForPresence(this.neighbours), clock, emit }
+    const options = { life: self.incarnation.counter, links: linksForPresence(neighbours), clock, emit }
     return latePresence(
       late.map(({ Presence }) => new Presence(options), this.#unlessStopped),
       clock,
     )
   }
 
-  #createChannels(): ChannelsPart {
+  #createChannels(neighbours: NeighbourParts): ChannelsPart {
     const { late, self, clock, emit } = this.options
     const options: ChannelsOptions = {
       life: self.incarnation.counter,
-      links: linksForChannels(this.neighbours),
+      links: linksForChannels(neighbours),
       present: () => [...this.context.machine.sessions.values()].map(({ peerId }) => peerId),
       now: () => clock.now().monotonic,
       emit: (news) => emit({ type: 'channel', news }),
@@ -348,16 +403,13 @@ export class HostParts {
   }
 
   #createTurns(): Turns {
-    const { options, raft, stateMachine, proof } = this
     return new Turns({
-      options,
-      raft,
-      stateMachine,
-      proof,
+      ...this.log,
+      options: this.options,
       isStopped: () => this.shutdown.isStopped,
       isLeaving: () => this.shutdown.isLeaving,
       isVoter: () => this.#isVoter,
-      isStandingBy: () => this.history.recovery.isStandingBy,
+      isStandingBy: () => this.histories.history.recovery.isStandingBy,
       finish: () => this.#finishTurn(),
       housekeepingAt: () => this.housekeeping.dueAt,
       extraSleep: () => this.housekeeping.extraSleep,
@@ -372,25 +424,6 @@ export class HostParts {
     })
   }
 
-  #finishTurn(): boolean {
-    this.housekeeping.run()
-    this.keptUnmerged?.value?.serve()
-    this.outputs.handle()
-    this.leaving.review()
-    const { self, late } = this.options
-    // N10: members of release 0.7.0 name no life in their greetings, but their log does.
-    this.#copyWatch.compare(this.machine.peers.get(self.peerId)?.incarnation)
-    // N11: a fork of a saved state has its machine before its lineage, so that machine says nothing about this history.
-    if (this.#copyWatch.standings.size > 0 && !this.history.isBetweenHistories)
-      late.value?.judgeStandings(this.context, this.#copyWatch, this.stateMachine.standing(0))
-    const { isMarked } = this.#copyWatch
-    const { ending } = this.history
-    if (!isMarked && !ending) return true
-    if (late.value) this.historyActions.leave(late.value, isMarked ? null : ending)
-    else late.need(() => {})
-    return !late.value
-  }
-
   /** The inbox needs the peers, so it is created after them. */
   #peersListener(): PeersListener {
     return {
@@ -401,18 +434,18 @@ export class HostParts {
       recordedLife: (peerId) => this.machine.peers.get(peerId)?.incarnation,
       copyWatch: this.#copyWatch,
       standing: (verdict) =>
-        this.history.isBetweenHistories && !verdict ? undefined : this.stateMachine.standing(verdict),
+        this.histories.history.isBetweenHistories && !verdict ? undefined : this.log.stateMachine.standing(verdict),
       dropped: (reason) => this.inbox.dropped(reason),
       strangerMet: (stranger) => this.inbox.strangerMet(stranger),
       claimed: (stranger, claim) => this.inbox.claimed(stranger, claim),
-      archived: (peerIds) => this.history.merge.value?.noteArchived(peerIds),
+      archived: (peerIds) => this.histories.history.merge.value?.noteArchived(peerIds),
       forgotten: (peer, item) => this.inbox.item(peer, item),
       channelItem: (peer, item) => this.inbox.channelItem(peer, item),
       replicated: (peer, body) => this.inbox.replicated(peer, body),
     }
   }
 
-  #createHistory(): OwnHistory {
+  #createHistory(actions: HistoryActions): OwnHistory {
     const {
       stored,
       expectedRoomId,
@@ -428,7 +461,7 @@ export class HostParts {
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
       create: this.options.create ?? false,
       merges: this.options.continues ? this.options.merges : undefined,
-      actions: this.historyActions,
+      actions,
       late: this.options.late,
       inTurn: (step) => this.turns.run(step),
     })
@@ -440,14 +473,14 @@ export class HostParts {
     const myself = (): Peer => ({
       ...self,
       founded: true,
-      joined: this.peers.joined,
+      joined: this.wire.peers.joined,
       canApply: abilities.canApply,
     })
     return {
       self,
       abilities,
-      raft: this.raft,
-      peers: this.peers,
+      raft: this.log.raft,
+      peers: this.wire.peers,
       get machine() {
         return parts.machine
       },
@@ -455,7 +488,7 @@ export class HostParts {
         return parts.turns.now
       },
       get clusterTime() {
-        return Math.max(parts.clusterClock.at(parts.turns.now), parts.raft.lastTime)
+        return Math.max(parts.clusterClock.at(parts.turns.now), parts.log.raft.lastTime)
       },
       get isCalm() {
         return parts.timing.idle.isCalm
@@ -478,12 +511,12 @@ export class HostParts {
         return parts.#onlyKeepers
       },
       emit: (event) => {
-        this.log.emitted(event)
+        this.events.emitted(event)
         emit(event)
       },
       send: (to, item) => {
         if (to === self.peerId) this.inbox.item(myself(), item)
-        else this.peers.send(to, item)
+        else this.wire.peers.send(to, item)
       },
       submit: (instructions) => this.#submit(instructions),
     }
@@ -491,9 +524,9 @@ export class HostParts {
 
   #submit(instructions: readonly Uint8Array[]): boolean {
     if (this.leadership.leading) return this.isActingLeader && this.leadership.propose(instructions)
-    const { leader } = this.raft
-    if (leader === null || !this.peers.peer(leader)) return false
-    this.peers.send(leader, { type: 'submit', instructions })
+    const { leader } = this.log.raft
+    if (leader === null || !this.wire.peers.peer(leader)) return false
+    this.wire.peers.send(leader, { type: 'submit', instructions })
     return true
   }
 }

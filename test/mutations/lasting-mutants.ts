@@ -211,7 +211,7 @@ const data: readonly RoomMutant[] = [
   {
     name: 'a fork of a saved state judges the disks of its former history',
     file: 'host/parts.ts',
-    find: 'standings.size > 0 && !this.history.isBetweenHistories',
+    find: 'standings.size > 0 && !this.histories.history.isBetweenHistories',
     replace: 'standings.size > 0',
     cites: ['N11'],
     tests: { files: ['test/scenario/cut-merge.test.ts'], title: 'the majority keeps its lock' },
