@@ -81,6 +81,9 @@ export function createRooms(platform: RoomsPlatform): PageRooms {
         await Promise.resolve()
         const { isIdle, leaving, connection } = known.peer
         if (isIdle && !leaving && !joining.user) token = await tokenOf(joining, connection.clock)
+        // A cookie may hold another login beside the same token, and only the server sees that.
+        if (token && token === known.login.token && !known.peer.leaving && canContinue(known, joining))
+          if (await withAbort(known.peer.isRefused(token), joining.signal)) token = undefined
       }
     } finally {
       unlocking.delete(asked)

@@ -3,9 +3,9 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { peerOf } from '../client/entry-peer.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
-import { createSecret, RemovedError, RoomAuthError } from './index.js'
+import { createSecret, type NodeJoinOptions, RemovedError, RoomAuthError } from './index.js'
 import { createNodeRooms } from './rooms.js'
-import { ignore, name, Office } from './test-office.js'
+import { ignore, name, Office, pass, until } from './test-office.js'
 
 it('[W5] a join within `linger` is authorized anew, also with the same token function', async () => {
   const office = await Office.open()
@@ -66,6 +66,83 @@ it.each<[string, () => string | Promise<string>]>([
   void (await join(() => 'ann')).leave()
   const token = vi.fn<typeof first>(() => 'eve').mockImplementationOnce(first)
   await expect(join(token).then((room) => room.leave())).rejects.toBeInstanceOf(RoomAuthError)
+})
+
+/** The token is constant. `login` stands for a cookie, and the server refuses `eve`. */
+async function startCookieApp(more: NodeJoinOptions = {}) {
+  const cookie = { login: 'ann', takes: 0 }
+  const { admission = 'server' } = more
+  const server = await createSignalingServer({
+    port: 0,
+    host: '127.0.0.1',
+    settleMs: 0,
+    stateFile: `${temporaryPath()}/state.json`,
+    authorize: () => pass(cookie.takes).then(() => cookie.login !== 'eve'),
+    ...(admission === 'server' && { userOf: () => cookie.login }),
+  })
+  onTestFinished(() => server.close())
+  const openPage = () => {
+    const [page, directory] = [createNodeRooms(), temporaryPath()]
+    // A removed peer frees its directory a moment after its error.
+    onTestFinished(() => vi.waitFor(() => page.forget(name, { directory, acceptDataLoss: true }), 30_000), 60_000)
+    const options = {
+      signaling: server.url,
+      token: () => 'app',
+      admission,
+      directory,
+      linger: 60_000,
+      onWaiting: ignore,
+    }
+    return async (signal?: AbortSignal) => {
+      const room = await page.join(name, { ...options, ...more, ...(signal && { signal }) })
+      onTestFinished(() => room.leave())
+      return room
+    }
+  }
+  return { server, cookie, openPage, join: openPage() }
+}
+
+it.each(['server', 'any'] as const)(
+  '[W5] a barred login behind the same token is refused: admission %s',
+  async (admission) => {
+    const { cookie, join } = await startCookieApp({ admission })
+    await (await join()).leave()
+    cookie.login = 'eve'
+    const joins = [join(), join()].map((joined) =>
+      joined.then(
+        ({ status }) => status,
+        ({ name }: Error) => name,
+      ),
+    )
+    expect(await Promise.all(joins)).toEqual(['RoomAuthError', 'RoomAuthError'])
+  },
+)
+
+it.each([true, false])('[W5] the next login keeps the peer, and can be removed: webrtc %s', async (webrtc) => {
+  const { server, cookie, join, openPage } = await startCookieApp({ webrtc })
+  const ann = await openPage()()
+  cookie.login = 'bob'
+  const bob = await join()
+  await bob.leave()
+  cookie.login = 'cy'
+  const cy = await join()
+  expect(peerOf(cy) === peerOf(bob)).toBe(true)
+  await cy.store.set('title', 'by Cy')
+  expect(await ann.store.get('title')).toMatchObject({ value: 'by Cy' })
+  await server.removeUser(name, 'cy')
+  expect(cy.error).toBeInstanceOf(RemovedError)
+})
+
+it('the peer waits for a server that is slower than `linger`, and leaves after an aborted join', async () => {
+  const { cookie, join } = await startCookieApp({ linger: 50 })
+  const first = await join()
+  cookie.takes = 200
+  await first.leave()
+  const second = await join()
+  expect(peerOf(second) === peerOf(first)).toBe(true)
+  await second.leave()
+  await expect(join(AbortSignal.timeout(20)).then(ignore)).rejects.toMatchObject({ name: 'TimeoutError' })
+  await until(() => peerOf(first).connection.ended)
 })
 
 it('forget() warns of a missing secret only if it finds nothing', async () => {

@@ -82,3 +82,36 @@ for (const isDeaf of [false, true]) {
     }
   })
 }
+
+test('[W5] a barred person who joins within `linger` is refused by her cookie', async ({ profile }, info) => {
+  const server = await createSignalingServer({
+    port: 0,
+    host: '127.0.0.1',
+    stateFile: info.outputPath('state.json'),
+    authorize: ({ headers }) => headers['cookie'] === 'login=ann',
+    userOf: ({ headers }) => String(headers['cookie']),
+  })
+  try {
+    const { page } = await profile().open()
+    const results: string[] = []
+    for (const value of ['ann', 'ann', 'eve']) {
+      await page.context().addCookies([{ name: 'login', value, url: new URL(page.url()).origin }])
+      const write = async (port: string): Promise<string> => {
+        const signaling = `ws://${location.hostname}:${port}`
+        const options = { signaling, admission: 'server', token: () => 'app', linger: 60_000 } as const
+        try {
+          const room = await window.kit.comity.join('plans', options)
+          await room.store.set('title', 'mine')
+          await room.leave()
+          return 'written'
+        } catch (error) {
+          return (error as Error).name
+        }
+      }
+      results.push(await page.evaluate(write, new URL(server.url).port))
+    }
+    expect(results).toEqual(['written', 'written', 'RoomAuthError'])
+  } finally {
+    await server.close()
+  }
+})

@@ -301,6 +301,11 @@ export class PagePeer implements SharedRoom {
     await this.connection.call({ type: 'recover', founds: create ? founds : 'never' })
   }
 
+  /** Whether a reached server refuses the page's present login (W5). An idle peer stays for the answer. */
+  isRefused(token: string): Promise<boolean | undefined> {
+    return this.#handles.stayFor(this.#life?.links?.refuses(token))
+  }
+
   hold(handle: RoomHandle<Value>): void {
     this.#handles.add(handle)
     this.#life?.links?.beginAgain()

@@ -41,8 +41,11 @@ export interface ChannelIdentity {
 }
 
 /** What `SignalingClient` uses of a server's `Channel`, and of the channel of the transports. Only a server relays. */
-export type SignalingChannel = Omit<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'> &
-  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'forbids' | 'isKept'>> & {
+export type SignalingChannel = Omit<
+  Channel,
+  'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept'
+> &
+  Partial<Pick<Channel, 'routeTo' | 'relay' | 'lookAgain' | 'authorizeAgain' | 'forbids' | 'isKept'>> & {
     readonly remedy?: string | undefined
     readonly isClaiming?: boolean
     /** True if no transport but a pairing is up. */
@@ -129,6 +132,8 @@ export class Channel {
   #ownId: string | null = null
   /** Why the server last made a founding wait, if it said so. */
   #objection: string | undefined
+  /** The calls of `authorizeAgain` that wait for the end of a dial. */
+  readonly #authorizing: ((isRefused: boolean) => void)[] = []
   /** Whether the server said at the last entry that a keeper has stored the room (M7). */
   isKept = false
 
@@ -263,9 +268,29 @@ export class Channel {
   lookAgain(): void {
     if (!this.up || this.#tellsForgotten) return
     this.#write(JSON.stringify({ type: 'leave' } satisfies ClientMessage))
+    this.#redial()
+  }
+
+  /**
+   * Enters again with this token and the page's present cookies. Resolves with true if the server refuses that.
+   * A server that is down is not asked.
+   */
+  async authorizeAgain(token: string): Promise<boolean> {
+    if (!this.up && !this.stopped && this.#lastRefusal === null && this.#authorizing.length === 0) return false
+    return new Promise((resolve) => {
+      this.#authorizing.push(resolve)
+      this.#redial(() => token)
+    })
+  }
+
+  #redial(token?: ChannelIdentity['token']): void {
     const lostPeers = this.#drop('waiting')
-    this.#dial()
+    this.#dial(token)
     this.#listener.down(lostPeers)
+  }
+
+  #endAuthorizing(isRefused: boolean): void {
+    for (const resolve of this.#authorizing.splice(0)) resolve(isRefused)
   }
 
   /** False if the signal was not even queued. */
@@ -280,14 +305,13 @@ export class Channel {
     this.#drop('stopped')
   }
 
-  #dial(): void {
+  #dial(token = this.#identity.token): void {
     this.#state = 'dialing'
     this.#dialedAt = this.#platform.now()
     const limitMs = dialLimitMs(this.#failures)
     this.#arm(limitMs, () => this.#fail(`did not answer within ${limitMs} ms`))
     this.#dialNumber += 1
     const dial = this.#dialNumber
-    const { token } = this.#identity
     if (!token) {
       this.#open(undefined)
       return
@@ -382,6 +406,7 @@ export class Channel {
       return
     }
     this.#state = 'up'
+    this.#endAuthorizing(false)
     this.#upSince = this.#platform.now()
     this.#rttMs = this.#upSince - this.#askedAt
     this.#ice = message.ice
@@ -481,6 +506,7 @@ export class Channel {
     if (this.up && this.#platform.now() - this.#upSince >= stableMs) this.#failures = 0
     this.#lastFailure = reason
     this.#lastRefusal = refusal
+    this.#endAuthorizing(refusal !== null)
     const lostPeers = this.#drop('waiting')
     const jitteredMs = backOffMs(this.#failures, this.#platform.random())
     this.#failures += 1
@@ -495,6 +521,7 @@ export class Channel {
     const lostPeers = this.up ? [...this.#peers.keys()] : null
     const socket = this.#socket
     this.#state = state
+    if (state === 'stopped') this.#endAuthorizing(true)
     this.#socket = null
     this.#cancelTimer()
     this.#endWait()

@@ -182,6 +182,13 @@ export class SignalingClient {
     for (const channel of this.#channels) channel.beginAgain()
   }
 
+  /** Lets the reached servers authorize this peer anew. Resolves with true if one refuses, and none lets it in. */
+  async refuses(token: string): Promise<boolean> {
+    if (this.#state !== 'open') return false
+    const refusals = await Promise.all(this.#channels.map((channel) => channel.authorizeAgain?.(token)))
+    return refusals.includes(true) && !this.#referees.some(({ up }) => up)
+  }
+
   /**
    * For `online`, `visibilitychange` to visible, and `pageshow`: dials now, and pings open sockets.
    */

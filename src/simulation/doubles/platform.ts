@@ -147,6 +147,7 @@ export class SimPlatform implements PagePlatform {
       },
       sendGoodbyes: (goodbyes) => this.#sendGoodbyes(goodbyes, ['webrtc', 'webrtc-relayed', 'signaling']),
       updateOptions: () => {},
+      refuses: async () => false,
       beginAgain: () => {},
       // Simulated pages send no signals, so a peer without a link never answers.
       reasonAgainstFork: async () => null,

@@ -11,6 +11,8 @@ export class Handles {
   #timer: Timer | null = null
   /** Counts the calls of `stopLingering`. */
   #round = 0
+  /** The last wait of `stayFor`. */
+  #asking: Promise<void> | undefined
   /** Resolves when the peer need not stay for the writes of any removed handle (S15). */
   written: Promise<unknown> = Promise.resolve()
 
@@ -36,9 +38,19 @@ export class Handles {
     if (!this.isEmpty) return
     this.stopLingering()
     const round = this.#round
-    const leave = (): Promise<unknown> => this.written.then(() => (round === this.#round ? this.#leave() : undefined))
+    const leave = async (): Promise<void> => {
+      await this.written
+      if (this.#asking) await this.#asking
+      if (round === this.#round) await this.#leave()
+    }
     if (linger === 0) await leave()
     else this.#timer = this.#clock.after(linger, leave)
+  }
+
+  /** Delays the end of the lingering until the task after the answer, so that its caller can add a handle. */
+  async stayFor<T>(answer: Promise<T> | undefined): Promise<T | undefined> {
+    this.#asking = answer?.then(() => new Promise<void>((resolve) => this.#clock.after(0, resolve)))
+    return answer
   }
 
   stopLingering(): void {

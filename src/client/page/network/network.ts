@@ -204,6 +204,11 @@ export class PageNetwork {
     this.#signaling?.beginAgain()
   }
 
+  /** Asks the reached servers whether they refuse the page's present login (W5). */
+  async refuses(token: string): Promise<boolean> {
+    return this.#signaling?.refuses(token) ?? false
+  }
+
   /** The network may work again, so tries all connections at once. `hasSlept`: a socket may be dead, and look open. */
   kick(hasSlept = false): void {
     if (hasSlept) this.#pingSignaling()
