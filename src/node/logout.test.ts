@@ -83,19 +83,17 @@ async function startCookieApp(more: NodeJoinOptions = {}) {
   onTestFinished(() => server.close())
   const openPage = () => {
     const [page, directory] = [createNodeRooms(), temporaryPath()]
-    // A removed peer frees its directory a moment after its error.
-    onTestFinished(() => vi.waitFor(() => page.forget(name, { directory, acceptDataLoss: true }), 30_000), 60_000)
     const options = {
       signaling: server.url,
       token: () => 'app',
       admission,
       directory,
-      linger: 60_000,
+      linger: 200,
       onWaiting: ignore,
     }
     return async (signal?: AbortSignal) => {
       const room = await page.join(name, { ...options, ...more, ...(signal && { signal }) })
-      onTestFinished(() => room.leave())
+      onTestFinished(() => room.leave().then(() => until(() => peerOf(room).connection.ended)), 60_000)
       return room
     }
   }
