@@ -127,11 +127,19 @@ export class Dispatcher<S, A> {
     const { context, follower, outbox, saved, dropped } = this.#player
     const { engine, stop } = context
     if (earlier.action.version > engine.version) return
+    // In a microtask, since a render may call `replicate`, and `room.unsaved` calls its subscribers at once.
+    const counted =
+      earlier.action.kind === 'app' ? Promise.resolve().then(() => context.peer.connection.unsaved.add()) : null
+    const uncount = (): void => void counted?.then((settled) => settled())
     const one: Pending<S> = {
       ...{ ...earlier, predicted: null, stage: 'unsent', isInDoubt: true },
       action: engine.convert(earlier.action) ?? earlier.action,
-      resolve: () => saved.remove(one.action),
+      resolve: () => {
+        uncount()
+        saved.remove(one.action)
+      },
       reject: (error) => {
+        uncount()
         const { action } = one
         const { message } = error as Error
         // It stays saved for a page that can write it.

@@ -82,6 +82,20 @@ describe('a pending action', () => {
     for (const { game } of [cy, tab, again]) expect([game.pending, game.dropped]).toEqual([0, []])
   })
 
+  it('counts in room.unsaved after a reload, until it is confirmed or its game is closed', async () => {
+    const { table } = await drawn(['move'])
+    const { room, game } = await table.open('cy', list, local)
+    expect([game.pending, room.unsaved.current]).toEqual([1, 1])
+    game.close()
+    await table.network.advance(10)
+    expect(room.unsaved.current).toBe(0)
+    const again = replicate(room, 'game', list)
+    await table.run(again.loaded)
+    expect(room.unsaved.current).toBe(1)
+    await table.meet()
+    expect([again.confirmed, room.unsaved.current]).toEqual([['first', 'move'], 0])
+  })
+
   it.each([0, 10, 20, 30, 40, 50])('goes in once if its page crashes after %i ms', async (ms) => {
     const table = new Table()
     const sum = { initial: 0, reduce: (all: number, more: number) => all + more }
