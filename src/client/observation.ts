@@ -17,6 +17,8 @@ export type Feed<T> = (value: LoadableValue<T>) => () => void
  * after the last subscriber. A read without a subscriber keeps it, or begins it again.
  */
 export class Observation<T> extends LoadableValue<T> {
+  /** What `current` is before the first load. React shows it also while a watch that has ended loads again. */
+  readonly placeholder: T
   readonly #scope: Scope
   readonly #feed: Feed<T>
   #stops: (() => void)[] | null = null
@@ -24,6 +26,7 @@ export class Observation<T> extends LoadableValue<T> {
 
   constructor(scope: Scope, initial: T, feed: Feed<T>) {
     super(initial)
+    this.placeholder = initial
     this.#scope = scope
     this.#feed = feed
     this.#keep()

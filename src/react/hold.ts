@@ -1,7 +1,7 @@
 import { type DependencyList, useCallback, useEffect, useMemo, useState } from 'react'
 import type { Party } from '../client/barrier.js'
 import type { Leadership } from '../client/election.js'
-import type { HoldState } from '../client/holds/hold.js'
+import type { Hold, HoldState } from '../client/holds/hold.js'
 import type { Lock } from '../client/locks/lock.js'
 import type { LockObservation } from '../client/locks/observation.js'
 import type { LockOptions } from '../client/locks/options.js'
@@ -118,6 +118,9 @@ function ask<H extends AnyHold>(
     ending.abort()
     // The other clean-ups of this commit may still write under the hold.
     queueMicrotask(release)
+    // The effects of this commit run before that, and may ask for the same name. An app's mock lacks the method.
+    const hold = granted as Partial<Pick<Hold, 'announceRelease'>> | null
+    hold?.announceRelease?.()
   }
 }
 

@@ -1,8 +1,9 @@
 import { useCallback, useMemo, useRef } from 'react'
 import type { Loadable, Observable } from '../client/observable.js'
+import type { Observation } from '../client/observation.js'
 import type { StatusView } from '../client/room.js'
 import { useRoomFor } from './context.js'
-import { useSyncExternalStore } from './react-package.js'
+import { useInsertionEffect, useSyncExternalStore } from './react-package.js'
 
 /**
  * The present value of an observable, or the part of it that `select` returns. The component renders
@@ -17,12 +18,15 @@ export function useObservable<T, R = T>(
   if (typeof source?.subscribe !== 'function')
     throw new TypeError('useObservable: expected an observable, such as room.members or room.store.observe(key)')
   const subscribe = useCallback((tell: () => void) => source.subscribe(tell), [source])
+  // A hidden `Activity` ends all effects but this kind. Its views go on, so that they come back in step with the others.
+  useInsertionEffect(() => (isObservation(source) ? source.subscribe(() => {}) : undefined), [source])
   // Only decides which of two equal results is returned, so a discarded render may write it too.
   const last = useRef<{ readonly source: unknown; readonly selected: R } | null>(null)
   const read = useMemo(() => {
     let known: { readonly value: T; readonly selected: R } | undefined
     return (): R => {
-      const value = source.current
+      // The last value of a view that has stopped is older than the views beside it.
+      const value = isObservation(source) && !source.isLoaded ? source.placeholder : source.current
       if (known && Object.is(known.value, value)) return known.selected
       const next = select ? select(value) : (value as unknown as R)
       const before = last.current
@@ -35,6 +39,11 @@ export function useObservable<T, R = T>(
   const isLoaded = () => (source as Partial<Loadable<T>>).isLoaded
   useSyncExternalStore(subscribe, isLoaded, isLoaded)
   return useSyncExternalStore(subscribe, read, read)
+}
+
+/** True for the result of an `observe()`, also of another bundle. */
+function isObservation<T>(source: Observable<T>): source is Observation<T> {
+  return 'placeholder' in source && 'isLoaded' in source
 }
 
 /** The state of the provider's room: the same object until a field changes. Throws `MissingProviderError`. */

@@ -1,5 +1,6 @@
 /** The one state machine that all components with the same room and name use. */
 import { chunk } from '../bridge/chunk.js'
+import { findPeer, writesOf } from '../client/entry-peer.js'
 import { report } from '../client/observable.js'
 import type { ConfirmedAction, Replicated, ReplicateOptions, replicate } from '../reducer/index.js'
 import type { ReplicatedView } from './replicated.js'
@@ -13,6 +14,7 @@ type ReducerRoom = Parameters<typeof replicate>[0]
 type Outcome<S, A> = { readonly view: ReplicatedView<S, A> } | { readonly error: unknown }
 /** Gives the options of a component's latest render. */
 type User<S, A> = () => UseReplicatedOptions<S, A>
+type Writes<S, A> = Pick<Replicated<S, A>, 'dispatch' | 'delete'>
 type Functions = Readonly<Record<string, ((...parts: unknown[]) => unknown) | undefined>>
 
 /** The options that are functions of the rules. */
@@ -64,9 +66,9 @@ export class SharedReducer<S, A> {
   #readsDropped = false
 
   readonly #functions: Pick<ReplicatedView<S, A>, 'dispatch' | 'dismiss' | 'delete' | 'now'> = {
-    dispatch: (action) => this.#call((game) => game.dispatch(action)),
-    dismiss: (ids) => this.#call((game) => game.dismiss(ids)),
-    delete: () => this.#call((game) => game.delete()),
+    dispatch: (action) => this.#write((game) => game.dispatch(action)),
+    dismiss: (ids) => this.#call(async () => (this.#game ?? (await this.#open())).dismiss(ids)),
+    delete: () => this.#write((game) => game.delete()),
     now: () => this.#game?.now() ?? 0,
   }
 
@@ -105,11 +107,23 @@ export class SharedReducer<S, A> {
     }
   }
 
-  async #call<T>(call: (game: Replicated<S, A>) => T | Promise<T>): Promise<T> {
+  /** A write counts as unsaved while the reducer's code loads, and so outlasts `leave()` (S15). */
+  #write(write: (game: Writes<S, A>) => Promise<void>): Promise<void> {
+    return this.#call(async () => {
+      // An open state machine is called at once, so that the action shows in this very event.
+      if (this.#game || !findPeer(this.#room)) return write(this.#game ?? (await this.#open()))
+      return writesOf(this.#room).scope.writeInSteps(async () => {
+        // No `await` may follow this one: after `leave()`, a game without a majority ends in a microtask.
+        const game = this.#openWith(await loadReducer())
+        return write((game as Replicated<S, A> & { readonly countedWrites: Writes<S, A> }).countedWrites)
+      })
+    })
+  }
+
+  async #call(call: () => Promise<void>): Promise<void> {
     this.#calls += 1
     try {
-      // An open state machine is called at once, so that the action shows in this very event.
-      return await call(this.#game ?? (await this.#open()))
+      await call()
     } finally {
       this.#calls -= 1
       this.#closeIfUnused()
@@ -117,8 +131,11 @@ export class SharedReducer<S, A> {
   }
 
   async #open(): Promise<Replicated<S, A>> {
-    const { replicate } = await loadReducer()
-    return this.#game ?? this.#follow(replicate(this.#room, this.#name, this.#steadyOptions()))
+    return this.#openWith(await loadReducer())
+  }
+
+  #openWith(code: { readonly replicate: typeof replicate }): Replicated<S, A> {
+    return this.#game ?? this.#follow(code.replicate(this.#room, this.#name, this.#steadyOptions()))
   }
 
   /** Each function calls that of the latest render. So an inline one opens nothing anew, and a hot reload takes effect. */

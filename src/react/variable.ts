@@ -1,19 +1,25 @@
 import { useMemo, useReducer } from 'react'
-import { findPeer } from '../client/entry-peer.js'
 import type { ConflictStrategy } from '../client/variables/conflict.js'
-import type { Variable, VariableOptions, VariableSaved } from '../client/variables/variable.js'
+import type { RoomVariable, Variable, VariableOptions, VariableSaved } from '../client/variables/variable.js'
 import { useRoomFor } from './context.js'
 import { useLatest } from './latest.js'
 import { useObservable } from './observable.js'
+import { useInsertionEffect } from './react-package.js'
 
 type Setter<T> = (next: T | ((now: T) => T)) => Promise<VariableSaved>
 type Functions = Record<string, (...parts: unknown[]) => unknown>
+
+/** The room has an object for each `initial` of a variable. These are of a component's first and latest render. */
+interface Objects<T> {
+  readonly first: Variable<T, T>
+  latest: Variable<T, T>
+}
 
 /**
  * A variable of the provider's room, used like `useState`. The value is `initial` until `isLoaded`.
  * `set` resolves and rejects as that of a variable does. A function given to it runs once the
  * variable has loaded, so that it does not replace a saved value by one computed from `initial`. With
- * `until: 'synced'` a new browser loads the room's value first.
+ * `until: 'synced'` a new browser loads the room's value first. `set` stays the same function when `initial` changes.
  *
  * Throws `MissingProviderError`, and as `room.variable` does.
  */
@@ -26,8 +32,14 @@ export function useVariable<T>(
   const variable = room.variable<T>(name, conflict === undefined ? options : { ...options, conflict })
   // Subscribers hear of a write in a microtask. By then React has put a controlled field back.
   const [, renderNow] = useReducer((renders: number) => renders + 1, 0)
-  const set = useMemo(() => setterOf(room, variable, renderNow), [room, variable])
-  return [useObservable(variable), set, variable.isLoaded]
+  const objects = useMemo(() => ({ first: variable, latest: variable }), [room, name, conflict, options?.until])
+  useInsertionEffect(() => {
+    objects.latest = variable
+  })
+  const set = useMemo(() => setterOf(objects, renderNow), [objects])
+  const { first } = objects
+  const [ofFirst, ofLatest] = [useObservable(first), useObservable(variable)]
+  return [sourceOf({ first, latest: variable }) === first ? ofFirst : ofLatest, set, first.isLoaded]
 }
 
 /** An inline function is new at each render, and would make a new variable with a new value each time. */
@@ -48,23 +60,34 @@ function useSteadyStrategy<T>(name: string, given: ConflictStrategy<T> | undefin
   return steady ?? given
 }
 
-function setterOf<T>(room: unknown, variable: Variable<T, T>, onSet: () => void): Setter<T> {
+/** The object that gives the value: a saved one keeps its identity, and a default follows the latest `initial`. */
+function sourceOf<T>({ first, latest }: Objects<T>): Variable<T, T> {
+  return first === latest || latest.versions?.length ? first : latest
+}
+
+function setterOf<T>(objects: Objects<T>, onSet: () => void): Setter<T> {
+  const { first } = objects
+  const now = (): T => sourceOf(objects).current
   /** The calls that wait for the variable to load. Later ones must not overtake them. */
   let waiting = 0
   return async (next) => {
-    if (waiting > 0 || (typeof next === 'function' && !variable.isLoaded)) {
+    const compute = (): T => (typeof next === 'function' ? (next as (now: T) => T)(now()) : next)
+    if (waiting > 0 || (typeof next === 'function' && !first.isLoaded)) {
       waiting += 1
-      const settled = findPeer(room)?.connection.unsaved.add()
-      try {
-        await variable.loaded
-      } finally {
+      return setWhenLoaded(first, () => {
         waiting -= 1
-        if (settled) queueMicrotask(settled)
-      }
+        return compute()
+      })
     }
-    const before = variable.current
-    const saved = variable.set(typeof next === 'function' ? (next as (now: T) => T)(before) : next)
-    if (!Object.is(variable.current, before)) onSet()
+    const before = now()
+    const saved = first.set(compute())
+    if (!Object.is(now(), before)) onSet()
     return saved
   }
+}
+
+/** The variable of an app's mock has only the public members. */
+function setWhenLoaded<T>(variable: Variable<T, T>, compute: () => T): Promise<VariableSaved> {
+  const saved = (variable as Partial<RoomVariable<T>>).setWhenLoaded?.(compute)
+  return saved ?? variable.loaded.then(() => variable.set(compute()))
 }

@@ -214,6 +214,17 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
     return this.#released
   }
 
+  /** For `useHold`, whose release follows in a microtask. Requests for this name wait until the microtask after it. */
+  announceRelease(): void {
+    const { releases } = this.#source.scope.connection.unsaved
+    const delayed = { names: [this.name], followers: [] as (() => void)[] }
+    releases.add(delayed)
+    queueMicrotask(() => {
+      releases.delete(delayed)
+      for (const follow of delayed.followers) follow()
+    })
+  }
+
   /**
    * The page leaves the room. Releases the hold, and requests about it fail with `RoomLeftError`.
    * `signal` aborts first, since the work under the hold has not asked for this end.

@@ -255,6 +255,16 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     }
   }
 
+  /** For `useVariable`. The write counts from this call on, so it outlasts `leave()` (S15). Calls keep their order. */
+  setWhenLoaded(compute: () => T): Promise<VariableSaved> {
+    return this.#scope.writeInSteps(async () => {
+      await this.#value.loadedForWrites
+      const { dot, saved } = this.#set(checkValue(compute(), 'value'), this.#usuallyReplaced(), this.#scope.writing)
+      await saved
+      return { version: dot, acked: [] }
+    })
+  }
+
   async delete(...[options]: unknown[]): Promise<void> {
     refuseOptions(options)
     await this.#set(null).saved.finally(this.#scope.connection.unsaved.add())
@@ -320,6 +330,8 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     this.#scope.whenLeft(() => {
       for (const end of ends) end()
       question.abort()
+      // A write that outlasts the handle leaves a conflict to the next one.
+      question.isUnasked = true
     })
     // In a later microtask, since the caller does not have the variable yet.
     queueMicrotask(look)
@@ -334,8 +346,8 @@ export class RoomVariable<T> extends ConflictEvents implements Variable<T> {
     return this.#question?.isUnasked ? shownOf(this.versions.slice(0, 1), this.name, 'versions') : undefined
   }
 
-  #set(bytes: Uint8Array | null, replaced?: readonly ShownVersion[]) {
-    this.#scope.check()
+  #set(bytes: Uint8Array | null, replaced?: readonly ShownVersion[], scope: Scope = this.#scope) {
+    scope.check()
     this.#value.keep()
     const isNew = this.#page.versions(this.name).length === 0
     const written = this.#page.set(this.name, bytes, replaced)

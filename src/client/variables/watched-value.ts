@@ -23,6 +23,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   #expiry: Timer | undefined
   #unwatch: (() => void) | undefined
   #loaded: Promise<void> | undefined
+  #loadedForWrites: Promise<void> | undefined
   #synced: Promise<void> | undefined
   #wasSynced = false
   /** With `until: 'synced'`, true until the value has loaded. */
@@ -62,6 +63,12 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   get loaded(): Promise<void> {
     this.#loaded ??= this.#until(() => this.isLoaded, this.#topics)
     return this.#loaded
+  }
+
+  /** As `loaded`, but it goes on waiting after `leave()`. */
+  get loadedForWrites(): Promise<void> {
+    this.#loadedForWrites ??= this.#until(() => this.isLoaded, this.#topics, this.#scope.writing)
+    return this.#loadedForWrites
   }
 
   get synced(): Promise<void> {
@@ -122,7 +129,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     })
   }
 
-  #until(isDone: () => boolean, topics: readonly (Target | 'sync')[]): Promise<void> {
+  #until(isDone: () => boolean, topics: readonly (Target | 'sync')[], scope?: Scope): Promise<void> {
     this.keep()
     const promise = new Promise<void>((resolve, reject) => {
       if (isDone()) return resolve()
@@ -131,7 +138,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
         unwatch()
         resolve()
       }
-      const unwatch = this.#watch(topics, look, reject)
+      const unwatch = this.#watch(topics, look, reject, scope)
     })
     // Most pages ignore this promise. The room's `status` and `error` report a failure too.
     promise.catch(() => {})
@@ -139,8 +146,13 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
   }
 
   /** Calls `look` at news of the topics or of the room's status, until the room ends for this handle. */
-  #watch(topics: readonly (Target | 'sync')[], look: () => void, ended: (error: Error) => void): () => void {
-    const { connection } = this.#scope
+  #watch(
+    topics: readonly (Target | 'sync')[],
+    look: () => void,
+    ended: (error: Error) => void,
+    scope: Scope = this.#scope,
+  ): () => void {
+    const { connection } = scope
     const stops = topics.map((topic) => this.#page.watch(topic, look))
     const stop = () => {
       for (const one of stops.splice(0)) one()
@@ -154,7 +166,7 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     }
     if (topics.includes('sync')) stops.push(connection.listen({ status: look, members: look }))
     stops.push(this.#page.watch('end', end))
-    stops.push(this.#scope.whenLeft(end))
+    stops.push(scope.whenLeft(end))
     if (this.#page.ended) end()
     isBegun = true
     return stop

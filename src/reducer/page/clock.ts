@@ -47,7 +47,7 @@ export class GameClock<S, A> {
     const latest = this.#follower.view.game.point.time
     this.#isReading = true
     // A room that has ended has no clock. Its calls report that.
-    const metrics = await this.#context.room.metrics().catch(() => null)
+    const metrics = await this.#context.peer.connection.call({ type: 'metrics' }).catch(() => null)
     this.#isReading = false
     if (!metrics) return
     const { clusterTime: time, voters, raftLeader } = metrics

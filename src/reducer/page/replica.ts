@@ -32,8 +32,8 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
       this.#player.announcer.end()
       scope.afterWrites(end)
     }
-    // A game that is opened after `leave()` ends once `replicate` has returned it.
-    if (scope.isLeft) queueMicrotask(end)
+    // A game that is opened after `leave()` ends once `replicate` has returned it, and earlier writes have settled.
+    if (scope.isLeft) queueMicrotask(leave)
     else
       for (const forget of [scope.whenLeft(leave), scope.writing.whenLeft(end)])
         stop.signal.addEventListener('abort', forget)
@@ -109,6 +109,11 @@ export class Replica<S, A> extends LoadableValue<S> implements Replicated<S, A> 
     if (this.#player.context.scope.isLeft) return
     this.#player.writer.close()
     this.#end(new RoomLeftError('this reducer is closed: call replicate() again to use it'), true)
+  }
+
+  /** For `useReplicated`: takes the calls that count as unsaved already, also after `leave()`. */
+  get countedWrites(): Pick<Replicated<S, A>, 'dispatch' | 'delete'> {
+    return this.#player.dispatcher
   }
 
   /** For `shareGame` of `comity/guests`. */
