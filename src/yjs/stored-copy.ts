@@ -46,6 +46,8 @@ export class StoredCopy {
   /** False after `close()`. */
   #isWanted = true
   #timer: Timer | null = null
+  /** The transaction that takes the updates of the running code. */
+  #batch: IDBTransaction | null = null
 
   constructor(database: string, doc: Doc, peer: EntryPeer, fail: (fault: StorageFault) => void) {
     this.#peer = peer
@@ -59,10 +61,15 @@ export class StoredCopy {
     doc.off('update', store)
     // `destroy` removes the listener that it finds in this field.
     persistence._storeUpdate = (update, origin) => {
+      const { db } = persistence
+      // The library asks this field for a transaction, and does not return it.
+      if (db) persistence.db = { transaction: () => this.#batchIn(db) } as unknown as IDBDatabase
       try {
         store(update, origin)
       } catch (error) {
         this.#stop(storageFaultOf(error, 'closed'))
+      } finally {
+        persistence.db = db
       }
     }
     doc.on('update', persistence._storeUpdate)
@@ -96,6 +103,25 @@ export class StoredCopy {
     this.#isWanted = false
     this.#end()
     void this.#lastWrite.then(() => this.#endCount())
+  }
+
+  /**
+   * When a page has gone, a browser drops each transaction that has no `commit()`, and may drop one that waits
+   * for another. So the edits of a `pagehide` listener share one.
+   */
+  #batchIn(database: IDBDatabase): IDBTransaction {
+    if (this.#batch) return this.#batch
+    const batch = database.transaction(updatesStore, 'readwrite')
+    this.#batch = batch
+    queueMicrotask(() => {
+      this.#batch = null
+      try {
+        batch.commit()
+      } catch {
+        // It was aborted, which the database reports.
+      }
+    })
+    return batch
   }
 
   #endCount(): void {

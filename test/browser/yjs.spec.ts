@@ -172,6 +172,26 @@ test('own edits are unsaved until their flush, and those of another page get non
   expect(await flushesOf(bob)).toBe(0)
 })
 
+for (const events of [['pagehide'], ['pagehide', 'pagehide', 'visibilitychange']])
+  test(`edits in ${events.join(', ')} outlive a reload`, async ({ meet }) => {
+    const meadow = await meet('one browser')
+    const tab = await meadow.open()
+    await openNotes(tab, 'Ann')
+    for (let reloads = 1; reloads <= 3; reloads++) {
+      await saved(tab)
+      await tab.page.evaluate((events) => {
+        const text = window.notes.doc.getText('text')
+        for (const type of events)
+          addEventListener(type, () => {
+            for (const letter of 'abc') text.insert(text.length, letter)
+          })
+      }, events)
+      await tab.reload(meadow.room)
+      await openNotes(tab, 'Ann')
+      expect(await storedOf(tab)).toBe('abc'.repeat(reloads * events.length))
+    }
+  })
+
 test('after aborted writes the copy stores the whole document again', async ({ meet }) => {
   const meadow = await meet('one browser')
   const tab = await meadow.open()
