@@ -291,3 +291,22 @@ test('[S7][S10] over the back/forward cache a watch and a revoke go on: nothing 
   await holder.evaluate("kit.lock('x').release()")
   await until('the revoke is over', async () => (await tab.evaluate('revoked')) === true)
 })
+
+test("with warnOfUnsaved, the browser asks for an update in the app's own beforeunload", async ({ context }) => {
+  const tab = await openTab(context)
+  const { page } = tab
+  await tab.join('draft', { warnOfUnsaved: true })
+  const returnValues = await page.evaluateHandle(() => {
+    const seen: unknown[] = []
+    addEventListener('beforeunload', () => void window.kit.room.store.update('draft', () => 'saved'), { once: true })
+    addEventListener('beforeunload', (event) => void seen.push(event.returnValue))
+    return seen
+  })
+  // A browser asks only in a page that the user has touched.
+  await page.mouse.click(1, 1)
+  const asked = page.waitForEvent('dialog')
+  await page.close({ runBeforeUnload: true })
+  await (await asked).dismiss()
+  await expect.poll(() => tab.get('draft')).toBe('saved')
+  expect(await returnValues.jsonValue(), 'Chrome before 119 asks only with this').toEqual(['true'])
+})

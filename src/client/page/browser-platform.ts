@@ -132,11 +132,18 @@ export const browserPlatform: PagePlatform = {
     )
     const unfollow = followCondition(peer.connection, () => isLoneVoter(peer.members))
     const unwatch = whenStorageLost(peer.localName, (failure) => peer.report(failure))
-    const warn = (event: Event): void => event.preventDefault()
+    const warn = (event: Event): void => {
+      event.preventDefault()
+      // Chrome before 119 asks only with this.
+      event.returnValue = true
+    }
     // Some browsers keep a page with this listener out of the back/forward cache.
     peer.connection.unsaved.count.subscribe((count) => {
-      if (count > 0 && peer.joining.warnOfUnsaved) addEventListener('beforeunload', warn)
-      else removeEventListener('beforeunload', warn)
+      if (count > 0 && peer.joining.warnOfUnsaved) {
+        addEventListener('beforeunload', warn)
+        // The app writes in its own listener, and an event does not reach a listener that is added meanwhile.
+        if (globalThis.event?.type === 'beforeunload') warn(globalThis.event)
+      } else removeEventListener('beforeunload', warn)
     })
     peers.add(peer)
     return () => {
