@@ -187,7 +187,26 @@ test('a logout that deletes all of IndexedDB is no loss, and no database has a k
   }
   await tab.page.reload()
   await setVariables(tab, 'present', { title: 'Friday' })
-  expect(await tab.page.evaluate(() => Object.keys(localStorage))).toEqual([expect.stringContaining('comity:ended:')])
+  expect(await tab.page.evaluate(() => Object.keys(localStorage).sort())).toEqual([
+    'comity:documents',
+    expect.stringContaining('comity:ended:'),
+  ])
+})
+
+test('a deleted Yjs document is a loss, unless a logout has also cleared localStorage', async ({ context }) => {
+  const browser = { open: () => openTab(context) }
+  let { tab } = await visit(browser)
+  for (const isLogout of [true, false]) {
+    await write(tab)
+    await tab.page.reload()
+    if (isLogout) await tab.page.evaluate(() => localStorage.clear())
+    await deleteDatabases(tab, '"notes"')
+    const next = await visit(browser)
+    tab = next.tab
+    await write(tab)
+    await expect.poll(next.errors).toEqual(isLogout ? [] : [expect.stringContaining('the Yjs document "notes"')])
+    expect((await read(tab)).isLost).toBe(!isLogout)
+  }
 })
 
 for (const release of ['0.8.0', '0.9.0'] as const)

@@ -3,16 +3,18 @@
  * in IndexedDB themselves: a logout that deletes all databases takes them along. The registry lists the logs.
  */
 import { noteStorageLoss } from '../../bridge/storage-loss.js'
-import { createdPrefix, rangeOf, useSpare } from './spare-storage.js'
+import { createdPrefix, putMark, rangeOf, useSpare } from './spare-storage.js'
 
 /** A `LossListener`. */
 export function noteCreated(cause: string | null, database: string): void {
   noteStorageLoss(cause, database)
   if (!/^comity-yjs:|:variables$/.test(database)) return
   void useSpare('readwrite', (store) => {
-    const before = store.get(createdPrefix + database)
-    before.onsuccess = () => noteStorageLoss(null, database, before.result)
-    store.put(Date.now(), createdPrefix + database)
+    const key = createdPrefix + database
+    const [witness, before] = [store.get(`${key}:witness`), store.get(key)]
+    const now = putMark(store, key, Date.now())
+    // A document that has gone together with `localStorage` was deleted by the app's logout.
+    before.onsuccess = () => (witness.result ?? now) === now && noteStorageLoss(null, database, before.result)
   })
 }
 

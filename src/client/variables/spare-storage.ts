@@ -9,6 +9,8 @@ import { checkDataLoss } from '../../shared/data-loss.js'
 const name = 'comity-leftovers'
 /** Begins the key of a database's mark. Its value is the time of the creation, ms since 1970. */
 export const createdPrefix = 'comity:created:'
+/** The key in `localStorage` of a number that tells whether that storage was cleared. */
+const witnessKey = 'comity:documents'
 /** Longest delay of a `join` by this database, ms. Opening it takes a few. */
 const readWithin = 2_000
 
@@ -48,11 +50,28 @@ function moveOldMarks(): void {
   try {
     for (const [key, at] of Object.entries(localStorage)) {
       if (!key.startsWith(createdPrefix)) continue
-      void withSpare('readwrite', (store) => store.put(Number(at), key))
+      void withSpare('readwrite', (store) => putMark(store, key, Number(at)))
       localStorage.removeItem(key)
     }
   } catch {
     // The browser allows no storage, so nothing was stored.
+  }
+}
+
+/**
+ * Writes a database's mark. That of a Yjs document gets a second record, with a number that stays the same until
+ * `localStorage` is cleared. Returns that number.
+ */
+export function putMark(store: IDBObjectStore, key: string, at: number): string | undefined {
+  store.put(at, key)
+  if (!key.includes('comity-yjs:')) return
+  try {
+    localStorage[witnessKey] ??= Math.random()
+    store.put(localStorage[witnessKey], `${key}:witness`)
+    return localStorage[witnessKey]
+  } catch {
+    // `localStorage` is full or forbidden.
+    return
   }
 }
 
