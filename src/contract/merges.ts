@@ -101,6 +101,8 @@ export interface Merges {
   readonly bases?: readonly ForkBase[]
   /** Of the entries that snapshots have replaced in the browser's logs, the latest last. */
   readonly ties?: readonly Tie[]
+  /** True while a browser that has joined the room lacks its variables. Earlier releases keep this field unread. */
+  readonly isNewcomer?: boolean
 }
 
 /** The browser's merges, as a host uses them. */

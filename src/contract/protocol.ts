@@ -69,6 +69,8 @@ export interface Claimed {
   readonly ignoresDisk: boolean
   /** The storage in use has the room from an earlier page or another tab. */
   readonly hadRoom?: boolean
+  /** As in `Merges`. */
+  readonly isNewcomer?: boolean | undefined
 }
 
 export interface BeginRequest {

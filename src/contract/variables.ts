@@ -62,6 +62,13 @@ export interface Taken {
 /** Whether the values of all linked peers are here. */
 export interface Synced {
   readonly isSynced: boolean
+  /** This browser has neither founded the room nor caught up with a member. */
+  readonly isNewcomer?: true
+}
+
+/** The ids of the other browsers whose last page was of a release before 0.9.0, which knows no notes of answers. */
+export interface OldBrowsers {
+  readonly oldBrowsers: readonly string[]
 }
 
 /** Answers each `flush` up to this number. */
@@ -74,7 +81,7 @@ export interface Granted {
   readonly isGranted: boolean
 }
 
-export type VariablesNews = VariablesEvent | SavedElsewhere | Taken | Synced | Flushed | Granted
+export type VariablesNews = VariablesEvent | SavedElsewhere | Taken | Synced | OldBrowsers | Flushed | Granted
 
 export interface VariablesEvent {
   /** The present versions of each watched variable that has changed. */

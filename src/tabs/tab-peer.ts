@@ -9,6 +9,7 @@ import type { VariablesNotice } from '../contract/variables.js'
 import { failureIn, HostFailure } from '../host/failure.js'
 import type { Host } from '../host/host.js'
 import { lateVariables, type VariablesPart } from '../host/late-parts.js'
+import type { Peer } from '../host/wire/peer.js'
 import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
@@ -71,6 +72,12 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
    * next peer, so later calls stay unanswered.
    */
   #hasSuccessor = false
+  /** As in `Claimed`. */
+  #hadRoom = false
+  /** As in `Merges`. */
+  #isNewcomer = false
+  /** As in `Browsers`. */
+  readonly #others = new Map<PeerId, Peer>()
 
   constructor(platform: TabPlatform) {
     this.#platform = platform
@@ -85,11 +92,27 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       lock.onlost = () => this.lose()
       this.#endAwake = showAwake(this.#platform.locks, this.#room, peerId)
       this.#startVariables(storage)
-      const [logs, roomId] = await Promise.all([this.#tab.identities.list(), this.#tab.identities.roomId()])
+      const [logs, roomId, merges] = await Promise.all([
+        this.#tab.identities.list(),
+        this.#tab.identities.roomId(),
+        this.#tab.merges.read(),
+      ])
       const hasOtherLogs = logs.length > 1
       const ignoresDisk = storage === 'memory' && roomId !== null
       const hadRoom = storage !== 'memory' && roomId !== null
-      return { peerId, browserId, incarnation: opened.incarnation, storage, hasOtherLogs, ignoresDisk, hadRoom }
+      const isNewcomer = merges?.isNewcomer
+      this.#hadRoom = hadRoom
+      this.#isNewcomer = Boolean(isNewcomer)
+      return {
+        peerId,
+        browserId,
+        incarnation: opened.incarnation,
+        storage,
+        hasOtherLogs,
+        ignoresDisk,
+        hadRoom,
+        isNewcomer,
+      }
     })
   }
 
@@ -107,6 +130,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       const failed = new Promise<never>((_resolve, reject) => {
         this.#failBegin = reject
       })
+      const { lineage } = tab.claim.storage.stored
       const settling = settleRoom(tab.claim, {
         ...this.#contextOf(tab),
         registrar: this.#registrar,
@@ -118,6 +142,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       })
       const settled = await Promise.race([settling, failed])
       this.#carrier = settled.carrier
+      const hasFounded = settled.stored.lineage && settled.stored.lineage !== lineage
+      if (hasFounded) this.#markNewcomer(false)
       const tokenFloor = Math.max(request.tokenFloor, await tab.identities.tokenFloor())
       this.#start(tab, request, settled, tokenFloor)
       return null
@@ -152,7 +178,11 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   #openMerges(tab: TabStorage): BrowserMerges {
     this.#merges = new BrowserMerges(tab.merges, {
-      changed: ({ ended, unmerged }) => {
+      changed: ({ ended, unmerged, isNewcomer = false }) => {
+        if (isNewcomer !== this.#isNewcomer) {
+          this.#isNewcomer = isNewcomer
+          this.#variables?.compareWithDisk()
+        }
         // Without a disk the page keeps the stores for its next worker.
         const merges = { ended: tab.storage === 'memory' ? ended : [], unmerged }
         this.#platform.post({ comity: 'event', event: { type: 'merges', merges } })
@@ -161,6 +191,12 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       failed: (error) => this.#host?.fail(storageFailure(error, 'the unmerged writes cannot be reached')),
     })
     return this.#merges
+  }
+
+  /** A mark that was taken back is not set again. A disk that has failed stops the host in another way. */
+  #markNewcomer(isNew: boolean): void {
+    if (isNew !== this.#isNewcomer)
+      this.#merges?.update(({ isNewcomer = true }) => ({ isNewcomer: isNewcomer && isNew })).catch(() => {})
   }
 
   #dismiss(ids: readonly string[]): Promise<Reply<null>> {
@@ -176,6 +212,12 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       new Variables({
         storage: openVariables(this.#room, storage),
         clock: this.#platform.clock,
+        browsers: {
+          others: this.#others,
+          hasRoom: () => this.#hadRoom || this.#hasCopy,
+          isMarked: () => this.#isNewcomer,
+          unmark: () => this.#markNewcomer(false),
+        },
         tell: (event) => this.#platform.post({ comity: 'variables', event }),
         onFailed: (error) => {
           const failure = storageFailure(error, "the room's variables cannot be reached")
@@ -246,12 +288,21 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
           if (tab.storage === 'memory' || stored.lineage) void this.#carry().catch(() => {})
         },
         foundedAnew: ({ roomId }) => {
+          this.#markNewcomer(false)
           storeRoomId(context, roomId).catch(this.#platform.report)
         },
         met: (peer) => {
           // N10: a copy of this profile has the same browser id, and other Web Locks.
           const isTab = request.links === 'webrtc' || this.#host?.isLocal(peer.peerId)
           if (peer.browserId === browserId && isTab) this.#watch?.watch(peer)
+          if (peer.browserId === browserId) return
+          this.#others.set(peer.peerId, peer)
+          // Another tab may have founded the room since the claim.
+          if (peer.founded && !this.#hadRoom && !this.#hasCopy)
+            identities.roomId().then(
+              (known) => known ?? this.#markNewcomer(true),
+              () => {},
+            )
         },
         parted: (life) => {
           this.#watch?.unwatch(life)
@@ -310,6 +361,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
     const roomId = phase === 'ready' && !this.#hasCopy && this.#host?.lineage?.roomId
     if (!roomId) return
     this.#hasCopy = true
+    if (this.#isNewcomer) this.#variables?.compareWithDisk()
     void this.#remember(roomId, tab)
       .then(() => this.#carry())
       .catch(() => {})

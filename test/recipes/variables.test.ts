@@ -260,6 +260,16 @@ it('tags and clicks lose nothing, and a text is asked about until a dialog answe
   expect(text.versions).toMatchObject([{ value: '0+1' }])
 })
 
+it('the shopping list has a line once that two texts contain', async () => {
+  const { story, a, b } = await threeTabs('shopping')
+  const open = (tab: SimTab) => story.run<Variable<string>>(tab, blockOf(manual, 'shopping'), {}, 'shopping')
+  const [one, other] = [await open(a), await open(b)]
+  await story.settle(Promise.all([one.loaded, other.loaded]))
+  await story.settle(Promise.all([one.set('a\nb'), other.set('b\nc')]))
+  await story.pass(1_000)
+  expect([one.current, other.current]).toEqual(['a\nb\nc', 'a\nb\nc'])
+})
+
 it('typing leaves one version beside an unread text, through a failed update, a reload and a leave', async () => {
   const { story, a, b } = await threeTabs('typing')
   const edit = async (failures: number) => {

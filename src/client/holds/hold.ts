@@ -214,7 +214,7 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
     return this.#released
   }
 
-  /** For `useHold`, whose release follows in a microtask. Requests for this name wait until the microtask after it. */
+  /** For `useHold`, which has queued the release as a microtask. New requests for this name follow that release. */
   announceRelease(): void {
     const { releases } = this.#source.scope.connection.unsaved
     const delayed = { names: [this.name], followers: [] as (() => void)[] }

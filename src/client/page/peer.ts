@@ -368,7 +368,7 @@ export class PagePeer implements SharedRoom {
       const { port, claimed } = started
       const isFirst = !this.#claimed
       this.#claimed = claimed
-      if (isFirst) this.variables.hadRoom = Boolean(claimed.hadRoom)
+      if (isFirst) this.variables.hadRoom = Boolean(claimed.hadRoom) && !claimed.isNewcomer
       if (this.#reopening && claimed.hadRoom) this.#reopening.hasRoom = true
       life.members = []
       this.waiting.workerStarted()

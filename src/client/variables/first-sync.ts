@@ -8,7 +8,8 @@ export function hasSynced(connection: RoomConnection, page: PageVariables): bool
   const phase = connection.status?.phase ?? 'joining'
   const knowsRoom = page.hadRoom || page.savedByPeers.members !== null
   page.followSync()
-  page.hasSynced ||= (page.hadRoom && page.hasUpdates) || (knowsRoom && page.isSynced && phase !== 'joining')
+  page.hasSynced ||=
+    (page.hadRoom && page.hasUpdates) || (knowsRoom && page.isSynced && !page.isNewcomer && phase !== 'joining')
   return page.hasSynced
 }
 

@@ -112,8 +112,12 @@ export class PageVariables {
   /** Null until the page asks. */
   #isSynced: boolean | null = null
 
-  /** This browser had the room before this page joined it. */
+  /** This browser had the room before this page joined it, and was no newcomer any more. */
   hadRoom = false
+  /** As in `Synced`. */
+  isNewcomer: true | undefined
+  /** As in `OldBrowsers`. */
+  oldBrowsers: readonly string[] = []
   /** The result of `hasSynced` in `first-sync.ts`, which is never undone. */
   hasSynced = false
 
@@ -134,6 +138,7 @@ export class PageVariables {
     this.#port = port
     this.#leftovers = port.leftovers
     this.#mark = port.mark
+    this.oldBrowsers = []
     if (this.#author === '') this.#author = this.#mark + this.#random()
     this.#unwatchLeftovers = port.leftovers?.watch((leftover) => port.post({ type: 'left', ...leftover }))
     for (const target of this.#followed) port.post(watchOf(target))
@@ -327,11 +332,13 @@ export class PageVariables {
     if ('taken' in event) this.#leftovers?.forget(event.taken)
     else if ('dot' in event) this.savedByPeers.hear(event)
     else if ('isGranted' in event) this.#hearClaim(event.isGranted)
+    else if ('oldBrowsers' in event) this.oldBrowsers = event.oldBrowsers
     else if ('flushed' in event) {
       for (const { number, resolve } of this.#confirmations) if (number <= event.flushed) resolve()
       this.#confirmations = this.#confirmations.filter(({ number }) => number > event.flushed)
     } else if ('isSynced' in event) {
       this.#isSynced = event.isSynced
+      this.isNewcomer = event.isNewcomer
       this.#due.add('sync')
     } else this.#hearVersions(event)
     this.tellWatchers()

@@ -9,8 +9,9 @@ export interface SyncOptions {
   readonly hears: (peerId: PeerId) => boolean
   /** Sends a sync request. */
   readonly ask: (peerId: PeerId) => void
+  readonly isNewcomer?: () => boolean
   /** Called with the first result after `watch`, and with each change. */
-  readonly tell: (isSynced: boolean) => void
+  readonly tell: (isSynced: boolean, isNewcomer: boolean) => void
 }
 
 /** How often a wait looks for links that have closed or gone silent, ms. Too short to be noticed. */
@@ -33,6 +34,7 @@ export class Sync {
   #awaitedAt = Number.NEGATIVE_INFINITY
   #isWatched = false
   #told: boolean | null = null
+  #wasNewcomer = false
   #timer: Timer | null = null
 
   constructor(options: SyncOptions) {
@@ -68,7 +70,9 @@ export class Sync {
     if (linked?.length)
       this.#awaitedAt = linked.some((peerId) => this.#awaited.has(peerId)) ? now : Number.NEGATIVE_INFINITY
     const isSynced = linked !== null && now - this.#awaitedAt >= relinkWithin
-    if (isSynced !== this.#told) tell(isSynced)
+    const isNewcomer = this.#options.isNewcomer?.() ?? false
+    if (isSynced !== this.#told || isNewcomer !== this.#wasNewcomer) tell(isSynced, isNewcomer)
+    this.#wasNewcomer = isNewcomer
     this.#told = isSynced
     if (isSynced) return
     this.#timer ??= clock.after(lookEvery, () => {

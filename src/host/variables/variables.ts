@@ -18,6 +18,7 @@ import type { VariableStorage } from '../../storage/variables.js'
 import { carriesFrom, type KnownLinks } from '../members/known-links.js'
 import { type Exchange, VariablesDisk } from './disk.js'
 import { VariablesFeed } from './feed.js'
+import { type Browsers, Newcomer, type NewcomerState } from './newcomer.js'
 import { type Receipt, Receipts } from './receipts.js'
 import { Sync } from './sync.js'
 import { SyncTurns } from './sync-turns.js'
@@ -39,6 +40,7 @@ export interface VariablesOptions {
   readonly replica?: Replica
   readonly storage: VariableStorage
   readonly clock: Clock
+  readonly browsers?: Browsers
   readonly tell: (event: VariablesNews) => void
   /** Called after an exchange with the disk that changed one of the two. */
   readonly onExchanged?: () => void
@@ -69,6 +71,8 @@ const waitingBytesMax = 1024 * 1024
  * A larger message than this is sent on the bulk lane, where it does not delay heartbeats, bytes.
  */
 const controlBytesMax = 16 * 1024
+/** The machine version of release 0.9.0, whose pages are the first to know the notes of answers. */
+const notesSince = 7
 
 /** What the replica had at the time of an exchange with the disk. */
 interface Seen {
@@ -80,6 +84,7 @@ interface Seen {
   readonly baton: Baton | null
   /** Questions of other peers about updates. */
   readonly questions: readonly Receipt[]
+  readonly newcomer: NewcomerState | undefined
 }
 
 export class Variables {
@@ -111,6 +116,8 @@ export class Variables {
    */
   #early: (readonly [PeerId, Message])[] | null = []
   readonly #sync: Sync
+  readonly #newcomer: Newcomer | undefined
+  readonly #oldBrowsers = new Set<string>()
   readonly #syncTurns: SyncTurns
   readonly #flush = { asked: 0, told: 0 }
   #durability: 'strict' | 'relaxed' = 'strict'
@@ -129,12 +136,14 @@ export class Variables {
       clock: options.clock,
       tell: (dot, peerId) => options.tell({ dot, peerId }),
     })
+    this.#newcomer = options.browsers && new Newcomer(options.browsers, options.clock, () => this.#disk.compare())
     this.#sync = new Sync({
       clock: options.clock,
       peers: () => (this.#disk.isReady ? (this.#neighbours?.all() ?? []) : null),
       hears: (peerId) => this.#neighbours?.hears(peerId) ?? false,
       ask: (peerId) => this.#ask(peerId),
-      tell: (isSynced) => options.tell({ isSynced }),
+      isNewcomer: () => this.#newcomer?.lacksValues ?? false,
+      tell: (isSynced, isNewcomer) => options.tell({ isSynced, ...(isNewcomer && { isNewcomer }) }),
     })
     this.#syncTurns = new SyncTurns({
       clock: options.clock,
@@ -148,11 +157,15 @@ export class Variables {
         ownNumber: this.#own?.number ?? 0,
         flush: this.#flush.asked,
         baton: this.#baton,
+        newcomer: this.#newcomer?.state,
         questions: this.#receipts.questions((dot) => hasSeen(this.#replica.clock, dot)),
       }),
-      needsFlush: ({ ownNumber, flush, questions }) =>
+      needsFlush: ({ ownNumber, flush, questions, newcomer }) =>
         this.#durability === 'strict' &&
-        (ownNumber !== this.#saved || flush > this.#flush.told || questions.length > 0),
+        (ownNumber !== this.#saved ||
+          flush > this.#flush.told ||
+          questions.length > 0 ||
+          Boolean(newcomer?.isMarked && newcomer.hasValues)),
       exchanged: (exchange) => this.#exchanged(exchange),
       onFailed: (error) => this.#fail(error),
     })
@@ -173,8 +186,25 @@ export class Variables {
 
   /** There is a link to that peer. */
   met(peerId: PeerId): void {
+    const [others, linked] = [this.#options.browsers?.others, new Set(this.#neighbours?.all())]
+    for (const other of others?.keys() ?? []) if (other !== peerId && !linked.has(other)) others?.delete(other)
+    this.#noteRelease(peerId)
+    this.#newcomer?.met(peerId)
     this.#sync.met(peerId)
     this.#sendFingerprint(peerId)
+  }
+
+  #noteRelease(peerId: PeerId): void {
+    const [peer, old] = [this.#options.browsers?.others.get(peerId), this.#oldBrowsers]
+    if (!peer) return
+    if (peer.canApply < notesSince) old.add(peer.browserId)
+    else if (!old.delete(peer.browserId)) return
+    this.#options.tell({ oldBrowsers: [...old] })
+  }
+
+  #caughtUp(peerId: PeerId, isChanged = false): void {
+    this.#newcomer?.caughtUp(peerId, isChanged)
+    this.#sync.caughtUp(peerId)
   }
 
   notice(notice: VariablesNotice): void {
@@ -210,6 +240,7 @@ export class Variables {
     this.#comparing?.cancel()
     this.#receipts.stop()
     this.#sync.stop()
+    this.#newcomer?.stop()
     this.#syncTurns.stop()
     this.#disk.stop()
   }
@@ -242,7 +273,7 @@ export class Variables {
         return true
       case 'print':
         if (message.print !== printOf(this.#replica)) this.#ask(from, message.print)
-        else this.#sync.caughtUp(from)
+        else this.#caughtUp(from)
         return true
       case 'has-saved':
       case 'saved':
@@ -290,9 +321,10 @@ export class Variables {
   #takeDelta(from: PeerId, delta: Delta): boolean {
     const own = this.#own && delta.clock.get(this.#own.author)
     if (this.#own && own && this.#isBeyondOwn(this.#own.author, own.number)) return false
-    if (this.#isChangedBy(() => joinDelta(this.#replica, delta))) this.#tellJoined(from)
-    this.#sync.caughtUp(from)
-    for (const peerId of this.#syncTurns.answered(from, delta.print)) this.#sync.caughtUp(peerId)
+    const isChanged = this.#isChangedBy(() => joinDelta(this.#replica, delta))
+    if (isChanged) this.#tellJoined(from)
+    this.#caughtUp(from, isChanged)
+    for (const peerId of this.#syncTurns.answered(from, delta.print)) this.#caughtUp(peerId)
     return true
   }
 
@@ -482,6 +514,7 @@ export class Variables {
     this.#receipts.answer(seen.questions)
     if (state && this.#isChangedBy(() => join(this.#replica, state))) this.#tellJoined(null)
     else this.#tellPage()
+    if (seen.newcomer) this.#newcomer?.exchanged(seen.newcomer)
     if (this.#disk.isReady && seen.baton) void this.#claim(seen.baton)
     if (this.#disk.isReady) this.#takeWaiting()
     if (seen.flush > this.#flush.told) this.#options.tell({ flushed: seen.flush })
