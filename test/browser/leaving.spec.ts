@@ -295,7 +295,8 @@ test('[S7][S10] over the back/forward cache a watch and a revoke go on: nothing 
 test("with warnOfUnsaved, the browser asks for an update in the app's own beforeunload", async ({ context }) => {
   const tab = await openTab(context)
   const { page } = tab
-  await tab.join('draft', { warnOfUnsaved: true })
+  const options = { linger: 0, warnOfUnsaved: true }
+  await tab.join('draft', options)
   const returnValues = await page.evaluateHandle(() => {
     const seen: unknown[] = []
     addEventListener('beforeunload', () => void window.kit.room.store.update('draft', () => 'saved'), { once: true })
