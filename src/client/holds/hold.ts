@@ -217,7 +217,7 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
   /** For `useHold`, which has queued the release as a microtask. New requests for this name follow that release. */
   announceRelease(): void {
     const { releases } = this.#source.scope.connection.unsaved
-    const delayed = { names: [this.name], followers: [] as (() => void)[] }
+    const delayed = { names: [this.name], owner: undefined, followers: [] as (() => void)[] }
     releases.add(delayed)
     queueMicrotask(() => {
       releases.delete(delayed)
