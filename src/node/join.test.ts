@@ -58,6 +58,14 @@ it('keeps its identity, its keys, and a variable that was set in its last moment
   expect([(await second.store.get('key'))?.value, second.variable('note').current]).toEqual([1, 'last words'])
 })
 
+it('[S15] saves the updates that were called before `leave()`', async () => {
+  const directory = temporaryPath()
+  const first = await enter({ directory })
+  const updates = [1, 2, 3].map(() => first.store.update<number>('count', (count = 0) => count + 1))
+  await Promise.all([...updates, first.leave()])
+  expect((await (await enter({ directory })).store.get('count'))?.value).toBe(3)
+})
+
 it('[T1] gives peers that are never online together tokens that a fence admits', async () => {
   const [ann, bob] = [temporaryPath(), temporaryPath()]
   const fence = createFence()

@@ -13,8 +13,8 @@ export class NodePeer extends PagePeer {
     this.#platform = platform
   }
 
-  override async release(handle: RoomHandle<Value>): Promise<void> {
-    await super.release(handle)
+  override async release(handle: RoomHandle<Value>, written?: Promise<void>): Promise<void> {
+    await super.release(handle, written)
     await this.#platform.flushed()
   }
 }
