@@ -1,5 +1,5 @@
 /** `until: 'synced'` in a browser whose first download of the variables is cut off. */
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { abroad, lineageOf, night, ready, visit } from './apart.js'
 import { Story } from './story.js'
@@ -75,4 +75,18 @@ it('a browser that has only greeted a member loads once it founds the room itsel
   story.cutOff(first, [member])
   await night(story, member, first)
   expect(await story.settle(sizeAtLoad(visit(story, { ...options, create: true }, first)))).toBe(0)
+})
+
+it('a newcomer that reopens the room alone says why its list does not load', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const { story, member, arrive } = await roomWith(400)
+  const first = await arrive()
+  await night(story, member, first)
+  const tab = await ready(story, visit(story, { ...options, defaults: '2027-01' }, first))
+  const size = story.watch(sizeAtLoad(tab))
+  await story.pass(5_000)
+  expect([size.at, warn.mock.calls]).toEqual([null, [[expect.stringContaining('variables wait for a member')]]])
+  member.reload()
+  await story.until(() => size.value === 400, 60_000)
 })

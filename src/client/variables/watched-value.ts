@@ -1,6 +1,7 @@
 import type { Timer } from '../../shared/instant.js'
 import { RoomLeftError } from '../errors.js'
 import { type Loadable, ObservableValue, type Unsubscribe } from '../observable.js'
+import { warnOnce } from '../options.js'
 import type { Scope } from '../scope.js'
 import { hasSynced } from './first-sync.js'
 import { whenCollected } from './handles.js'
@@ -53,6 +54,9 @@ export class WatchedValue<T> extends ObservableValue<T> implements Loadable<T> {
     this.#awaitsSync &&= !hasSynced(connection, page) && !(target[0] === '=' && page.versions(target.slice(1))[0])
     // The console then says why the page waits.
     if (this.#awaitsSync && !page.hadRoom && connection.status?.phase !== 'ready') connection.isWanted = true
+    // A room that this page has reopened is ready, so nothing else says it.
+    else if (this.#awaitsSync && page.isNewcomer && page.savedByPeers.members?.length === 0)
+      warnOnce("the variables wait for a member, since their first download was cut off. until: 'local' does not wait.")
     return !this.#awaitsSync
   }
 
