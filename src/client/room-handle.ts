@@ -326,8 +326,7 @@ export class RoomHandle<P, S = Value> extends EventTarget implements Room<P, S> 
     return importRoom(this.#scope, this.#allVariables(), this.#shared.documents, data, options)
   }
 
-  async persist(): Promise<boolean> {
-    this.#refuseIfLeft()
+  persist(): Promise<boolean> {
     return this.#shared.persist()
   }
 

@@ -2,7 +2,7 @@
  * One handle on a room. It has the defaults for calls, and ends everything that was asked for
  * through it when the page leaves.
  */
-import type { Answers, Call, CallType } from '../contract/messages.js'
+import type { AboutCommand, Answers, Call, CallType } from '../contract/messages.js'
 import type { AnswerTo } from '../machine/answers.js'
 import type { Command, Timing } from '../machine/command.js'
 import { checkSignal, checkWhenNoQuorum } from './arguments.js'
@@ -10,7 +10,6 @@ import { RoomLeftError } from './errors.js'
 import type { Loadable } from './observable.js'
 import { type Feed, Observation } from './observation.js'
 import { mayBeKept, type RoomConnection } from './page/connection/connection.js'
-import { keysOf } from './page/connection/order.js'
 import { ask, boundWait, type WaitBounds, type WhenNoQuorum } from './wait.js'
 
 export interface Defaults {
@@ -93,8 +92,8 @@ export class Scope {
   }
 
   /** Calls `run` when it is next in the page's line. See `CallOrder.follow`. */
-  follow(run: () => void, keys?: readonly string[]): (() => void) | undefined {
-    return this.writing === this ? void run() : this.connection.order.follow(run, keys)
+  follow(run: () => void, command?: Command | AboutCommand): (() => void) | undefined {
+    return this.writing === this ? void run() : this.connection.order.follow(run, command)
   }
 
   /** Calls `run` within the call of `go`, unless `bounds` end the wait first. `wait` returns what withdraws it. */
@@ -183,7 +182,7 @@ export class Scope {
       const losses = connection.lossesFromNow()
       return this.#inOrder(
         { whenNoQuorum },
-        (go) => order.follow(go, keysOf(given.command)),
+        (go) => order.follow(go, given.command),
         () => send({ losses: losses() }),
       )
     }

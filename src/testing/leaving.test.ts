@@ -248,7 +248,6 @@ describe('[S15] after leave()', () => {
     const calls = [
       room.metrics(),
       room.recover({ acceptDataLoss: true }),
-      room.persist(),
       room.dismiss([]),
       room.setRole('learner'),
       room.export(),

@@ -9,7 +9,6 @@ import type { Outcome, Recall } from '../../machine/outcome.js'
 import { isWriteLost } from '../../shared/storage-fault.js'
 import { errorOf, withUnknownOutcome } from '../error-of.js'
 import { ComityError, OutcomeUnknownError, RoomLeftError } from '../errors.js'
-import { keysOf } from '../page/connection/order.js'
 import type { Scope } from '../scope.js'
 import { boundWait, type WaitBounds } from '../wait.js'
 import type { LockCount } from './metrics.js'
@@ -94,7 +93,7 @@ export class Request<K extends Command['type']> {
     const command: Command | AboutCommand = options.command
     this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
-    scope.follow(() => this.#resume(), keysOf(command))
+    scope.follow(() => this.#resume(), command)
     const { connection } = scope
     // S12: a vote that waits has to count for the phase that is open now.
     if (this.#isDeferred && command.type === 'barrier.wait' && connection.attached && !connection.keepsCalls) {

@@ -179,7 +179,7 @@ export interface Store {
    */
   compareAndSet(key: string, expected: Expectation, next: Value, options?: SetOptions & MergeOptions): Promise<boolean>
   /** The same for values of your own types, interfaces included. */
-  compareAndSet<E, N>(
+  compareAndSet<E, N = E>(
     key: string,
     expected: Expectation<E & Storable<E>>,
     next: N & Storable<N>,

@@ -26,11 +26,11 @@ export class CallOrder {
   }
 
   /**
-   * Calls `run` after the begun writes of these keys and the calls that wait, and at once if there are none.
+   * Calls `run` after the begun writes of the command's keys and the calls that wait, and at once if there are none.
    * Returns a function that withdraws the call.
    */
-  follow(run: () => void, keys: readonly string[] = []): () => void {
-    const call = { keys, run }
+  follow(run: () => void, command?: Command | AboutCommand): () => void {
+    const call = { keys: command ? keysOf(command) : [], run }
     this.#line.add(call)
     if (this.#line.size === 1) this.#serve()
     return () => this.#line.delete(call) && this.#serve()
@@ -64,7 +64,7 @@ export class CallOrder {
 }
 
 /** The keys of the store that a command reads or writes. */
-export function keysOf(command: Command | AboutCommand): string[] {
+function keysOf(command: Command | AboutCommand): string[] {
   const parts =
     command.type === 'store.transact' ? [...command.compare, ...command.success, ...command.failure] : [command]
   return parts.flatMap((part) => ('key' in part ? (part.key as string) : []))
