@@ -78,7 +78,8 @@ const stories: Record<string, Story> = {
     const url = a.url()
     for (const page of [b, a]) await page.goto('about:blank')
     await b.goto(url)
-    await shows(b, 'Waiting for the others')
+    await shows(b, 'Loading')
+    await expect(b.locator('body')).toHaveText('Our notes')
   },
   async pairing(a, b) {
     await follow(a, b, 'Open http', /^\S{80,}$/)

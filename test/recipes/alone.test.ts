@@ -27,7 +27,7 @@ async function yesterday(seed: string) {
   return { story, a, b }
 }
 
-it('a lone page shows its last title and why it waits, until the other returns', async () => {
+it('a lone page shows its last title, says that it loads, and goes on until the other returns', async () => {
   const { story, a, b } = await yesterday('waits')
   const document = blankPage()
   const shown = () => [...document.body.children].map(({ textContent }) => textContent)
@@ -35,9 +35,11 @@ it('a lone page shows its last title and why it waits, until the other returns',
     visit(story, { ...options, signaling: 'wss://box.example/signal' } as JoinOptions, b).page.room
   const started = story.watch(evaluate<Room>(blockOf(manual, 'words[reason]'), { document, join }, 'room'))
   await story.pass(3_000)
-  expect(shown()).toEqual(['old', 'Waiting for the others to come back'])
-  const other = visit(story, {}, a)
+  expect(shown()).toEqual(['old', 'Loading'])
   const room = await story.end(started)
+  expect(shown()).toEqual(['old', ''])
+  const other = visit(story, {}, a)
+  await story.until(() => shown()[0] === 'of a' && room.status === 'ready', 30_000)
   await story.pass(500)
   expect(shown()).toEqual(['of a', ''])
   await story.settle(room.leave())
