@@ -2,6 +2,6 @@
 import { supplyGlobals } from './globals.js'
 
 export { createNetwork, type NetworkOptions, type TestNetwork } from './network.js'
-export type { TestPage } from './page.js'
+export type { TestPage } from './page-type.js'
 
 supplyGlobals()

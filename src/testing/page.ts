@@ -3,7 +3,7 @@ import { type forget, installed, type join } from '../client/join.js'
 import { disposable, type Subscription } from '../client/observable.js'
 import type { Joining } from '../client/options.js'
 import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
-import type { Visit, VisitOptions } from '../guests/guest/types.js'
+import type { VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
 import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
 import type { SimGuests } from '../simulation/doubles/guests.js'
@@ -11,30 +11,8 @@ import type { Thread } from '../simulation/doubles/thread.js'
 import type { World } from '../simulation/doubles/world.js'
 import { withAddress } from './address.js'
 import { checkDuration } from './duration.js'
+import type { TestPage } from './page-type.js'
 import type { Seat, TestRoom, Visitor } from './room.js'
-
-/** A page in a tab of its own. It can join any number of rooms. */
-export interface TestPage {
-  /** The name of its browser, for `partition` and for further tabs. */
-  readonly browser: string
-  /** As `join` of `comity`, in this page. Rejects with the code `room-left` once the page has ended. */
-  readonly join: typeof join
-  /** As `forget` of `comity`, in this page. */
-  readonly forget: typeof forget
-  /** As `visit` of `comity/guests`, in this page. It finds the pages that call `serveGuests`, and needs no `signaling`. */
-  readonly visit: (ticket: string, options?: Partial<VisitOptions>) => Promise<Visit>
-  /**
-   * Makes `join` and `forget` of `comity`, and `visit` of `comity/guests`, use this page, until the result is disposed
-   * or the network is closed. Of several installed pages the last one counts.
-   */
-  install(): Subscription
-  /** Closes the tab. Its peers say goodbye, so that its locks are free at once. */
-  close(): void
-  /** Ends the page without a goodbye. Its rooms fall silent, and their calls never settle, except `leave`. */
-  crash(): void
-  /** Stops the page's peers for this many virtual ms, without notice. Throws `TypeError` or `RangeError`. */
-  freeze(ms: number): void
-}
 
 /** What a page needs of its network. */
 export interface PageSurroundings extends Pick<RoomsPlatform, 'keysOf'> {

@@ -40,8 +40,7 @@ function typescript(version: string, ...names: readonly (keyof typeof resolution
     packages: [`typescript@${version}`],
     async check(project) {
       for (const name of names) await compilePage(project, project.own('tsc'), resolutions[name])
-      // The types of `comity/testing` reach those of `lib0`, which need TypeScript 5.7.
-      await compileDeclared(project, project.own('tsc'), version.startsWith('5.6'))
+      await compileDeclared(project, project.own('tsc'))
       await compileServer(project, project.own('tsc'))
     },
   }

@@ -40,7 +40,7 @@ export async function compilePage(project: Project, tsc: string, resolution: obj
 }
 
 /** Compiles an app that declares its types in `Register`, with right and wrong calls. Throws with what the compiler says. */
-export async function compileDeclared(project: Project, tsc: string, skipLibCheck = false): Promise<void> {
+export async function compileDeclared(project: Project, tsc: string): Promise<void> {
   const text = readFileSync(join(root, 'test/tools/declared-types.ts.txt'), 'utf8')
   const paths = { react: [join(root, 'node_modules/@types/react')] }
   await compile(project, tsc, 'declared.ts', text, {
@@ -48,7 +48,6 @@ export async function compileDeclared(project: Project, tsc: string, skipLibChec
     lib: ['ES2022', 'DOM'],
     types: [],
     paths,
-    skipLibCheck,
   })
 }
 
