@@ -233,10 +233,10 @@ export class Host {
   }
 }
 
-/** True for a backup, the inspector's inventory and `recover()`. */
+/** True for a backup, the inspector's inventory, the graph of waits and `recover()`. */
 function needsLateCode(message: Call | Notice): boolean {
   if (message.type === 'watch') return message.what.type === 'inventory'
-  return ['export', 'import.check', 'import.plan', 'recover'].includes(message.type)
+  return ['export', 'import.check', 'import.plan', 'lock.waitGraph', 'recover'].includes(message.type)
 }
 
 /** This peer answers such a call alone, so it does not wake an idle room. */

@@ -2,8 +2,7 @@
  * The code of a host that no lock needs. A browser's worker loads it after its start, so the other
  * files of the host import only its types, and get the code by `HostOptions.late`.
  */
-import { exportOf, planImport } from './backup/backup.js'
-import { decodeBackup } from './backup/format.js'
+
 import { Carrier } from './carry/carrier.js'
 import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { keepTies } from './carry/ties.js'
@@ -15,10 +14,13 @@ import { HistoryMerge } from './history/merge.js'
 import { judgeStandings } from './history/parting.js'
 import { Recovery } from './history/recover.js'
 import { takeInventory } from './inspection/inventory.js'
+import { AbsentParties } from './page/absent-parties.js'
 import { Inquiry } from './page/inquiry.js'
+import { answerLateCall } from './page/late-calls.js'
 import { Presence } from './presence/presence.js'
 
 export const lateCode = {
+  AbsentParties,
   Carrier,
   KeptUnmerged,
   Channels,
@@ -28,13 +30,11 @@ export const lateCode = {
   LostVotes,
   Presence,
   Recovery,
-  decodeBackup,
-  exportOf,
+  answerLateCall,
   judgeStandings,
   keepTies,
   leaveCopy,
   leaveHistory,
-  planImport,
   takeInventory,
 }
 

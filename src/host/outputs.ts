@@ -9,6 +9,7 @@ import type { Entry, PeerId } from '../raft/entry.js'
 import type { Message } from '../raft/message.js'
 import type { Raft } from '../raft/raft.js'
 import type { Ready } from '../raft/ready.js'
+import type { Late } from '../shared/late.js'
 import type { ClusterClock } from './clock.js'
 import { type HostContext, roomGroup } from './context.js'
 import type { OwnHistory } from './history/history.js'
@@ -61,7 +62,7 @@ export interface OutputsParts {
   readonly inherited: Pick<InheritedLosses, 'applied'>
   readonly history: Pick<OwnHistory, 'merge' | 'noticeSuccessor' | 'persisted' | 'written'>
   readonly page: Pick<PageSide, 'applied' | 'confirmed' | 'leaderChanged' | 'reconcile' | 'serve' | 'settle'>
-  readonly absentParties: Pick<AbsentParties, 'applied'>
+  readonly absentParties: Late<AbsentParties>
   readonly timing: Pick<HostTiming, 'idle' | 'sent' | 'settle'>
   readonly context: Pick<HostContext, 'lookout'>
   /** True if this peer leads and may append to its log. */
@@ -153,7 +154,7 @@ export class Outputs {
     options.listener?.applied?.(entry, stateMachine.machine)
     history.noticeSuccessor()
     if (entry.type === 'configuration') this.#isReviewDue = true
-    this.#parts.absentParties.applied(entry)
+    this.#parts.absentParties.value?.applied(entry)
     page.applied(entry, applied)
     if (leadership.leading) for (const event of applied.events) this.#tellConcerned(event)
   }

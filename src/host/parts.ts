@@ -39,7 +39,7 @@ import { Relay } from './members/relay.js'
 import { readMetrics } from './metrics.js'
 import type { HostOptions } from './options.js'
 import { Outputs } from './outputs.js'
-import { AbsentParties } from './page/absent-parties.js'
+import type { AbsentParties } from './page/absent-parties.js'
 import { PageSide } from './page/calls.js'
 import { Loading } from './page/loading.js'
 import { linksForChannels, linksForPresence, type NeighbourParts } from './replica-neighbours.js'
@@ -89,7 +89,7 @@ interface ReplicaParts {
 interface PageParts {
   readonly page: PageSide
   readonly loading: Loading
-  readonly absentParties: AbsentParties
+  readonly absentParties: Late<AbsentParties>
 }
 
 /** `history/` and `carry/`: which history this peer is in, and what is left of ended ones. */
@@ -305,7 +305,9 @@ export class HostParts {
       log: this.events,
       late: options.late,
     })
-    const absentParties = new AbsentParties(context, (command) => page.submit(command))
+    const absentParties = this.options.late.map(
+      ({ AbsentParties }) => new AbsentParties(context, (command) => page.submit(command)),
+    )
     return { page, loading: new Loading(context), absentParties }
   }
 

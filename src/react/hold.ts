@@ -1,10 +1,11 @@
 import { type DependencyList, useCallback, useEffect, useMemo, useState } from 'react'
 import type { Party } from '../client/barrier.js'
 import type { Leadership } from '../client/election.js'
-import type { Hold, HoldState } from '../client/holds/hold.js'
+import type { HoldState } from '../client/holds/hold.js'
 import type { Lock } from '../client/locks/lock.js'
 import type { LockObservation } from '../client/locks/observation.js'
 import type { LockOptions } from '../client/locks/options.js'
+import type { Scope } from '../client/scope.js'
 import type { Permit } from '../client/semaphore/permit.js'
 import type { Storable, Value } from '../shared/value.js'
 import { contentOf } from './content.js'
@@ -118,10 +119,20 @@ function ask<H extends AnyHold>(
     ending.abort()
     // The other clean-ups of this commit may still write under the hold.
     queueMicrotask(release)
-    // The effects of this commit run before that, and may ask for the same name. An app's mock lacks the method.
-    const hold = granted as Partial<Pick<Hold, 'announceRelease'>> | null
-    hold?.announceRelease?.()
+    if (granted) announceRelease(granted)
   }
+}
+
+/** The effects of this commit run before the queued release. Their requests for the same name follow it (S15). */
+function announceRelease(hold: AnyHold): void {
+  // The hold of an app's mock has no scope.
+  const releases = (hold as { readonly scope?: Scope }).scope?.connection?.unsaved.releases
+  const delayed = { names: [hold.name], followers: [] as (() => void)[] }
+  releases?.add(delayed)
+  queueMicrotask(() => {
+    releases?.delete(delayed)
+    for (const follow of delayed.followers) follow()
+  })
 }
 
 function watch(hold: AnyHold | null, tell: () => void): () => void {

@@ -161,8 +161,8 @@ const semaphores: readonly RoomMutant[] = [
   {
     ...pageRequests,
     name: 'a grant overtakes the views of the store',
-    find: "outcome.type === 'failed' ? [] : this.#takeViews()",
-    replace: "outcome.type !== 'failed' ? [] : this.#takeViews()",
+    find: "outcome.type === 'failed' ? null : this.#takeViews()",
+    replace: "outcome.type !== 'failed' ? null : this.#takeViews()",
     cites: ['S13'],
     tests: { files: ['src/testing/outages.test.ts'] },
   },
@@ -870,7 +870,7 @@ const updates: readonly RoomMutant[] = [
     tests: { files: ['test/scenario/call-order.test.ts'], title: 'as if the update had been awaited' },
     name: 'own writes: a call overtakes an update of its key',
     find: 'order.isFree ||',
-    replace: 'true ||',
+    replace: 'Boolean(order) ||',
     cites: ['S16'],
   },
   {
@@ -933,8 +933,8 @@ const updates: readonly RoomMutant[] = [
     file: 'client/store/update.ts',
     tests: { files: ['test/scenario/update.test.ts'], title: 'no longer has' },
     name: 'an update fails for a value that is out of date',
-    find: '{ ...update, calledAt,',
-    replace: '{ ...update, isCurrent: true, calledAt,',
+    find: '{ ...update, scope, calledAt,',
+    replace: '{ ...update, scope, isCurrent: true, calledAt,',
     cites: ['API'],
   },
 ]

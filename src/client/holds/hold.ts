@@ -214,17 +214,6 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
     return this.#released
   }
 
-  /** For `useHold`, which has queued the release as a microtask. New requests for this name follow that release. */
-  announceRelease(): void {
-    const { releases } = this.#source.scope.connection.unsaved
-    const delayed = { names: [this.name], owner: undefined, followers: [] as (() => void)[] }
-    releases.add(delayed)
-    queueMicrotask(() => {
-      releases.delete(delayed)
-      for (const follow of delayed.followers) follow()
-    })
-  }
-
   /**
    * The page leaves the room. Releases the hold, and requests about it fail with `RoomLeftError`.
    * `signal` aborts first, since the work under the hold has not asked for this end.

@@ -9,11 +9,7 @@ import { findSessionOfPeer } from '../../machine/session/view.js'
 import { userOf } from '../../machine/state.js'
 import type { Entry } from '../../raft/entry.js'
 import type { HostContext } from '../context.js'
-
-/** A late arrival, which counts for no phase and makes an absent party due. The first phase has no such command. */
-export function comeBack({ phase }: Barrier, { request }: Seat): Command {
-  return { type: 'barrier.arrive', request, phase: phase - 1 }
-}
+import { comeBack } from './arrival.js'
 
 export class AbsentParties {
   readonly #context: HostContext

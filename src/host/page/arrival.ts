@@ -4,15 +4,19 @@
  * arrives and is released after the verdict. The first two commands travel together.
  */
 import type { BarrierCommand } from '../../machine/barrier/commands.js'
-import type { Barrier, Barriers } from '../../machine/barrier/state.js'
+import type { Barrier, Barriers, Seat } from '../../machine/barrier/state.js'
 import type { Outcome } from '../../machine/outcome.js'
 import { longestLease } from '../../machine/session/view.js'
 import { userOf } from '../../machine/state.js'
 import type { HostContext } from '../context.js'
-import { comeBack } from './absent-parties.js'
 import type { OwnSession, SubmitOptions } from './session.js'
 
 type Wait = Extract<BarrierCommand, { type: 'barrier.wait' }>
+
+/** A late arrival, which counts for no phase and makes an absent party due. The first phase has no such command. */
+export function comeBack({ phase }: Barrier, { request }: Seat): BarrierCommand {
+  return { type: 'barrier.arrive', request, phase: phase - 1 }
+}
 
 export class Arrival {
   readonly #context: HostContext

@@ -22,10 +22,8 @@ import type { Applied, LockView } from '../../machine/outcome.js'
 import { viewOf } from '../../machine/registry.js'
 import { findSessionOfPeer } from '../../machine/session/view.js'
 import { defaultSettings } from '../../machine/settings.js'
-import { isSmallStoreFull } from '../../machine/store/limits.js'
 import { originsSince } from '../../machine/store/origins.js'
 import { listStore } from '../../machine/store/view.js'
-import { viewWaits } from '../../machine/waits.js'
 import { isVoter, membersOf } from '../../raft/configuration.js'
 import type { Entry, PeerId } from '../../raft/entry.js'
 import type { ReadState } from '../../raft/ready.js'
@@ -184,19 +182,16 @@ export class PageSide {
         this.#writes.submit(call, answerTo<'write'>(reply))
         break
       case 'view':
-        this.#read(answerTo<'view'>(reply), (machine) => viewOf(machine, call.primitive, call.name), call.consistency)
+        this.read(answerTo<'view'>(reply), (machine) => viewOf(machine, call.primitive, call.name), call.consistency)
         break
       case 'store.entries':
-        this.#read(answerTo<'store.entries'>(reply), (machine) => entriesOf(machine, call.prefix), call.consistency)
-        break
-      case 'lock.waitGraph':
-        this.#read(answerTo<'lock.waitGraph'>(reply), (machine) => this.#waitGraph(machine))
+        this.read(answerTo<'store.entries'>(reply), (machine) => entriesOf(machine, call.prefix), call.consistency)
         break
       case 'lock.query':
-        this.#read(answerTo<'lock.query'>(reply), (machine) => this.#query(machine))
+        this.read(answerTo<'lock.query'>(reply), (machine) => this.#query(machine))
         break
       case 'lock.holders':
-        this.#read(answerTo<'lock.holders'>(reply), (machine) =>
+        this.read(answerTo<'lock.holders'>(reply), (machine) =>
           observeLock(machine, call.name).holders.map((view) => this.#record(view)),
         )
         break
@@ -207,35 +202,13 @@ export class PageSide {
         answerTo<'metrics'>(reply)({ ok: true, value: this.#metrics() })
         break
       case 'role':
-        this.#read(answerTo<'role'>(reply), (machine) => this.#role(machine))
+        this.read(answerTo<'role'>(reply), (machine) => this.#role(machine))
         break
       case 'recover':
         this.#options.recover(answerTo<'recover'>(reply), call.founds)
         break
-      case 'export':
-        this.#read(
-          answerTo<'export'>(reply),
-          (machine) => this.#late.exportOf(machine, call.variables, call.documents),
-          call.consistency,
-        )
-        break
-      case 'import.check':
-        this.#read(answerTo<'import.check'>(reply), () => this.#late.decodeBackup(call.data) && null, call.consistency)
-        break
-      case 'import.plan': {
-        const answer = answerTo<'import.plan'>(reply)
-        const plan = (machine: MachineState) =>
-          this.#late.planImport(machine, call.variables, this.#late.decodeBackup(call.data), call.overwrite)
-        this.#read((first) => {
-          if (first.ok || !this.#context.largeStore || !isSmallStoreFull(first.failure.details)) return answer(first)
-          // The next read waits for this command, so it finds the larger limit if the room can have it (F5).
-          this.submit({ type: 'store.enlarge' })
-          this.#read(answer, plan)
-        }, plan)
-        break
-      }
       default:
-        unreachable(call)
+        this.#late.answerLateCall(this, this.#context, call, answerTo(reply))
     }
   }
 
@@ -483,7 +456,7 @@ export class PageSide {
    * A linearizable read sees everything that this page submitted before (R1). A local one is
    * answered at once from this peer's own state.
    */
-  #read<T>(
+  read<T>(
     reply: (reply: Reply<T>) => void,
     view: (machine: MachineState) => T,
     consistency: 'linearizable' | 'local' = 'linearizable',
@@ -498,14 +471,6 @@ export class PageSide {
     return { held: held.map((view) => this.#record(view)), pending: pending.map((view) => this.#record(view)) }
   }
 
-  #waitGraph(machine: MachineState): Answers['lock.waitGraph'] {
-    const waits = viewWaits(machine).map(({ session, request, ...wait }) => ({
-      ...wait,
-      handle: this.#handleOf(session, request),
-    }))
-    return { waits }
-  }
-
   #role({ settings }: MachineState): Answers['role'] {
     const { raft, self } = this.#context
     const { configuration, configurationIndex, commitIndex } = raft.status()
@@ -518,11 +483,11 @@ export class PageSide {
   }
 
   #record(view: LockView) {
-    return lockRecord(view, this.#handleOf(view.session, view.request))
+    return lockRecord(view, this.handleOf(view.session, view.request))
   }
 
   /** The page's handle of a request, or null for a request of another page. */
-  #handleOf(session: SessionId, request: number): LockHandle | null {
+  handleOf(session: SessionId, request: number): LockHandle | null {
     return session === this.#session.id ? this.#requests.handleOf(request) : null
   }
 
