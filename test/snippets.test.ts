@@ -38,7 +38,10 @@ async function complaintsOf(folder: string): Promise<string[]> {
 }
 
 it('every example of the documentation compiles', async () => {
-  const snippets = docPages().flatMap(blocksOf)
+  // A declaration of types would hold for all samples. `test/package/react-flow.test.ts` compiles those on their own.
+  const snippets = docPages()
+    .flatMap(blocksOf)
+    .filter(({ at, text }) => !text.includes('declare module') && !at.includes('react-flow.md'))
   expect(snippets.length).toBeGreaterThan(10)
   const folder = join(root, `node_modules/.cache/comity/snippets-${process.pid}`)
   mkdirSync(folder, { recursive: true })

@@ -6,7 +6,7 @@ import { rerouteWebRtc } from '../../bench/rtc-line.js'
 import { SlowLine } from '../../bench/slow-line.js'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
-import { blocksOf } from '../recipes/blocks.js'
+import { blockOf, blocksOf } from '../recipes/blocks.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
@@ -51,6 +51,15 @@ beforeAll(async () => {
   app.write('src/app.tsx', `import { Diagram } from './diagram.tsx'\n${page}`)
 })
 afterAll(() => app.remove())
+
+it("the guide's declaration makes a wrong value an error at its line", async () => {
+  const { text } = blockOf('docs/guide/react.md', 'declare module')
+  const calls = ['{ x: 1 }', "'wrong shape'"].map((value) => `room.store.set('box/1', ${value})\n`).join('')
+  app.write('guide.ts', `declare const room: import('comity').Room\n${calls}${text}`)
+  app.write('guide.json', JSON.stringify({ extends: './tsconfig.json', include: ['guide.ts'] }))
+  const said = await app.try('npm', 'exec', '--no', '--', 'tsc', '-p', 'guide.json')
+  expect(said.text.match(/^\S+\(\d+/gm)).toEqual(['guide.ts(3'])
+})
 
 it('compiles with no cast, and has at most 25 lines that use Comity', async () => {
   await app.run('npm', 'exec', '--no', 'tsc')

@@ -166,7 +166,7 @@ describe('as in release 0.9.0', () => {
   it('the note of an answer has this name and these bytes', () => {
     const set = vi.fn((_name: string, _value: Uint8Array) => ({ saved: Promise.resolve() }))
     const edits = ['ann:2', 'bob:5'].map((dot) => ({ dot, value: encodeValue(dot) }))
-    new AnswerNotes({ versions: () => [], set } as never, 'title').write('ann:3', edits as never)
+    new AnswerNotes({ versions: () => [], oldBrowsers: [], set } as never, 'title').write('ann:3', edits as never)
     expect(set.mock.calls.map(([name, value]) => [name, Buffer.from(value).toString('base64')])).toEqual([
       ['comity:guests/answers/title', 'oWVhbm46M6JjYW5uAmNib2IF'],
     ])
