@@ -45,7 +45,7 @@ function wayOut(room: Room, hasRoom: boolean): HTMLElement {
 function conflict(room: Room, { id, kind, key, value = null }: Unmerged): HTMLElement {
   const discard = (): Promise<void> => room.dismiss([id])
   const keep = async (): Promise<void> => {
-    // This type takes any key, whatever the app has declared.
+    // The type `Store` also takes keys that the app has not declared.
     const store: Store = room.store
     await (kind === 'key' ? store.set(key, value) : store.delete(key))
     await discard()
