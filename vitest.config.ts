@@ -36,7 +36,7 @@ const isolated = findTests(/\b(vi\.stubGlobal|useQuickTime)\(|@vitest-environmen
 
 /** The settings of a project in which Node loads `src`, except for tests and their helpers: see `test/native.ts`. */
 const native = {
-  setupFiles: 'test/native.ts',
+  setupFiles: ['test/native.ts'],
   env: { COMITY_SIMPLE_PEER: await cacheSimplePeer() },
   server: {
     deps: {
@@ -68,7 +68,8 @@ export default defineConfig({
   test: {
     maxWorkers: unitWorkers,
     sequence: { sequencer: TeamFirst },
-    setupFiles: 'test/seed.ts',
+    // A list, so that a project adds to it. A project's string would replace a string.
+    setupFiles: ['test/seed.ts'],
     hookTimeout: testTimeout,
     // Each project adds its own to these.
     exclude: [...configDefaults.exclude, ...filesOutside(part)],
