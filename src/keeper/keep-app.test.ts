@@ -367,6 +367,15 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
     })
   }
 
+  /** Makes the keeper's disk the slowest, so that two editors commit without it. */
+  function slowDown(directory: string): void {
+    const { transact } = Directory.prototype
+    vi.spyOn(Directory.prototype, 'transact').mockImplementation(async function (this: Directory, prefix, run) {
+      if (this.path === directory) await pass(200)
+      return transact.call(this, prefix, run)
+    })
+  }
+
   function copyDisk(from: string, to: string): void {
     cpSync(from, to, { recursive: true, filter: (path) => !/lock|sock/.test(path.slice(from.length)) })
   }
@@ -381,9 +390,10 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
     const directory = joinPath(office.folder, 'crashed')
     const ticket = await office.server.withRoom(address, async ({ room, guests }) => {
       await until(() => expect(room.members.current.filter(({ role }) => role === 'voter')).toHaveLength(3))
-      holdCommitsUntilNextEntry()
       if (last === 'invite') await guests.revoke(ended)
+      slowDown(office.directory)
       const made = await guests.invite()
+      holdCommitsUntilNextEntry()
       if (last === 'revoke') await guests.revoke(ended)
       copyDisk(office.directory, directory)
       return made
@@ -410,7 +420,7 @@ describe('[W4] after all editors have vanished and the server has crashed', slow
     async (last) => {
       const { office, address, ticket, ended } = await crash({ trustStoredTickets: true }, last)
       await expect(office.look(ended)).rejects.toMatchObject({ reason: 'revoked' })
-      const { guest, shows } = await office.look(ticket)
+      const { guest, shows } = await office.look(ticket, { signal: AbortSignal.timeout(60_000) })
       await shows('board')
       await until(() => expect(guest.observe('title').current).toBe('board'))
       await office.server.withRoom(address, async ({ room, guests }) => {

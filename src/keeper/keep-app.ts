@@ -112,7 +112,7 @@ export class KeptApp {
       room.leave().catch(() => {})
     })
     room.addEventListener('statuschange', () => room.status === 'left' && run.abort(new RoomLeftError()))
-    if (isPrivate) guests = this.#serveGuests(room)
+    if (isPrivate) guests = this.#serveGuests(room, peer)
     const served: ServedRoom = {
       address,
       name,
@@ -132,11 +132,11 @@ export class KeptApp {
     this.#waiting.clear()
   }
 
-  #serveGuests(room: Room): KeeperGuests {
+  #serveGuests(room: Room, { whenStored }: RunningPeer): KeeperGuests {
     const { createSocket, ends, onGuests, log } = this.#options
     const onError = ({ message, cause }: Error): void =>
       log(`reports: ${message}${cause === undefined ? '' : ` (${textOf(cause)})`}`)
-    return serveGuestsAs({ createSocket, ends, onGuests }, room, { onError })
+    return serveGuestsAs({ createSocket, ends, whenStored, onGuests }, room, { onError })
   }
 
   /** Never rejects. */

@@ -35,6 +35,7 @@ export interface RunningPeer {
   /** A further handle of the peer. It has to be left before the room closes or starts again. */
   join(): Promise<Room>
   readonly document: PeerDocuments['open']
+  readonly whenStored: NodePlatform['whenStored']
 }
 
 /** The settings of a room that the keeper founds. */
@@ -186,12 +187,14 @@ export class KeptRoom {
     }
     let keys: ReturnType<typeof keysOf> | undefined
     let read: Promise<void> | undefined
+    let platform: NodePlatform
     const rooms = createRooms({
       require: () => {},
       // A further handle has to reach the peer within this task, or it could start a peer of its own after `close`.
       keysOf: (name, secret) => (keys ??= keysOf(name, secret)),
       createPeer: (joining, onClosed) => {
-        const peer = new NodePeer(joining, new NodePlatform(settings), onClosed)
+        platform = new NodePlatform(settings)
+        const peer = new NodePeer(joining, platform, onClosed)
         this.#peer = peer
         read = this.#follow(peer)
         this.#documents = directory.documents.serve(peer, log, voters === 'keepers')
@@ -233,7 +236,11 @@ export class KeptRoom {
     this.#hasRead = true
     this.#failure = null
     room.addEventListener('statuschange', () => room.status === 'failed' && room.error && this.#failed(room.error))
-    this.#unannounced = { join: () => rooms.join(name, options), document: (this.#documents as PeerDocuments).open }
+    this.#unannounced = {
+      join: () => rooms.join(name, options),
+      document: (this.#documents as PeerDocuments).open,
+      whenStored: () => platform.whenStored(),
+    }
     this.#announce()
   }
 

@@ -87,6 +87,11 @@ export class NodePlatform implements PagePlatform, ServingPlatform {
     await this.#worker?.closed
   }
 
+  /** As `NodeWorker.whenStored`, for the present life. */
+  async whenStored(): Promise<void> {
+    await this.#worker?.whenStored?.()
+  }
+
   async startWorker(joining: Joining): Promise<StartedWorker> {
     const hasSignaling = joining.urls.length + joining.transports.length > 0
     const rtc = hasSignaling ? await this.#loadWebRtc(joining) : null

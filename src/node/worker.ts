@@ -36,6 +36,7 @@ import { TabPeer } from '../tabs/tab-peer.js'
 import { LocalLocks } from './locks.js'
 import type { Place } from './place.js'
 import { Tasks } from './tasks.js'
+import { watchStorage } from './watched-storage.js'
 
 /** Each message passes in a task of its own, so that neither side is called within its own call. */
 export class NodeWorker implements PeerPort, LinksPort {
@@ -44,6 +45,8 @@ export class NodeWorker implements PeerPort, LinksPort {
   onvariables: PeerPort['onvariables'] = null
   /** After `close`: resolves when the last writes have ended. */
   closed: Promise<void> = Promise.resolve()
+  /** Set for a keeper: waits until its disk has all that its host has applied, as `whenCommitStored` does. */
+  whenStored: (() => Promise<void>) | undefined
   readonly #place: Place
   readonly #keeper: Pick<HostOptions, 'onlyKeepers' | 'outdated'> | undefined
   readonly #report: (error: unknown) => void
@@ -186,8 +189,10 @@ export class NodeWorker implements PeerPort, LinksPort {
     const { peerId, incarnation, resident } = wiring.self
     const code = Late.of(relayCode)
     const seed = crypto.getRandomValues(new Uint32Array(1))[0] ?? 1
+    const storage = this.#keeper && !resident ? watchStorage(wiring.storage) : undefined
     const host = new Host({
       ...wiring,
+      ...(storage && { storage }),
       ...(this.#keeper && { stored: withOwnTerm(wiring.stored, peerId, seed), outdated: this.#keeper.outdated }),
       KeeperRest: this.#keeper && KeeperRest,
       onlyKeepers: this.#keeper?.onlyKeepers,
@@ -202,6 +207,7 @@ export class NodeWorker implements PeerPort, LinksPort {
       randomText,
     })
     this.#hosts.add(host)
+    if (storage) this.whenStored = () => storage.whenCommitStored(host.machine.appliedIndex)
     return host
   }
 }

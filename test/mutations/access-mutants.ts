@@ -153,7 +153,7 @@ const server: readonly RoomMutant[] = [
   {
     name: 'keeper: invite resolves before the disk knows of the commit',
     file: 'guests/member/access.ts',
-    find: 'if (this.#context.keeping?.ends) await store.delete(this.#prefix)',
+    find: 'if (this.#context.keeping?.ends) await this.#context.keeping.whenStored()',
     replace: '',
     cites: ['W4'],
     tests: { files: ['src/keeper/keep-app.test.ts'], title: 'only valid tickets' },

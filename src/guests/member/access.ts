@@ -189,8 +189,8 @@ export class Access {
         ...deletions,
         ...Object.entries(keys).map(([key, value]) => store.set(this.#prefix + key, value)),
       ])
-      // A disk learns only with the next write that an entry is committed. This one changes nothing (W4).
-      if (this.#context.keeping?.ends) await store.delete(this.#prefix)
+      // The other voters may have committed the ticket without this disk (W4).
+      if (this.#context.keeping?.ends) await this.#context.keeping.whenStored()
     } finally {
       this.#inviting.delete(id)
     }
