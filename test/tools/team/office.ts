@@ -81,8 +81,9 @@ export async function inOffice(app: string, work: (office: Office) => Promise<vo
     }
     throw new Error(lines.join('\n'))
   } finally {
-    for (const id of frozen.values()) process.kill(-id, 'SIGKILL')
-    for (const browser of browsers.values()) await browser.close()
+    // `close()` can reject for a browser that is dying, so a killed one is only waited for.
+    for (const [browser, id] of frozen) await Promise.all([browser.waitForEvent('close'), process.kill(-id, 'SIGKILL')])
+    for (const browser of browsers.values()) if (!frozen.has(browser)) await browser.close()
     await stop('SIGKILL')
     rmSync(folder, { recursive: true, force: true })
   }
