@@ -13,7 +13,7 @@ export interface Keeping extends Pick<GuestPlatform, 'createSocket'> {
    * its log may have an end without knowing that it was committed. Both fail with `StorageError`.
    */
   readonly ends: { read(): [string, End][]; write(ends: [string, End][]): Promise<void> } | undefined
-  /** Waits until the keeper's own disk has its confirmed writes, and knows of their commit. Fails with `StorageError`. */
+  /** Waits until the keeper's own disk has its writes and their commit, or its host has stopped. Fails with `StorageError`. */
   whenStored(): Promise<void>
   /** A guest has been admitted, or has gone. */
   onGuests(hasGuests: boolean): void
