@@ -198,6 +198,16 @@ export const layers: readonly Layer[] = [
     packages: ['lib0'],
   },
   {
+    name: 'mailbox',
+    files: ['mailbox/**'],
+    may: [
+      ...['arguments', 'error-of', 'errors', 'observable'].map((name) => `client/${name}.ts`),
+      ...[entryPeer, ...pageSignaling, 'shared/**'],
+    ],
+    mayTypes: ['client/**', 'contract/**'],
+    packages: ['valibot', '@noble/ciphers', '@noble/hashes'],
+  },
+  {
     name: 'guests',
     files: ['guests/**'],
     may: [

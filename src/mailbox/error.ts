@@ -1,0 +1,23 @@
+import { ComityError } from '../client/errors.js'
+
+/**
+ * - `unreachable`: the storage does not answer, or has failed.
+ * - `no-mailbox`: the address answers, but has no mailboxes.
+ * - `denied`: the server refuses this page's origin, token or user.
+ * - `too-large`: the room's copy has more bytes than the server takes, or than a page unpacks.
+ * - `limit`: another limit of the server, which the message names.
+ * - `damaged`: a copy is torn or altered.
+ * - `lost`: the box has lost a copy, as when its server was restored from a backup.
+ */
+export type MailboxReason = 'unreachable' | 'no-mailbox' | 'denied' | 'too-large' | 'limit' | 'damaged' | 'lost'
+
+/** A page could not read or write its room's mailbox. Its `code` is `signaling`. */
+export class MailboxError extends ComityError {
+  override readonly name = 'MailboxError'
+  readonly reason: MailboxReason
+
+  constructor(reason: MailboxReason, message: string, options: { cause?: unknown } = {}) {
+    super('signaling', message, options)
+    this.reason = reason
+  }
+}

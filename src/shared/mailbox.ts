@@ -1,0 +1,20 @@
+/** What pages and servers agree on about mailboxes (X1). */
+
+/**
+ * Keeps the sealed copies of rooms. A box is a name of hex digits. A copy's id is the SHA-256 of its bytes, as 64 hex
+ * digits, so a copy never changes. Each call rejects if the storage does not answer.
+ */
+export interface MailboxStorage {
+  /** The ids of the box's copies, in any order. Empty for an unknown box. */
+  list(box: string): Promise<string[]>
+  /** Undefined if the box has no such copy, for example since another has replaced it. */
+  get(box: string, id: string): Promise<Uint8Array | undefined>
+  /**
+   * Stores the copy, and then removes those of `replaces` that exist, except `id` itself. Resolves once the copy
+   * would outlive a crash.
+   */
+  put(box: string, id: string, bytes: Uint8Array, replaces: string[]): Promise<void>
+}
+
+/** The most copies that one `put` names. Their ids fit into a URL of 4 KiB, which proxies accept. */
+export const replacesMax = 32
