@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
+import { root } from '../../scripts/tree.js'
 import { pack } from '../tools/pack.js'
 import { budgets, gzippedBytes } from './budgets.js'
 import { firstLockBytes } from './first-lock.js'
@@ -13,6 +14,12 @@ it('the download until the first lock is within its budget', async () => {
     console.log(`until the first lock ${where}: ${bytes[where]} of ${budgets.firstLock[where]} bytes gzipped`)
     expect.soft(bytes[where], where).toBeLessThanOrEqual(budgets.firstLock[where])
   }
+})
+
+it("the worker's second script is within its budget", () => {
+  const bytes = gzippedBytes([readFileSync(join(root, 'dist/bridge/late-worker-source.js'))])
+  console.log(`the worker's second script: ${bytes} of ${budgets.secondScript} bytes gzipped`)
+  expect(bytes).toBeLessThanOrEqual(budgets.secondScript)
 })
 
 it('the tarball is within its budget', async () => {
