@@ -40,6 +40,8 @@ export interface HostContext {
   readonly continueAfter?: number | undefined
   /** The page's option `largeStore` (F5). */
   readonly largeStore?: boolean | undefined
+  /** Each carry of this peer ends with receipts, since copies of an ended history may turn up again (N4). */
+  readonly leavesReceipts?: boolean | undefined
   /** With `continueAfter`, once its code has loaded. Or the same object as `visit`. */
   readonly lookout?: (Omit<Lookout, 'returned'> & Partial<Pick<Lookout, 'returned'>>) | undefined
   /** Exists only with `partition: 'reopen'` and signaling (N12). */

@@ -2,10 +2,13 @@ import { describe, expect, it } from 'vitest'
 import type { ForkBase, Tie } from '../../contract/merges.js'
 import type { Command, Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
+import { currentToken } from '../../machine/lock/fence.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { defaultSettings } from '../../machine/settings.js'
-import { deletionsMax } from '../../machine/store/origins.js'
+import { deletionsMax, lastChange } from '../../machine/store/origins.js'
+import { lock } from '../../machine/test-script.js'
 import { versionNeeded } from '../../machine/version.js'
+import { clockCovers } from '../../shared/dots.js'
 import type { ReducerCopy } from '../../shared/reducer-copy.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { MemoryRecord } from '../../storage/shared-record.js'
@@ -13,6 +16,7 @@ import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
 import { Carrier } from './carrier.js'
 import { forkBaseOf, tieOf } from './ended-store.js'
+import { forgottenOf, receiptOf } from './marks.js'
 import { endedStoreOf } from './taken-along.js'
 
 const session = 3
@@ -34,6 +38,7 @@ class History {
   ties: Tie[] = []
   /** How often the last `take` has sent commands at once. */
   rounds = 0
+  leavesReceipts = false
 
   /** It keeps no entries. */
   readonly raft = { entryTerm: () => null }
@@ -132,6 +137,14 @@ class History {
     return this
   }
 
+  /** Takes a lock, and returns its fence and a function that releases it. */
+  hold(name: string) {
+    this.run(lock(name))
+    const request = this.machine.sessions.get(session)?.lastNumber ?? 0
+    const fence = { name, token: currentToken(this.machine, name) ?? 0 }
+    return { fence, release: () => this.run({ type: 'lock.release', request }) }
+  }
+
   setAll(keys: readonly string[], value: string | null) {
     for (const key of keys) this.set(key, value)
     return this
@@ -178,7 +191,7 @@ class History {
       this.rounds = (turn === 0 ? 0 : this.rounds) + Number(sent > before)
       await overtaking
     }
-    expect(merges.current.ended).toEqual([])
+    if (merges.current.unmerged.every(({ reason }) => reason !== 'pending')) expect(merges.current.ended).toEqual([])
     return merges.current.unmerged.map(({ kind, key, reason }) => `${kind} ${key} ${reason}`)
   }
 }
@@ -676,5 +689,40 @@ describe("[N4] a write with merge: 'keys'", () => {
     for (const key of keys) narrow.fork.update({ [key]: 'in' })
     plain.fork.setAll(keys, 'in')
     for (const { main, fork } of [narrow, plain]) expect([await main.take(fork), main.rounds]).toEqual([[], 16])
+  })
+})
+
+describe('[N4] a receipt', () => {
+  const found = () => Object.assign(History.found(7), { leavesReceipts: true })
+  function hasReceipt(room: History, ended: History): boolean {
+    const last = lastChange(ended.machine.store.origins)
+    return last !== null && clockCovers(forgottenOf(room.machine.store.origins), receiptOf(last))
+  }
+
+  it.each([true, false])('covers the carried copy and earlier ones (leavesReceipts: %s)', async (leavesReceipts) => {
+    const main = Object.assign(found(), { leavesReceipts })
+    const early = main.fork().set('a', 'x')
+    const fork = early.fork().set('k', 'fork')
+    const later = fork.copy().set('b', 'x')
+    expect([await main.set('k', 'main').take(fork), main.store]).toEqual([['key k changed'], { a: 'x', k: 'main' }])
+    expect([early, fork, later].map((copy) => hasReceipt(main, copy))).toEqual([leavesReceipts, leavesReceipts, false])
+  })
+
+  it('outlasts the remembered deletions, and a merge by a peer that leaves none', async () => {
+    const main = found()
+    const [fork, third] = [main.fork().set('a', 'x'), main.fork()]
+    await main.take(fork)
+    expect([await third.take(main), hasReceipt(third, fork)]).toEqual([[], true])
+    expect(hasReceipt(main.forgetDeletions(), fork)).toBe(true)
+  })
+
+  it('waits for a pending write', async () => {
+    const main = found()
+    const fork = main.fork()
+    fork.run({ type: 'store.set', key: 'k', value: encodeValue('x'), fence: fork.hold('k').fence, ephemeral: false })
+    const { release } = main.hold('k')
+    expect([await main.take(fork), hasReceipt(main, fork)]).toEqual([['key k pending'], false])
+    release()
+    expect([await main.take(fork), hasReceipt(main, fork)]).toEqual([[], true])
   })
 })

@@ -5,6 +5,7 @@
  */
 import { deletionsMax } from '../../machine/store/origins.js'
 import type { Dot, DotClock } from '../../shared/dots.js'
+import { isReceipt } from './marks.js'
 
 /** The last write of a key in one history. */
 export interface Seen {
@@ -35,5 +36,5 @@ export function doubtedWriters(
   isShared: (dot: Dot) => boolean,
 ): readonly string[] {
   if (forgets) return [...own, ...forgotten.keys()]
-  return [...forgotten].every(isShared) ? [] : [...forgotten.keys()]
+  return [...forgotten].every((dot) => isReceipt(dot) || isShared(dot)) ? [] : [...forgotten.keys()]
 }

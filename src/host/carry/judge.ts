@@ -12,7 +12,7 @@ import { clockCovers, type Dot, type DotClock, type Dots, dotsCover } from '../.
 import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { encodeValue } from '../../shared/value.js'
 import { doubtedWriters, hasForgotten } from './doubts.js'
-import { forgottenMark, forgottenOf, isMark, marksOf } from './marks.js'
+import { forgottenMark, forgottenOf, isMark, isReceipt, marksOf, receiptOf } from './marks.js'
 import { hasRun, withRule } from './narrow.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
@@ -57,8 +57,10 @@ export class Judge {
   readonly #created = new Set<CarriedChange>()
   /** The result of `#differing`, as of that applied index. */
   #differences: { readonly index: number; readonly keys: Map<string, Origin> } = { index: 0, keys: new Map() }
+  /** The places of the revisions that were pending when they were last judged. No receipt follows them. */
+  readonly #pending = new Set<number>()
 
-  constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges) {
+  constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges, leavesReceipts = false) {
     const { origins } = machine.store
     const { clock, forgotten = new Map<string, number>() } = ended
     this.#ended = ended
@@ -78,8 +80,12 @@ export class Judge {
     this.#reducers = new Set(ended.changes.flatMap(({ key, value }) => (value && reducerPrefixOf(key)) || []))
     const writes = ended.changes.filter(({ key, value }) => value || !isMark(key))
     const ties = (ended.ties ?? []).filter(({ dot }) => clockCovers(clock, dot) && !clockCovers(origins.clock, dot))
+    // Each writer gets a receipt, since an earlier copy of that history may end with any of them.
+    const receipts = [...(leavesReceipts ? clock : [])]
+      .filter((dot) => !clockCovers(origins.clock, dot) && !clockCovers(forgotten, receiptOf(dot)))
+      .map(receiptOf)
     // The marks come last, or the room would take this history's own keys for deleted ones.
-    const marks = [...new Map([...forgotten, ...(forgets ? clock : [])])].filter((dot) => !isShared(dot))
+    const marks = [...new Map([...forgotten, ...(forgets ? clock : []), ...receipts])].filter((dot) => !isShared(dot))
     this.#revisions = [
       ...joinTied(this.#revisionsOf(machine, this.#forgottenDeletions(machine), writes), ties),
       ...marks.map((dot) => [forgottenMark(dot)]),
@@ -97,8 +103,9 @@ export class Judge {
     let fill = fillOf(store)
     let at = from
     for (; at < this.#revisions.length; at++) {
+      this.#pending.delete(at)
       const all = (this.#revisions[at] ?? [])
-        .filter((change) => !this.#isKnown(machine, change))
+        .filter((change) => !this.#isKnown(machine, change) && !(this.#pending.size > 0 && isReceipt(change.dots[0])))
         .map((change) => withRule(machine, change, this.#narrowOf(change.key)))
       const unknown = all.filter((change) => this.#isOpen(change))
       // Equal results are no agreement if one is narrow: two sales from a stock of 100 both write 99.
@@ -118,7 +125,10 @@ export class Judge {
       let reason = isTorn || all.some(clashes) ? 'conditional' : this.#objection(machine, writes, isUntouched)
       if (!reason && overfull(after, machine.version)) reason = 'limit'
       const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
-      if (waits) reason = 'pending'
+      if (waits) {
+        reason = 'pending'
+        this.#pending.add(at)
+      }
       if (!round.add(reason ? twins : [...twins, ...news])) break
       if (waits) locks.push(...held)
       if (reason) {

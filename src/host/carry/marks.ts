@@ -8,6 +8,8 @@ import type { Origin, Origins } from '../../machine/store/state.js'
 import { clockCovers, type Dot, type DotClock } from '../../shared/dots.js'
 
 const prefix = '\0comity:'
+/** Begins the writer of a receipt. No history's id has this character, so a receipt covers no write. */
+const receiptPrefix = '~'
 
 /**
  * Part of the last `store.carry` of each round. Since a command needs its keys unchanged, it is refused if another
@@ -20,6 +22,16 @@ export function forgottenMark(dot: Dot): CarriedChange {
   return { ...turnMark, key: prefix + dot.join(), dots: [dot] }
 }
 
+/** As the dot of a mark, this says that the writes up to `dot` are all carried or listed. */
+export function receiptOf([writer, index]: Dot): Dot {
+  return [receiptPrefix + writer, index]
+}
+
+/** Whether `receiptOf` has made this dot. */
+export function isReceipt([writer]: Dot): boolean {
+  return writer.startsWith(receiptPrefix)
+}
+
 /** Whether a deletion of this key is a mark. */
 export function isMark(key: string): boolean {
   return key.startsWith(prefix)
@@ -30,7 +42,7 @@ export function marksOf({ deleted }: Origins): Origin[] {
   return [...deleted].flatMap(([key, origin]) => (isMark(key) && key !== prefix ? origin : []))
 }
 
-/** The writes of other histories that a forgotten deletion may have replaced. */
+/** The writes of other histories that a forgotten deletion may have replaced, and the receipts. */
 export function forgottenOf(origins: Origins): DotClock {
   const all = new Map(origins.forgotten)
   for (const { dots } of marksOf(origins)) if (!clockCovers(all, dots[0])) all.set(...dots[0])
