@@ -3,8 +3,6 @@
  * ones, and limits the bytes that wait to be sent. It knows only its own connection: nothing that
  * one client sends can throw here or affect another client. `service.ts` handles the messages.
  */
-import type { EventEmitter } from 'node:events'
-import type { RawData, WebSocket } from 'ws'
 import { TokenBucket } from '../bucket.js'
 import { type Packet, readPacket, writePacket } from '../packet.js'
 import {
@@ -20,6 +18,7 @@ import {
 import type { BackendMember } from '../rooms/backend.js'
 import type { SignalingLimits } from './limits.js'
 import type { Excess } from './relay-quotas.js'
+import type { ServerSocket } from './server-socket.js'
 import { ServerStream } from './server-stream.js'
 
 /** The least time between two `slowed` messages, ms. Each becomes an `error` event of a page. */
@@ -76,7 +75,7 @@ type State =
 
 export class Connection {
   readonly handshake: Handshake
-  #socket: WebSocket | ServerStream
+  #socket: ServerSocket | ServerStream
   readonly #limits: SignalingLimits
   readonly #listener: ConnectionListener
   readonly #bucket: TokenBucket
@@ -88,7 +87,7 @@ export class Connection {
   #toldSlowedAt = Number.NEGATIVE_INFINITY
 
   constructor(
-    socket: WebSocket | ServerStream,
+    socket: ServerSocket | ServerStream,
     handshake: Handshake,
     options: { limits: SignalingLimits; listener: ConnectionListener },
   ) {
@@ -107,9 +106,9 @@ export class Connection {
     this.#listen(socket)
   }
 
-  #listen(socket: EventEmitter): void {
+  #listen(socket: Pick<ServerSocket, 'on'>): void {
     socket.on('message', (data, isBinary) => this.#onFrame(data, isBinary))
-    socket.on('overflow', () => this.refuse('slow', 'did not read what was sent'))
+    if (socket instanceof ServerStream) socket.on('overflow', () => this.refuse('slow', 'did not read what was sent'))
     // The ws library answers pings by itself. They count towards the rate like other frames.
     socket.on('ping', () => this.#withinRate())
     socket.on('pong', () => {
@@ -133,10 +132,10 @@ export class Connection {
   }
 
   /** Gives its socket to `share`, and goes on in the stream that `share` returns. A stream stays as it is. */
-  moveToStream(share: (socket: WebSocket) => ServerStream): void {
+  moveToStream(share: (socket: ServerSocket) => ServerStream): void {
     const socket = this.#socket
     if (socket instanceof ServerStream || !this.open) return
-    for (const event of ['message', 'overflow', 'ping', 'pong', 'error', 'close']) socket.removeAllListeners(event)
+    for (const event of ['message', 'ping', 'pong', 'error', 'close']) socket.removeAllListeners(event)
     this.#socket = share(socket)
     this.#listen(this.#socket)
   }
@@ -225,18 +224,17 @@ export class Connection {
     if (!(this.#socket instanceof ServerStream)) this.#socket.terminate()
   }
 
-  #onFrame(data: RawData, isBinary: boolean): void {
+  #onFrame(bytes: Buffer, isBinary: boolean): void {
     if (!this.open) return
     this.#listener.frameReceived()
     const relaying = isBinary && this.#state.name === 'seated' && this.#state.member.relays && this.#state.member
     if (!relaying && !this.#withinRate()) return
-    const bytes = Array.isArray(data) ? Buffer.concat(data) : data
     if (isBinary && !relaying) {
       this.refuse('malformed', 'expected a text frame')
     } else if (bytes.byteLength > this.#limits.frameBytes) {
       this.refuse('too-large', `expected a frame of at most ${this.#limits.frameBytes} bytes`)
     } else if (relaying) {
-      const packet = readPacket(bytes instanceof Uint8Array ? bytes : new Uint8Array(bytes))
+      const packet = readPacket(bytes)
       if (packet) this.#listener.packet(relaying, packet, bytes.byteLength)
       else this.refuse('malformed', 'expected a packet')
     } else {

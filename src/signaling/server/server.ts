@@ -10,7 +10,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
-import { type WebSocket, WebSocketServer } from 'ws'
+import { WebSocketServer } from 'ws'
 import { addressKey } from '../address.js'
 import { roomLengthMax, settleMsDefault, waitMsMax } from '../protocol.js'
 import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions, UserOf } from '../public.js'
@@ -334,7 +334,7 @@ class WebSocketSignalingServer implements SignalingServer {
         options,
         (socket, room) => {
           const handshake = { url: '/', headers: {}, address: `keeper of ${room}`, isKeeper: true } as const
-          this.#service.accept(socket as unknown as WebSocket, handshake)
+          this.#service.accept(socket, handshake)
         },
         this.#service.users ? { admission: 'server' } : {},
       )

@@ -2,7 +2,6 @@
  * What the signaling server does with its connections' messages. A backend holds the rooms
  * (`backend.ts`). The service knows neither HTTP nor the disk.
  */
-import type { WebSocket } from 'ws'
 import { deletedMessage, isKeeperId } from '../../shared/keeper.js'
 import type { Packet } from '../packet.js'
 import {
@@ -24,6 +23,7 @@ import { Connection, type ConnectionListener, type Handshake, type Member, type 
 import type { RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
 import { RelayQuotas } from './relay-quotas.js'
+import type { ServerSocket } from './server-socket.js'
 import { SharedSocket } from './shared-socket.js'
 import { refuseAsUnauthorized, refusedTokenMessage, Users } from './users.js'
 
@@ -127,14 +127,14 @@ export class SignalingService implements ConnectionListener {
    * Sends the reason over the connection and closes it, since a browser hides from its page why a
    * handshake failed. Such a connection does not count towards the limits.
    */
-  turnAway(socket: WebSocket, { reason, message }: TurningAway): void {
+  turnAway(socket: ServerSocket, { reason, message }: TurningAway): void {
     this.refused(reason)
     socket.on('error', () => {})
     socket.send(JSON.stringify({ type: 'error', code: reason, message } satisfies ServerMessage))
     socket.close(refusals[reason], reason)
   }
 
-  accept(socket: WebSocket, handshake: Handshake): void {
+  accept(socket: ServerSocket, handshake: Handshake): void {
     const { address } = handshake
     // The handshake was under way when the server began to close.
     if (this.#closing) {

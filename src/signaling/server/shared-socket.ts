@@ -3,11 +3,11 @@
  * rate and the refusals of a socket. This class bounds what the streams take together, and lets
  * them send in turns.
  */
-import type { WebSocket } from 'ws'
 import { TokenBucket } from '../bucket.js'
 import { closeCodes, type Refusal, refusals, type ServerMessage } from '../protocol.js'
 import { type Frame, pingFrame, pongFrame, readControl, readStreamPrefix, writeControl } from '../stream-frame.js'
 import type { SignalingLimits } from './limits.js'
+import type { ServerSocket } from './server-socket.js'
 import { ServerStream, type StreamCarrier } from './server-stream.js'
 
 /** Above this many unsent bytes, frames wait in their streams: one window of a relayed link. */
@@ -28,7 +28,7 @@ export interface SharedSocketOptions {
 export class SharedSocket implements StreamCarrier {
   /** The stream of the room that asked for sharing. */
   readonly first: ServerStream = new ServerStream(0, this)
-  readonly #socket: WebSocket
+  readonly #socket: ServerSocket
   readonly #options: SharedSocketOptions
   readonly #streams = new Map<number, ServerStream>([[0, this.first]])
   /** The streams with frames to send. The next in turn is the first. */
@@ -45,12 +45,12 @@ export class SharedSocket implements StreamCarrier {
   #rateTimer: NodeJS.Timeout | undefined
 
   /** Takes over a socket that has no listeners, and tells the client that it is shared. */
-  constructor(socket: WebSocket, options: SharedSocketOptions) {
+  constructor(socket: ServerSocket, options: SharedSocketOptions) {
     const { messagesPerSecond, messagesBurst, roomsPerSocket } = options.limits
     this.#socket = socket
     this.#options = options
     this.#bucket = new TokenBucket({ perSecond: messagesPerSecond, burst: messagesBurst, now: performance.now() })
-    socket.on('message', (data, isBinary) => this.#onFrame(data as Buffer, isBinary))
+    socket.on('message', (data, isBinary) => this.#onFrame(data, isBinary))
     socket.on('ping', () => this.#countPing())
     socket.on('pong', () => {
       this.#isAlive = true
