@@ -6,9 +6,8 @@ import { freePort } from '../../scripts/port.js'
 import { blocksOf, docPages } from '../recipes/blocks.js'
 import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
-import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { createOffline } from './offline-starter.js'
+import { copyReactStarter } from './offline-starter.js'
 
 const shows = (page: Page, text: string | RegExp) => expect(page.locator('body')).toContainText(text)
 const press = (page: Page, name: string) => page.getByRole('button', { name }).click()
@@ -135,14 +134,8 @@ const stories: Record<string, Story> = {
 
 let app: Project
 beforeAll(async () => {
-  const maker = new Project()
   app = new Project()
-  try {
-    await maker.install((await pack(maker.folder)).tarball)
-    await createOffline(maker, app, '--react')
-  } finally {
-    await maker.remove()
-  }
+  await copyReactStarter(app)
 })
 afterAll(() => app.remove())
 

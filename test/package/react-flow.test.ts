@@ -8,9 +8,8 @@ import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
 import { blockOf, blocksOf } from '../recipes/blocks.js'
 import { atDesk, expect } from '../tools/desk.js'
-import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { createOffline } from './offline-starter.js'
+import { copyReactStarter } from './offline-starter.js'
 
 const [types = '', diagram = ''] = blocksOf('docs/reference/react-flow.md').map(({ text }) => text)
 const box = (page: Page) => page.locator('.react-flow__node').first()
@@ -37,14 +36,8 @@ async function grab(page: Page, node = box(page)) {
 
 let app: Project
 beforeAll(async () => {
-  const maker = new Project()
   app = new Project()
-  try {
-    await maker.install((await pack(maker.folder)).tarball)
-    await createOffline(maker, app, '--react')
-  } finally {
-    await maker.remove()
-  }
+  await copyReactStarter(app)
   app.write('src/types.ts', types)
   app.write('src/diagram.tsx', diagram)
   const page = app.read('src/app.tsx').replace('<Note />', '<Diagram /><Note />')

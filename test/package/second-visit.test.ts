@@ -11,20 +11,19 @@ import { startRelay } from '../../src/nostr/test-relay.js'
 import { blockOf } from '../recipes/blocks.js'
 import { everyNth, isThorough } from '../thorough.js'
 import { expect, samplesOf } from '../tools/desk.js'
-import { pack } from '../tools/pack.js'
 import { Project } from '../tools/project.js'
-import { createOffline } from './offline-starter.js'
+import { copyReactStarter } from './offline-starter.js'
 import { Visitor } from './visitors.js'
 
 /** The page's own, which the test's copy of the app makes global. */
 declare const room: Room
 
+/** Its folder holds the visitors' browser profiles. */
 let maker: Project
 let app: Project
 beforeAll(async () => {
   ;[maker, app] = [new Project(), new Project()]
-  await maker.install((await pack(maker.folder)).tarball)
-  await createOffline(maker, app, '--react')
+  await copyReactStarter(app)
   const applause = samplesOf('tutorial.md').find((sample) => sample.includes('Applause'))
   const added = `${applause}\nObject.assign(window, { room })\n`
   app.write(
