@@ -7,6 +7,7 @@ import {
   evaluate,
   failing,
   failure,
+  guideOptions,
   itRunsEveryBlock,
   RecipeStory,
   threeTabs,
@@ -18,7 +19,7 @@ const manual = ['docs/guide/offline.md', 'docs/guide/backups.md', 'docs/referenc
 /** Two browsers have worked together, and `b` has left first. */
 async function yesterday(seed: string) {
   const story = new RecipeStory(seed, abroad)
-  const [a, b] = [await ready(story, visit(story)), await ready(story, visit(story))]
+  const [a, b] = [await ready(story, visit(story, guideOptions)), await ready(story, visit(story, guideOptions))]
   for (const key of ['title', 'note']) await set(story, a, key, 'old')
   await story.pass(3_000)
   await night(story, b)
@@ -83,8 +84,8 @@ it('each conflict is settled once, after a failing question and a reload, and th
 it('a backup fills another room', async () => {
   const { story, a } = await yesterday('backup')
   story.sim.ether.estrange('a', 'c')
-  const other = await ready(story, visit(story))
-  const own = visit(story, {}, a)
+  const other = await ready(story, visit(story, guideOptions))
+  const own = visit(story, guideOptions, a)
   const result = await story.run(
     own,
     blockOf(manual, 'other.import'),

@@ -11,7 +11,7 @@ async function people<const T extends readonly string[]>(seed: string, ...users:
   const tabs: SimTab[] = []
   for (const user of users) {
     const browser = story.sim.createBrowser()
-    browser.joinOptions = { user }
+    browser.joinOptions = { ...story.joinOptions, user }
     const tab = story.sim.openTab(browser)
     await story.until(() => tab.page.room.status === 'ready')
     tabs.push(tab)

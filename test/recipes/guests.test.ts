@@ -6,14 +6,14 @@ import { relayedMax } from '../../src/guests/member/seats.js'
 import { createParty } from '../../src/guests/test-party.js'
 import { ComityProvider, GuestProvider } from '../../src/yjs/index.js'
 import { tableOf } from './blocks.js'
-import { blankPage, blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blankPage, blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
 
 const manual = ['docs/guide/guests.md', 'docs/reference/guests.md']
 
 /** A member that has run the first two blocks, and a function that opens a link with the first one. */
 async function share() {
   const party = await createParty()
-  const { room } = await party.join('ann')
+  const { room } = await party.join('ann', guideOptions)
   const serve = vi.fn(serveGuests)
   async function open(link: string) {
     const [document, visit] = [blankPage(), vi.fn(party.network.page().visit)]

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { compileFunction } from 'node:vm'
 import { transformSync } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { checkJoin } from '../../src/client/options.js'
+import { checkJoin, type Joining } from '../../src/client/options.js'
 import * as comity from '../../src/index.js'
 import type { Timer } from '../../src/shared/instant.js'
 import type { SimPage } from '../../src/simulation/page.js'
@@ -16,6 +16,9 @@ export { blockOf } from './blocks.js'
 
 /** The names that a block leaves to its reader. A name also replaces an import, a global or a function of one line. */
 export type Given = Readonly<Record<string, unknown>>
+
+/** The options that the guide assumes for each sample. */
+export const guideOptions = { defaults: '2027-01' } as const
 
 /** The places of the blocks that have run. */
 const ran = new Set<string>()
@@ -56,10 +59,14 @@ export function evaluate<T = unknown>(block: Block, given: Given, result = 'unde
 export class RecipeStory extends Story {
   /** The arguments of each call that a block has made to `console`. */
   readonly logged: unknown[][] = []
+  /** The options with which the pages of each new browser join. A block that calls `join` has to pass the same. */
+  joinOptions: comity.JoinOptions = guideOptions
 
   constructor(...parts: ConstructorParameters<typeof Story>) {
     super(...parts)
     const { world } = this.sim
+    const createBrowser = this.sim.createBrowser.bind(this.sim)
+    this.sim.createBrowser = (clock) => Object.assign(createBrowser(clock), { joinOptions: this.joinOptions })
     const convict = world.convict.bind(world)
     // That check assumes users that never write one value twice, which recipes do.
     world.convict = (rule, sentence) => {
@@ -95,7 +102,7 @@ export class RecipeStory extends Story {
     return this.settle(tab.page.room.leave())
   }
 
-  #globalsOf({ room, thread }: SimPage): Given {
+  #globalsOf({ room, thread, peer }: SimPage): Given {
     const log = (...parts: unknown[]) => void this.logged.push(parts)
     const timeout = (ms: number) => {
       const controller = new AbortController()
@@ -107,7 +114,11 @@ export class RecipeStory extends Story {
       locks: room.locks,
       store: room.store,
       join: async (name: unknown, options: comity.JoinOptions = {}) => {
-        if (checkJoin(name, withAddress(options)).until === 'ready') await room.ready
+        const joining = checkJoin(name, withAddress(options))
+        expect(behaviourOf(peer.joining), 'the tab has to join with the options of the block').toEqual(
+          behaviourOf(joining),
+        )
+        if (joining.until === 'ready') await room.ready
         return room
       },
       console: { log, info: log, warn: log, error: log },
@@ -118,9 +129,17 @@ export class RecipeStory extends Story {
   }
 }
 
-/** A story with three ready tabs of one browser. */
-export async function threeTabs(seed: string): Promise<{ story: RecipeStory; a: SimTab; b: SimTab; c: SimTab }> {
-  const story = new RecipeStory(seed)
+/** The options without those that the story sets: the room's name, the network, the timing and the user. */
+function behaviourOf({ room, keys, urls, transports, settings, linger, user, ...others }: Joining): Partial<Joining> {
+  return others
+}
+
+/** A story with three ready tabs of one browser, which have joined with these options. */
+export async function threeTabs(
+  seed: string,
+  joinOptions: comity.JoinOptions = guideOptions,
+): Promise<{ story: RecipeStory; a: SimTab; b: SimTab; c: SimTab }> {
+  const story = Object.assign(new RecipeStory(seed), { joinOptions })
   const [a, b, c] = (await story.open(3)) as [SimTab, SimTab, SimTab]
   return { story, a, b, c }
 }

@@ -3,6 +3,7 @@ import type { JoinOptions } from '../../src/index.js'
 import { type AnyRoom, RoomReader } from '../../src/inspector/reader.js'
 import { findingsOf } from '../../src/inspector/summary.js'
 import { shown } from '../../src/inspector/text.js'
+import { withAddress } from '../../src/testing/address.js'
 import { abroad, visit } from '../scenario/apart.js'
 import { blockOf, evaluate, itRunsEveryBlock, RecipeStory } from './harness.js'
 
@@ -12,7 +13,9 @@ it('explains a join that does not finish', async () => {
   const story = new RecipeStory('inspect', abroad)
   const readers: RoomReader[] = []
   const inspect = (room: AnyRoom) => readers.push(new RoomReader(room, () => {}))
-  await story.run(visit(story, { create: false }), blockOf(manual, 'inspect(room)'), { inspect })
+  const join = (_name: string, options: JoinOptions) =>
+    visit(story, { ...withAddress(options), create: false }).page.room
+  await evaluate(blockOf(manual, 'inspect(room)'), { inspect, join })
   await story.pass(15_000)
   expect(readers.flatMap(findingsOf).map(({ cause }) => shown(cause))).toEqual([expect.stringContaining('no copy')])
 })

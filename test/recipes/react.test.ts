@@ -13,7 +13,7 @@ import * as hooks from '../../src/react/index.js'
 import { eventually, render, type View } from '../../src/react/test-render.js'
 import { replicate } from '../../src/reducer/index.js'
 import { createNetwork, type TestNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+import { blockOf, evaluate, guideOptions, itRunsEveryBlock } from './harness.js'
 
 // Only the DOM of jsdom: as an environment it also replaces `URL` and `Uint8Array`, which esbuild and the harness need.
 await vi.hoisted(async () => {
@@ -32,8 +32,8 @@ beforeEach(async () => {
   network = createNetwork()
   const mine = network.page()
   mine.install()
-  other = await network.page().join('r')
-  own = await mine.join('r', { signaling: '/signal' })
+  other = await network.page().join('r', guideOptions)
+  own = await mine.join('r', { ...guideOptions, signaling: '/signal' })
 })
 afterEach(() => network.close())
 
@@ -55,7 +55,10 @@ function type(input: Element | null, text: string): void {
 it('the agenda has one editor at a time, counts each like, and goes on when both are ready', async () => {
   const mine = render(React.createElement(await component('App'), { name: 'agenda' }))
   await mine.until(/Likes: 0/)
-  const theirs = renderIn(await network.page().join('agenda'), React.createElement(await component('Agenda')))
+  const theirs = renderIn(
+    await network.page().join('agenda', guideOptions),
+    React.createElement(await component('Agenda')),
+  )
   const [field, theirField] = [mine, theirs].map(({ element }) => element.querySelector('input'))
   await eventually(() => expect(field?.readOnly).toBe(false))
   type(field ?? null, 'mine')

@@ -16,7 +16,7 @@ async function people(seed: string, order = ['ann', 'ben', 'cy']) {
   const tabs = new Map<string, SimTab>()
   for (const user of order) {
     const browser = story.sim.createBrowser()
-    browser.joinOptions = { user }
+    browser.joinOptions = { ...story.joinOptions, user }
     const tab = story.sim.openTab(browser)
     await story.until(() => tab.page.room.status === 'ready')
     tabs.set(user, tab)

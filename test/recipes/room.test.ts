@@ -1,13 +1,23 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { blankPage, blockOf, evaluate, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
+import {
+  blankPage,
+  blockOf,
+  evaluate,
+  failing,
+  failure,
+  guideOptions,
+  itRunsEveryBlock,
+  RecipeStory,
+  threeTabs,
+} from './harness.js'
 
 const manual = ['docs/guide/room.md', 'docs/guide/interruptions.md', 'docs/reference/room.md']
 const block = (quote: string) => blockOf(manual, quote)
 
 it('joins with valid options, as the same peer after a reload', async () => {
-  const { story, a } = await threeTabs('joining')
+  const { story, a } = await threeTabs('joining', { ...guideOptions, state: { name: 'Ann' } })
   const { peerId } = a.page
   a.reload()
   const result = 'room.ready.then(() => [room.status, room.peerId])'

@@ -1,7 +1,16 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { editKey, type WatchPosition } from '../../src/index.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { blockOf, evaluate, failing, failure, itRunsEveryBlock, threeTabs, uncaughtErrors } from './harness.js'
+import {
+  blockOf,
+  evaluate,
+  failing,
+  failure,
+  guideOptions,
+  itRunsEveryBlock,
+  threeTabs,
+  uncaughtErrors,
+} from './harness.js'
 
 const manual = ['docs/guide/store.md', 'docs/reference/store.md']
 const block = (quote: string) => blockOf(manual, quote)
@@ -105,9 +114,9 @@ it.each(['reload', 'leave'] as const)('the ephemeral key ends with a %s', async 
 it('an ephemeral key comes back after each sleep of its page, and ends with leave()', async () => {
   const network = createNetwork()
   onTestFinished(network.close)
-  const other = await network.page().join('r')
+  const other = await network.page().join('r', guideOptions)
   const page = network.page()
-  const room = await page.join('r', { role: 'learner' })
+  const room = await page.join('r', { ...guideOptions, role: 'learner' })
   const online = other.store.observe('online/ann')
   const seen: unknown[] = []
   online.subscribe((found) => seen.push(Boolean(found)))

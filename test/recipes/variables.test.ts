@@ -59,6 +59,7 @@ it('a title follows its field, through a failed update, a reload and a leave', a
 
 it('a page without a majority has its saved title after a reload', async () => {
   const story = new RecipeStory('offline', { registrar: true })
+  story.joinOptions = { until: 'local' }
   const [a, ...others] = (await story.open(1, 1, 1)) as [SimTab, SimTab, SimTab]
   const run = () =>
     story.run<Variable<string>>(a, blockOf('docs/reference/variables.md', "until: 'local'"), {}, 'title')

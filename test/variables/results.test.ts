@@ -13,6 +13,7 @@ const valuesOf = ({ page }: SimTab, name: string) => page.room.variable(name).ve
 /** Two browsers in which `x` has the versions 'b' and 'a'. */
 async function inConflict(seed: string): Promise<{ story: RecipeStory; a: SimTab; b: SimTab }> {
   const story = new RecipeStory(seed, { registrar: true })
+  story.joinOptions = {}
   const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
   await story.settle(a.page.room.variable('x').set('a'))
   await story.until(() => valuesOf(b, 'x').length === 1)
@@ -157,6 +158,7 @@ it('equal options give one object with one `loaded`, whose subscribers never get
 
 it('`synced` needs no other peer, and `loaded` and `synced` reject after `leave()`', async () => {
   const story = new RecipeStory('alone')
+  story.joinOptions = {}
   const [a] = (await story.open(1)) as [SimTab]
   const { room } = a.page
   const { synced } = room.variables('item/')
