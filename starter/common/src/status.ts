@@ -7,6 +7,18 @@ const reasons: Record<Waiting['reason'], string> = {
   unreachable: 'Cannot connect to the other members',
 }
 
+/** Whether the browser knows that it has no network. False in a test without a browser. */
+export function isOffline(): boolean {
+  return globalThis.navigator?.onLine === false
+}
+
+/** Calls `update` when `isOffline` changes. Returns a function that ends this. */
+export function watchNetwork(update: () => void): () => void {
+  const stop = new AbortController()
+  for (const type of ['online', 'offline']) globalThis.addEventListener?.(type, update, { signal: stop.signal })
+  return () => stop.abort()
+}
+
 /** Tells `show` how many pages are here, or why the room is not ready. Returns the listener for `onWaiting`. */
 export function watchStatus(room: Room, show: (text: string) => void): (why: Waiting) => void {
   let reason = reasons.loading
@@ -15,12 +27,14 @@ export function watchStatus(room: Room, show: (text: string) => void): (why: Wai
     if (room.status === 'ready') {
       reason = reasons.loading
       failure = ''
-      const pages = room.members.current.filter(({ connected }) => connected).length
-      show(pages > 1 ? `${pages} pages are here` : 'Only this page is here')
-    } else {
-      show(room.error ? describeError(room.error) : failure || reason)
     }
+    const pages = room.members.current.filter(({ connected, keeper }) => connected && !keeper).length
+    if (room.error) show(describeError(room.error))
+    else if (isOffline()) show('You are offline')
+    else if (room.status !== 'ready') show(failure || reason)
+    else show(pages > 1 ? `${pages} pages are here` : 'Only this page is here')
   }
+  watchNetwork(update)
   room.observeStatus().subscribe(update)
   room.members.subscribe(update)
   // With dead relays, `onWaiting` only says that no member is found. This event names the cause.
