@@ -32,9 +32,16 @@ const contracts = [
   'network/limits.ts',
 ]
 const workerSide = ['bridge/worker*', '!bridge/worker-source.ts']
-const signalingServer = ['index.ts', 'public.ts', 'address.ts', 'server/**', 'rooms/**', 'redis/**', 'stun/**'].map(
-  (name) => `signaling/${name}`,
-)
+const signalingServer = [
+  'index.ts',
+  'public.ts',
+  'address.ts',
+  'server/**',
+  'rooms/**',
+  'mailbox/**',
+  'redis/**',
+  'stun/**',
+].map((name) => `signaling/${name}`)
 const pageSignaling = ['signaling/**', ...signalingServer.map((file) => `!${file}`)]
 // What a page may load: names and limits to check arguments against, never what applies a command.
 const constants = [

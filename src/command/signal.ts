@@ -17,6 +17,7 @@ import { requireToken } from '../signaling/server/token.js'
 import { prepareDefaultState, type ServerCommand } from './default-state.js'
 import { keepFlags, keepHelp, readKeep } from './keep-flags.js'
 import { readKeyFile, readTokenKey } from './key-file.js'
+import { mailboxFlags, mailboxHelp, readMailbox } from './mailbox-flags.js'
 import { readFlags, UsageError } from './mistake.js'
 
 /**
@@ -38,6 +39,7 @@ export const flags = {
   'ice-server': { type: 'string', multiple: true },
   'turn-secret-file': { type: 'string' },
   'no-relay': { type: 'boolean' },
+  ...mailboxFlags,
   ...keepFlags,
   limit: { type: 'string', multiple: true },
   help: { type: 'boolean', short: 'h' },
@@ -73,6 +75,7 @@ export const flagsHelp = (
                        has coturn's static-auth-secret: pages get short-lived
                        credentials for the TURN servers           TURN_SECRET_FILE
   --no-relay           relays nothing between browsers
+${mailboxHelp}
 ${keepHelp}
   --limit NAME=NUMBER  repeatable; names and defaults:
 ${Object.entries(defaultSignalingLimits)
@@ -84,7 +87,7 @@ ${Object.entries(defaultSignalingLimits)
 const help = `comity signal [options]
 
 Runs a signaling server: it introduces browsers to each other, relays between those
-that cannot connect, and holds no data unless it has --keep.
+that cannot connect, and holds no data unless it has --mailbox or --keep.
 Prints its URL. GET /healthz tells that it runs, GET /metrics what it does.
 
 ${flagsHelp('every path')}`
@@ -165,6 +168,7 @@ function readOptions(
           ),
         }),
     relay: !given['no-relay'],
+    ...readMailbox(given, environment),
     ...(host ? { host } : {}),
     ...(given.path === undefined ? {} : { path: given.path }),
     ...(origins.length > 0

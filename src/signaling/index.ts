@@ -1,5 +1,8 @@
 /** `comity/signaling`: the signaling server, for Node. */
 
+export type { MailboxStorage } from '../shared/mailbox.js'
+export type { MailboxLimits } from './mailbox/limits.js'
+export type { MailboxOptions } from './mailbox/options.js'
 export type {
   Authorize,
   AuthorizeRequest,

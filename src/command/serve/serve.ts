@@ -48,6 +48,7 @@ export async function serve(args: readonly string[]): Promise<void> {
   await refuseToPublish(directory, {
     'the private key': given.key ?? keptCertificateFile(),
     'the state file': options.stateFile,
+    'the directory of --mailbox': options.mailbox?.directory,
     'the directory of --keep': given.keep,
     'the file of --secrets': given.secrets,
     'the key of tokens': given['token-key-file'],

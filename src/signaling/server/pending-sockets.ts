@@ -12,13 +12,17 @@ export class PendingSockets {
   /** In the order of their arrival, as are the sets of `#byAddress`. */
   readonly #all = new Map<Duplex, { readonly address: string; readonly timer: NodeJS.Timeout }>()
   readonly #byAddress = new Map<string, Set<Duplex>>()
+  /** A socket is pending again after each mailbox request, and needs only one listener. */
+  readonly #watched = new WeakSet<Duplex>()
 
   /** Takes a new socket, and cuts older ones until both limits hold. Each limit is at least 1. */
   add(socket: Duplex, address: string, max: { readonly inAll: number; readonly ofAddress: number }): void {
+    this.remove(socket)
     const ofAddress = this.#byAddress.get(address) ?? new Set()
     this.#byAddress.set(address, ofAddress.add(socket))
     this.#all.set(socket, { address, timer: setTimeout(() => this.#cut(socket), pendingMs).unref() })
-    socket.once('close', () => this.remove(socket))
+    if (!this.#watched.has(socket)) socket.once('close', () => this.remove(socket))
+    this.#watched.add(socket)
     this.#cutOldest(ofAddress, max.ofAddress)
     this.#cutOldest(this.#all, max.inAll)
   }

@@ -12,6 +12,10 @@ import type { Duplex } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
 import { WebSocketServer } from 'ws'
 import { addressKey } from '../address.js'
+import { Mailboxes, refuseWithoutMailboxes } from '../mailbox/mailboxes.js'
+import { interceptRequests } from '../mailbox/node-http.js'
+import { checkMailboxOptions, type MailboxOptions } from '../mailbox/options.js'
+import { isMailboxUrl } from '../mailbox-protocol.js'
 import { roomLengthMax, settleMsDefault, waitMsMax } from '../protocol.js'
 import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions, UserOf } from '../public.js'
 import { RedisBackend } from '../redis/redis-backend.js'
@@ -22,6 +26,7 @@ import type { Member } from './connection.js'
 import { IceOffer } from './ice.js'
 import type { KeepOptions } from './keeping.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
+import { admitToMailbox } from './mailbox-access.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
 import type { ServedRoom, WithRoomOptions } from './served-room.js'
@@ -105,6 +110,11 @@ export interface SignalingServerOptions {
    * written while it was closed. Without `authorize`, every client can fill the directory.
    */
   keep?: KeepOptions
+  /**
+   * Stores the sealed copies that pages with the option `mailbox` send, so that a later visit finds their work.
+   * `origins`, `authorize` and removals apply. The listeners of your own `server` do not get these requests.
+   */
+  mailbox?: MailboxOptions
 }
 
 /** What `removeUser` resolves with. */
@@ -157,6 +167,14 @@ export interface SignalingServer {
    */
   // biome-ignore lint/suspicious/noExplicitAny: a stub for 0.7.0 lacks it, and an optional function could not be called
   deleteRoom?: any
+  /**
+   * `deleteMailbox(address: string): Promise<void>` erases the copies of a room. `address` is the `roomAddress` of a
+   * private room, or the name of an open one. A member sends a new copy unless `authorize` refuses it.
+   *
+   * Rejects with `TypeError` for a bad argument or a server without `mailbox.directory`, and with the error of the disk.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: a stub for 0.10.0 lacks it, and an optional function could not be called
+  deleteMailbox?: any
 }
 
 /**
@@ -201,6 +219,7 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
       'keep: expected no redis, since each process would keep the same rooms: run comity keep instead',
     )
   }
+  if (options.mailbox !== undefined) checkMailboxOptions(options.mailbox, options.redis !== undefined)
   if (options.keep !== undefined && !isMainThread) {
     const cause = 'a keeper in a worker thread has no WebRTC'
     if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)
@@ -245,6 +264,10 @@ class WebSocketSignalingServer implements SignalingServer {
   readonly #redis: RedisBackend<Member> | null
   readonly #sockets: WebSocketServer
   readonly #pending = new PendingSockets()
+  /** False on a server of the user or of a site, which limits its silent sockets itself. */
+  readonly #limitsSockets: boolean
+  readonly #mailboxes: Mailboxes | undefined
+  #stopIntercepting = (): void => {}
   readonly #onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => this.#upgrade(request, socket, head)
   #stun: StunServer | null = null
   #closing: Promise<void> | null = null
@@ -273,6 +296,10 @@ class WebSocketSignalingServer implements SignalingServer {
     const { relay = true } = options
     if (typeof relay !== 'boolean') throw new TypeError(`relay: expected a boolean, got ${typeof relay}`)
     const offer = new IceOffer(options.iceServers ?? [], options.turnSecret, this.#limits.turnCredentialMs)
+    this.#mailboxes =
+      options.mailbox &&
+      new Mailboxes(options.mailbox, (request, room) => admitToMailbox(this.#service, options.authorize, request, room))
+    this.#limitsSockets = !server && !site
     this.#port = port
     this.#host = options.host
     this.#attached = server !== undefined
@@ -346,13 +373,19 @@ class WebSocketSignalingServer implements SignalingServer {
 
   async listen(stun: StunOptions | undefined): Promise<void> {
     try {
+      await this.#mailboxes?.open()
       await this.#redis?.open()
       if (stun !== undefined) this.#stun = await StunServer.listen(stun, this.#limits)
     } catch (error) {
+      await this.#mailboxes?.close()
       await this.#service.close()
       throw error
     }
     this.#http.on('upgrade', this.#onUpgrade)
+    if (this.#mailboxes || !this.#attached)
+      this.#stopIntercepting = interceptRequests(this.#http, (request, response) =>
+        this.#takeForMailbox(request, response),
+      )
     if (!this.#attached) await this.#listenAtPort()
     try {
       await this.#state?.create()
@@ -372,6 +405,7 @@ class WebSocketSignalingServer implements SignalingServer {
         })
       })
     } catch (error) {
+      await this.#mailboxes?.close()
       await this.#stun?.close()
       await this.#service.close()
       throw error
@@ -405,6 +439,13 @@ class WebSocketSignalingServer implements SignalingServer {
     if (!keeper) throw new TypeError('deleteRoom: expected a server with the option keep')
     checkAddress(address, 'address')
     await keeper.deleteRoom(address, () => this.#service.refuseDeleted())
+    await this.#mailboxes?.delete(address)
+  }
+
+  async deleteMailbox(address: string): Promise<void> {
+    checkAddress(address, 'address')
+    if (!(await this.#mailboxes?.delete(address)))
+      throw new TypeError('deleteMailbox: expected a server with the option mailbox.directory')
   }
 
   async withRoom<T>(
@@ -424,7 +465,9 @@ class WebSocketSignalingServer implements SignalingServer {
     await this.#service.close()
     await this.#stun?.close()
     await this.#state?.close()
+    this.#stopIntercepting()
     if (!this.#attached) this.#http.closeAllConnections()
+    await this.#mailboxes?.close()
     await ended
   }
 
@@ -448,6 +491,24 @@ class WebSocketSignalingServer implements SignalingServer {
     // Behind a proxy all sockets have its address.
     const ofAddress = this.#proxies > 0 ? inAll : Math.max(connectionsPerAddress, pendingPerAddressMin)
     this.#pending.add(socket, addressOfSocket(socket), { inAll, ofAddress })
+  }
+
+  /** False for a request that is not for the mailboxes. */
+  #takeForMailbox(request: IncomingMessage, response: ServerResponse): boolean {
+    if (!isMailboxUrl(request.url ?? '') || (this.#path !== undefined && pathOf(request) !== this.#path)) return false
+    if (!this.#mailboxes) {
+      refuseWithoutMailboxes(request, response)
+      return true
+    }
+    const { socket, headers } = request
+    const foreignOrigin = this.#foreignOriginOf(headers.origin)
+    // A copy may take longer than a socket may be pending. The mailboxes' own limits hold meanwhile.
+    this.#pending.remove(socket)
+    void this.#mailboxes.serve(request, response, { address: this.#addressOf(request), foreignOrigin }).then(() => {
+      if (this.#limitsSockets && !socket.destroyed) this.#onSocket(socket)
+    })
+    if (foreignOrigin !== null) this.#onRefusedOrigin(foreignOrigin)
+    return true
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {

@@ -63,6 +63,18 @@ export class Users {
     if (browserId === 'member') return this.#checkDoor(connection, room, request, authorize)
     if (!enter.admission)
       return "this server names the user of each page: join with admission: 'server', or give a command --admission server"
+    const verdict = await this.judge(request, room, authorize)
+    if (typeof verdict === 'string') return verdict
+    this.#checked.set(connection, verdict)
+    return null
+  }
+
+  /** Resolves with the user of a member's request, or with the sentence that refuses it. Rejects if a hook or Redis fails. */
+  async judge(
+    request: AuthorizeRequest,
+    room: string,
+    authorize: Authorize,
+  ): Promise<string | Pick<BackendMember, 'user' | 'lifts'>> {
     // Read before the hooks run. Only an `authorize` that begins after the cut can let a removed user in again.
     const removals = await this.#options.backend.removalsOf(room)
     const isGranted = (await authorize(request, room)) === true
@@ -73,8 +85,7 @@ export class Users {
     if (removal && (!isGranted || removal.ms > 0)) return removedMessage
     if (!isGranted) return refusedTokenMessage
     if (user === null) return 'the server knows no user of this page'
-    this.#checked.set(connection, { user, lifts: removal?.endsAt })
-    return null
+    return { user, lifts: removal?.endsAt }
   }
 
   /** What the backend has to know of the user of this connection. Undefined at an address of guests. */

@@ -1,0 +1,88 @@
+/** The mailboxes of a signaling server as a `MailboxStorage` (X5), for pages and for Node. */
+import type { Joining } from '../client/options.js'
+import type { MailboxStorage } from '../shared/mailbox.js'
+import { parseSignalingUrls } from '../signaling/client/urls.js'
+import { type MailboxCall, mailboxQuery, tooLargeMessage } from '../signaling/mailbox-protocol.js'
+import { MailboxError } from './error.js'
+import { type Answer, type OnProgress, post, silenceMax } from './http-post.js'
+
+/** The largest copy whose `put` outlives its page, bytes. A browser allows 64 KiB, and the rest is for token and ids. */
+export const keepaliveMax = 60_000
+
+export interface HttpStorageOptions {
+  /** The server's URL, in any form that the option `signaling` takes. */
+  readonly url: string | URL
+  /** The room's name at signaling: the address of a private room, or the name of an open one. */
+  readonly address: string
+  /** Called for the first request, and again when the server refuses its result. */
+  readonly token?: Joining['token'] | undefined
+  /** Called while a copy is downloaded, with its bytes so far and in all. */
+  readonly onProgress?: OnProgress | undefined
+}
+
+/**
+ * Its calls reject only with `MailboxError`. Once one has had a token, each calls `fetch` before it returns, since the
+ * page may be closing. Throws TypeError for a bad URL.
+ */
+export function httpStorage({ url, address, token, onProgress }: HttpStorageOptions): MailboxStorage {
+  const server = String(parseSignalingUrls(url)[0]).replace(/^ws/, 'http')
+  const target = `${server}${server.includes('?') ? '&' : '?'}${mailboxQuery}`
+  let lastToken: string | undefined
+  let renewal: Promise<string> | undefined
+  /** The server's limit, as of the last `list`. */
+  let copyBytes = Number.POSITIVE_INFINITY
+
+  async function ask(call: MailboxCall, copy?: Uint8Array): Promise<Answer> {
+    const send = (): Promise<Answer> => post(target, { ...call, room: address, token: lastToken }, copy, onProgress)
+    if (!token) return send()
+    const tried = lastToken
+    let denial: unknown
+    try {
+      if (tried !== undefined) return await send()
+    } catch (error) {
+      if ((error as MailboxError).reason !== 'denied') throw error
+      denial = error
+    }
+    if (lastToken === tried) {
+      renewal ??= newToken(token).finally(() => {
+        renewal = undefined
+      })
+      lastToken = await renewal
+    }
+    if (denial && lastToken === tried) throw denial
+    return send()
+  }
+
+  async function list(box: string): Promise<string[]> {
+    const { head } = await ask({ type: 'list', box })
+    const { ids } = head
+    if (!Array.isArray(ids) || !ids.every((id) => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id)))
+      throw new MailboxError('unreachable', 'expected a list of copies from the mailbox')
+    copyBytes = head.copyBytes ?? copyBytes
+    return ids
+  }
+
+  return {
+    list,
+    get: async (box, id) => (await ask({ type: 'get', box, id })).copy,
+    async put(box, id, copy, replaces) {
+      const bytes = copy.length
+      // The operator may have raised the limit meanwhile.
+      if (bytes > copyBytes) await list(box)
+      if (bytes > copyBytes) throw new MailboxError('too-large', tooLargeMessage(bytes, copyBytes))
+      await ask({ type: 'put', box, id, bytes, replaces }, copy)
+    },
+  }
+}
+
+function newToken(token: NonNullable<Joining['token']>): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const fail = (what: string, cause?: unknown): void =>
+      reject(new MailboxError('unreachable', `the mailbox needs a token, and the option token ${what}`, { cause }))
+    const timer = setTimeout(() => fail(`gave none within ${silenceMax / 1_000} s`), silenceMax)
+    void Promise.resolve()
+      .then(token)
+      .then(resolve, (cause: unknown) => fail('has failed', cause))
+      .finally(() => clearTimeout(timer))
+  })
+}

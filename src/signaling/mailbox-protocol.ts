@@ -1,0 +1,74 @@
+/**
+ * The HTTP format of mailboxes (X5), for pages and servers. Each request is a POST to the signaling URL with
+ * `mailboxQuery`. Its body, like that of its answer, is one line of JSON (the head) and then the bytes of a copy.
+ * The token is in the head: in a header it would cost a preflight, and in the URL it would get into logs.
+ */
+
+/** The last parameter of each request's query. Its value is the version of this format. */
+export const mailboxQuery = 'comity-mailbox=1'
+/** The content type of each answer. It tells a mailbox from a host that answers each path with a page. */
+export const mailboxContentType = 'application/x-comity-mailbox'
+/** The byte that ends a head: a line feed, which `JSON.stringify` never writes. */
+export const headEnd = 10
+/** The slowest upload that both sides wait for, in bytes per ms. 5 KB/s is a poor mobile line. */
+export const uploadBytesPerMsMin = 5
+
+/** One call of a `MailboxStorage`. `bytes` is the length of the copy that follows the head. */
+export type MailboxCall =
+  | { readonly type: 'list'; readonly box: string }
+  | { readonly type: 'get'; readonly box: string; readonly id: string }
+  | {
+      readonly type: 'put'
+      readonly box: string
+      readonly id: string
+      readonly bytes: number
+      readonly replaces: readonly string[]
+    }
+
+/** `room` is the room's name at signaling: the address of a private room, or the name of an open one. */
+export type RequestHead = MailboxCall & { readonly room: string; readonly token?: string | undefined }
+
+/** The HTTP status of each refusal. A refusal at a limit has the name of that limit. */
+export const mailboxRefusals = {
+  malformed: 400,
+  damaged: 400,
+  origin: 403,
+  unauthorized: 403,
+  'no-mailbox': 404,
+  stalledMs: 400,
+  copyBytes: 413,
+  addressBoxesPerDay: 429,
+  addressBytesPerDay: 429,
+  addressRequests: 429,
+  requests: 503,
+  transferBytes: 503,
+  unavailable: 503,
+  copies: 507,
+  bytes: 507,
+} as const
+export type RefusalName = keyof typeof mailboxRefusals
+
+export interface AnswerHead {
+  /** Of `list`: the box's copies, and the most bytes that the server takes for one. */
+  readonly ids?: readonly string[]
+  readonly copyBytes?: number
+  /** Of `get`: the length of the copy that follows. Absent if the box has no such copy. */
+  readonly bytes?: number
+  readonly refused?: RefusalName
+  readonly message?: string
+}
+
+/** Whether this URL, or this path with its query, is that of a mailbox request. */
+export function isMailboxUrl(url: string): boolean {
+  return url.endsWith(`?${mailboxQuery}`) || url.endsWith(`&${mailboxQuery}`)
+}
+
+/** The line that begins a body, with its line feed. */
+export function headLine(head: RequestHead | AnswerHead): string {
+  return `${JSON.stringify(head)}\n`
+}
+
+/** Why a copy of `bytes` is refused. A page says the same as its server, and saves the upload. */
+export function tooLargeMessage(bytes: number, copyBytes: number): string {
+  return `the room's copy has ${bytes} bytes, which is above the server's mailbox limit copyBytes=${copyBytes}`
+}

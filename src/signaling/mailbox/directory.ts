@@ -1,0 +1,183 @@
+/**
+ * Boxes as folders, and copies as files that are named by their ids. A copy is flushed under a temporary name and then
+ * renamed. The copies that it replaces are removed only after that name is flushed too, so no crash empties a box.
+ */
+import { randomUUID } from 'node:crypto'
+import { join, resolve } from 'node:path'
+import { type Disk, nodeDisk } from './disk.js'
+import type { BoxStore } from './store.js'
+import { Turns } from './turns.js'
+
+/** The time between two sweeps, ms. A sweep reads each folder, which a server can afford once an hour. */
+const sweepEveryMs = 3_600_000
+/** How long a start waits for the first sweep, ms. A large directory must not keep pages from meeting. */
+const firstSweepMs = 1_000
+/** The least that a file or folder takes of a usual disk, bytes. Without it, tiny copies could fill the disk uncounted. */
+const blockBytes = 4_096
+
+const isName = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
+const isTemporary = (name: string): boolean => /^[0-9a-f-]{36}\.tmp$/.test(name)
+
+export interface DirectoryOptions {
+  readonly unusedMs: number
+  /** Gets a line for the operator when a sweep fails. */
+  readonly onProblem: (line: string) => void
+  readonly disk?: Disk
+}
+
+/** Its methods reject with Node's own errors. It leaves files of other names alone. */
+export class DirectoryStore implements BoxStore {
+  bytes = 0
+  readonly #path: string
+  readonly #options: DirectoryOptions
+  readonly #disk: Disk
+  /** A listing beside a `put` could miss both the new copy and the old one. */
+  readonly #turns = new Turns()
+  /** What each box had when it was last read or written. A `list` reads the disk, where an operator may have been. */
+  readonly #boxes = new Map<string, ReadonlyMap<string, number>>()
+  #timer: NodeJS.Timeout | undefined
+  #isClosed = false
+
+  constructor(path: string, options: DirectoryOptions) {
+    this.#path = resolve(path)
+    this.#options = options
+    this.#disk = options.disk ?? nodeDisk
+  }
+
+  /** Creates the directory, and rejects if it is not writable. */
+  async open(): Promise<void> {
+    await this.#disk.makeFolder(this.#path)
+    this.#timer = setInterval(() => void this.sweep(), sweepEveryMs).unref()
+    await new Promise<void>((resolve) => {
+      setTimeout(resolve, firstSweepMs).unref()
+      void this.sweep().then(resolve)
+    })
+  }
+
+  /** Resolves when the writes under way have ended. */
+  close(): Promise<void> {
+    this.#isClosed = true
+    clearInterval(this.#timer)
+    return this.#turns.ended()
+  }
+
+  list(box: string): Promise<string[]> {
+    return this.#turns.run(box, async () => {
+      const ids = [...(await this.#read(box)).keys()]
+      // The folder's time is that of the box's last use. A disk that takes no writes still serves its copies.
+      if (ids.length > 0) await this.#disk.touch(join(this.#path, box)).catch(() => {})
+      return ids
+    })
+  }
+
+  async sizes(box: string): Promise<ReadonlyMap<string, number>> {
+    return this.#boxes.get(box) ?? this.#turns.run(box, () => this.#read(box))
+  }
+
+  get(box: string, id: string): Promise<Uint8Array | undefined> {
+    return this.#disk.read(join(this.#path, box, id)).catch(unlessMissing)
+  }
+
+  put(box: string, id: string, bytes: Uint8Array, replaces: string[]): Promise<void> {
+    return this.#turns.run(box, async () => {
+      const folder = join(this.#path, box)
+      const temporary = join(folder, `${randomUUID()}.tmp`)
+      try {
+        await this.#write(box, temporary, bytes)
+        await this.#disk.rename(temporary, join(folder, id))
+        await this.#disk.flushFolder(folder)
+        const sizes = new Map(this.#boxes.get(box)).set(id, bytes.length)
+        for (const old of replaces.filter((one) => one !== id)) {
+          await this.#disk.remove(join(folder, old)).catch(unlessMissing)
+          sizes.delete(old)
+        }
+        this.#note(box, sizes)
+      } catch (error) {
+        await Promise.allSettled([this.#disk.remove(temporary), this.#read(box)])
+        throw error
+      }
+    })
+  }
+
+  /** Deletes each box whose name begins with `prefix`. */
+  async delete(prefix: string): Promise<void> {
+    for (const box of await this.#allBoxes())
+      if (box.startsWith(prefix)) await this.#turns.run(box, () => this.#erase(box))
+    await this.#disk.flushFolder(this.#path)
+  }
+
+  /** Counts the bytes anew, and deletes unused boxes and what crashes have left. Never rejects. */
+  async sweep(): Promise<void> {
+    const errors: unknown[] = []
+    const note = (error: unknown): undefined => void errors.push(error)
+    for (const box of (await this.#allBoxes().catch(note)) ?? []) {
+      if (this.#isClosed) return
+      await this.#turns.run(box, () => this.#sweepBox(box)).catch(note)
+    }
+    if (errors.length > 0) this.#options.onProblem(`the directory of mailboxes could not be swept: ${errors[0]}`)
+  }
+
+  async #write(box: string, file: string, bytes: Uint8Array): Promise<void> {
+    if (this.#boxes.has(box)) {
+      // An operator may have removed the folder.
+      const isWritten = await this.#disk.writeFlushed(file, bytes).then(() => true, unlessMissing)
+      if (isWritten) return
+    }
+    await this.#disk.makeFolder(join(this.#path, box))
+    await this.#disk.flushFolder(this.#path)
+    await this.#read(box)
+    await this.#disk.writeFlushed(file, bytes)
+  }
+
+  async #sweepBox(box: string): Promise<void> {
+    const folder = join(this.#path, box)
+    if (await this.#isOlder(folder, this.#options.unusedMs)) return this.#erase(box)
+    const names = (await this.#disk.names(folder).catch(unlessMissing)) ?? []
+    await this.#read(box, names)
+    for (const file of names.filter(isTemporary).map((name) => join(folder, name))) {
+      // A young file may be that of the previous server, which Vite closes only after it has started the next.
+      if (await this.#isOlder(file, sweepEveryMs)) await this.#disk.remove(file).catch(unlessMissing)
+    }
+  }
+
+  /** False for a missing path. */
+  async #isOlder(path: string, ms: number): Promise<boolean> {
+    const stats = await this.#disk.stat(path).catch(unlessMissing)
+    return stats !== undefined && Date.now() - stats.mtimeMs > ms
+  }
+
+  async #allBoxes(): Promise<Set<string>> {
+    const names = (await this.#disk.names(this.#path).catch(unlessMissing)) ?? []
+    return new Set([...names.filter(isName), ...this.#boxes.keys()])
+  }
+
+  async #erase(box: string): Promise<void> {
+    await this.#disk.removeFolder(join(this.#path, box))
+    this.#note(box, new Map())
+  }
+
+  async #read(box: string, known?: readonly string[]): Promise<ReadonlyMap<string, number>> {
+    const folder = join(this.#path, box)
+    const names = known ?? (await this.#disk.names(folder).catch(unlessMissing)) ?? []
+    const sizes = new Map<string, number>()
+    // A file that has just gone stays in the list, so that the page lists again and finds its successor.
+    for (const id of names.filter(isName))
+      sizes.set(id, (await this.#disk.stat(join(folder, id)).catch(unlessMissing))?.size ?? 0)
+    this.#note(box, sizes)
+    return sizes
+  }
+
+  #note(box: string, sizes: ReadonlyMap<string, number>): void {
+    this.bytes += spaceOf(sizes) - spaceOf(this.#boxes.get(box))
+    if (sizes.size > 0) this.#boxes.set(box, sizes)
+    else this.#boxes.delete(box)
+  }
+}
+
+function spaceOf(sizes: ReadonlyMap<string, number> | undefined): number {
+  return sizes?.size ? [...sizes.values()].reduce((sum, size) => sum + Math.max(size, blockBytes), blockBytes) : 0
+}
+
+function unlessMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error
+}

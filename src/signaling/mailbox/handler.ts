@@ -1,0 +1,159 @@
+/** Answers mailbox requests (X5). It uses no module of Node, and has no timer while no request is under way. */
+import {
+  type AnswerHead,
+  headLine,
+  mailboxContentType,
+  mailboxQuery,
+  mailboxRefusals,
+  type RequestHead,
+  tooLargeMessage,
+} from '../mailbox-protocol.js'
+import type { AuthorizeRequest } from '../public.js'
+import { Body, type Read } from './body.js'
+import type { Limits } from './limits.js'
+import { Quotas } from './quotas.js'
+import { MailboxRefusal } from './refusal.js'
+import { type BoxStore, prefixOf, type Sha256 } from './store.js'
+import { type Transfer, Transfers } from './transfers.js'
+
+/** An upload that took longer is admitted again, ms. It is half of `removeUser`'s wait, so no upload outlasts that. */
+const admittedForMs = 2_000
+/** The least time between two reports of a problem, ms, so that the retries of pages do not fill a log. */
+const reportEveryMs = 60_000
+
+export interface MailboxHandlerOptions {
+  readonly store: BoxStore
+  readonly limits: Limits
+  readonly sha256: Sha256
+  /** Resolves with null if the client may use the room's boxes, or with the sentence that refuses it. May reject. */
+  readonly admit: (request: AuthorizeRequest, room: string) => Promise<string | null>
+  /** Gets a line for the operator when the store fails or is full. */
+  readonly onProblem: (line: string) => void
+}
+
+export interface MailboxRequest {
+  readonly method: string
+  /** The path and the query. `isMailboxUrl` holds for it. */
+  readonly url: string
+  /** By their names in lower case. */
+  readonly headers: AuthorizeRequest['headers']
+  /** The `addressKey` of the client. */
+  readonly address: string
+  /** The `nameOrigin` of a page that `origins` refuses, or else null. */
+  readonly foreignOrigin: string | null
+  readonly read: Read
+}
+
+export interface MailboxAnswer {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string>>
+  /** The body is this text, and then `copy`. */
+  readonly head: string
+  readonly copy: Uint8Array | undefined
+  /** To be called when the body is sent or the client is gone. Until then the request counts for the limits. */
+  readonly end: () => void
+}
+
+type Result = AnswerHead & { readonly copy?: Uint8Array }
+
+export class MailboxHandler {
+  readonly #options: MailboxHandlerOptions
+  readonly #transfers: Transfers
+  readonly #quotas: Quotas
+  #reportedAt = Number.NEGATIVE_INFINITY
+
+  constructor(options: MailboxHandlerOptions) {
+    this.#options = options
+    this.#transfers = new Transfers(options.limits)
+    this.#quotas = new Quotas(options.store, options.limits)
+  }
+
+  /** Never rejects. A `put` is answered after the store has it. */
+  async answer(request: MailboxRequest): Promise<MailboxAnswer> {
+    const body = new Body(request.read, this.#options.limits)
+    let transfer: Transfer | undefined
+    try {
+      transfer = this.#transfers.begin(request.address)
+      return answerOf(request.headers, await this.#serve(request, body, transfer), transfer.end)
+    } catch (error) {
+      const { refused, message } = this.#refusalOf(error)
+      transfer?.resize(0)
+      if (transfer) await body.discard()
+      return answerOf(request.headers, { refused, message }, transfer?.end)
+    }
+  }
+
+  async #serve(request: MailboxRequest, body: Body, transfer: Transfer): Promise<Result> {
+    const { store, limits, sha256 } = this.#options
+    if (request.foreignOrigin !== null)
+      throw new MailboxRefusal('origin', `the server lets in no pages of ${request.foreignOrigin}`)
+    if (request.method !== 'POST') throw new MailboxRefusal('malformed', 'expected the method POST')
+    const head = await body.head()
+    const admittedAt = performance.now()
+    await this.#admit(request, head)
+    const box = prefixOf(head.room, sha256) + head.box
+    if (head.type !== 'put') {
+      await body.copy(0)
+      if (head.type === 'get') return this.#get(box, head.id, transfer)
+      return { ids: await store.list(box), copyBytes: limits.copyBytes }
+    }
+    if (head.bytes > limits.copyBytes)
+      throw new MailboxRefusal('copyBytes', tooLargeMessage(head.bytes, limits.copyBytes))
+    await transfer.reserve(head.bytes)
+    const bytes = await body.copy(head.bytes)
+    if (sha256(bytes) !== head.id) throw new MailboxRefusal('damaged', "expected the copy's SHA-256 as its id")
+    if (performance.now() - admittedAt > admittedForMs) await this.#admit(request, head)
+    await this.#quotas.put(request.address, { box, id: head.id, bytes, replaces: head.replaces })
+    return {}
+  }
+
+  /** A damaged copy is served as it is. The page then reports and replaces it. */
+  async #get(box: string, id: string, transfer: Transfer): Promise<Result> {
+    const { store, limits } = this.#options
+    await transfer.reserve((await store.sizes(box)).get(id) || limits.copyBytes)
+    const copy = await store.get(box, id)
+    transfer.resize(copy?.length ?? 0)
+    return copy ? { bytes: copy.length, copy } : {}
+  }
+
+  async #admit({ url, headers }: MailboxRequest, { room, token }: RequestHead): Promise<void> {
+    // The hooks see the URL that they see for the page's WebSocket.
+    const request = { url: url.slice(0, -mailboxQuery.length - 1), headers, token }
+    const refusal = await this.#options.admit(request, room).catch(() => {
+      throw new MailboxRefusal('unavailable', 'the server could not check the token')
+    })
+    if (refusal !== null) throw new MailboxRefusal('unauthorized', refusal)
+  }
+
+  /** The text of a store's error stays on the server, since it may have a path or a credential. */
+  #refusalOf(error: unknown): MailboxRefusal {
+    if (error instanceof MailboxRefusal) {
+      if (error.refused === 'bytes') this.#report(error.message)
+      return error
+    }
+    this.#report(`the storage of mailboxes has failed: ${error instanceof Error ? error.message : typeof error}`)
+    return new MailboxRefusal('unavailable', "the server's storage has failed, and its log has the cause")
+  }
+
+  #report(line: string): void {
+    if (performance.now() - this.#reportedAt < reportEveryMs) return
+    this.#reportedAt = performance.now()
+    this.#options.onProblem(line)
+  }
+}
+
+/** The answer to a request with these headers. A page of a refused origin may read it too, so that it learns why. */
+export function answerOf(
+  { origin }: MailboxRequest['headers'],
+  { copy, ...head }: Result,
+  end: () => void = () => {},
+): MailboxAnswer {
+  const isPage = typeof origin === 'string' && /^[!-~]+$/.test(origin)
+  const headers = {
+    // No browser shows or runs this type. No cache keeps the answer to a POST.
+    'content-type': mailboxContentType,
+    'x-content-type-options': 'nosniff',
+    ...(isPage && { 'access-control-allow-origin': origin, 'access-control-allow-credentials': 'true' }),
+  }
+  return { status: head.refused ? mailboxRefusals[head.refused] : 200, headers, head: headLine(head), copy, end }
+}

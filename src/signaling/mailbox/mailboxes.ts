@@ -1,0 +1,85 @@
+/** The mailboxes of a server in Node: its store, and the handler on Node's HTTP. */
+import { createHash } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { DirectoryStore } from './directory.js'
+import { answerOf, MailboxHandler, type MailboxHandlerOptions, type MailboxRequest } from './handler.js'
+import { completeMailboxLimits } from './limits.js'
+import { readerOf, sendAnswer } from './node-http.js'
+import type { MailboxOptions } from './options.js'
+import { SharedStore } from './shared-store.js'
+import { prefixOf, type Sha256 } from './store.js'
+
+/** A download may stand still for this many times `stalledMs`, since the buffers of a proxy hide a slow line's progress. */
+const downloadPatience = 4
+
+const sha256: Sha256 = (data) => createHash('sha256').update(data).digest('hex')
+const onProblem = (line: string): void => process.emitWarning(`comity signaling: ${line}`)
+
+export class Mailboxes {
+  readonly #handler: MailboxHandler
+  /** Null with an app's own storage. */
+  readonly #directory: DirectoryStore | null
+  readonly #pieceMs: number
+  /** The sockets with a request under way. */
+  readonly #sockets = new Set<Socket>()
+
+  /** `options` have passed `checkMailboxOptions`. Throws TypeError or RangeError for a bad limit. */
+  constructor(options: MailboxOptions, admit: MailboxHandlerOptions['admit']) {
+    const limits = completeMailboxLimits(options.limits)
+    const store = options.storage
+      ? new SharedStore(options.storage, limits.stalledMs)
+      : new DirectoryStore(options.directory, { unusedMs: limits.unusedMs, onProblem })
+    this.#directory = store instanceof DirectoryStore ? store : null
+    this.#handler = new MailboxHandler({ store, limits, sha256, admit, onProblem })
+    this.#pieceMs = downloadPatience * limits.stalledMs
+  }
+
+  /** Rejects with Node's own error if the directory cannot be made or written. */
+  async open(): Promise<void> {
+    await this.#directory?.open()
+  }
+
+  /** Cuts the requests under way, and resolves when their writes have ended. */
+  async close(): Promise<void> {
+    for (const socket of this.#sockets) socket.destroy()
+    await this.#directory?.close()
+  }
+
+  /** Deletes the boxes of a room. Resolves with false for an app's own storage, which has no such call. */
+  async delete(room: string): Promise<boolean> {
+    await this.#directory?.delete(prefixOf(room, sha256))
+    return this.#directory !== null
+  }
+
+  /** Resolves when the answer is sent, or the client is gone. Never rejects. */
+  async serve(
+    request: IncomingMessage,
+    response: ServerResponse,
+    client: Pick<MailboxRequest, 'address' | 'foreignOrigin'>,
+  ): Promise<void> {
+    const { method = '', url = '', headers, socket } = request
+    // The request is pipelined behind another, which no browser does. Its response might never tell its end.
+    if (!response.socket) return void socket.destroy()
+    this.#sockets.add(socket)
+    let isOpen = true
+    const closed = new Promise<void>((resolve) => {
+      response.once('close', () => {
+        isOpen = false
+        this.#sockets.delete(socket)
+        resolve()
+      })
+    })
+    const answer = await this.#handler.answer({ method, url, headers, ...client, read: readerOf(request) })
+    if (isOpen) sendAnswer(response, answer, this.#pieceMs)
+    await closed
+    answer.end()
+  }
+}
+
+/** The answer of a server without mailboxes. A page of another origin could not read a plain 426. */
+export function refuseWithoutMailboxes(request: IncomingMessage, response: ServerResponse): void {
+  const message = 'the server has no mailboxes: start it with --mailbox DIRECTORY, or give it the option mailbox'
+  const { status, headers, head } = answerOf(request.headers, { refused: 'no-mailbox', message })
+  request.resume().once('end', () => response.writeHead(status, { ...headers, connection: 'close' }).end(head))
+}

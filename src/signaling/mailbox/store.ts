@@ -1,0 +1,22 @@
+import type { MailboxStorage } from '../../shared/mailbox.js'
+
+/**
+ * Where a server keeps its boxes. A box's name has 64 hex digits here: `prefixOf` its room, and then the page's box.
+ * `put` overwrites a copy of the same id, which may be damaged. A `list` during a `put` shows the old copies, the new
+ * one, or both. The store itself deletes the boxes that have had no `list` or `put` for the limit `unusedMs`.
+ */
+export interface BoxStore extends MailboxStorage {
+  /** The bytes of all copies. */
+  readonly bytes: number
+  /** The bytes of each copy of the box, by its id. 0 if the store does not know them. */
+  sizes(box: string): Promise<ReadonlyMap<string, number>>
+}
+
+/** The SHA-256 of bytes, or of a text's UTF-8, as 64 hex digits. */
+export type Sha256 = (data: Uint8Array | string) => string
+
+/** The 32 hex digits that begin the names of a room's boxes. So a token for one room opens no box of another. */
+export function prefixOf(room: string, sha256: Sha256): string {
+  // Unlike UTF-8, JSON keeps two names apart that differ in a lone surrogate.
+  return sha256(JSON.stringify(room)).slice(0, 32)
+}
