@@ -35,7 +35,11 @@ afterAll(() => Promise.all([maker.remove(), app.remove()]))
 
 async function photograph({ page }: Visitor, name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS']
-  if (folder) await page.screenshot({ path: `${folder}/${name}.png` })
+  if (!folder) return
+  for (const width of [375, 800]) {
+    await page.setViewportSize({ width, height: 720 })
+    await page.screenshot({ path: `${folder}/${name}-${width}.png` })
+  }
 }
 
 const hostings = everyNth(['npm run dev', 'a static build with a Nostr relay'], 2)
@@ -104,17 +108,20 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await ann.sees('You speak, 1 waiting')
     for (const one of [ann, bob]) await one.sees('Applause: 6')
 
-    await photograph(bob, 'conflicts')
-    for (const [hasText, name] of [
-      ['title', 'Keep mine'],
-      ['place', 'Discard'],
-    ] as const)
-      await bob.page.getByRole('alert').filter({ hasText }).getByRole('button', { name }).click()
+    const conflict = bob.page.getByRole('alert')
+    for (const heading of ['Conflict 1 of 2', 'Conflict']) {
+      await expect(conflict.getByRole('heading')).toHaveText(heading)
+      await expect(conflict.getByRole('definition')).toHaveText(['of Ann', 'of Bob'])
+      await photograph(bob, 'conflict')
+      await bob.press((await conflict.innerText()).includes('title') ? 'Use the other value' : 'Keep the current value')
+    }
     await expect(bob.page.getByRole('alert')).toHaveCount(0)
     const stored = await ann.page.evaluate(() =>
       Promise.all(['title', 'place', 'first'].map((key) => room.store.get(key))),
     )
     expect(stored).toMatchObject([{ value: 'of Bob' }, { value: 'of Ann' }, { value: 1 }])
+    await bob.page.context().setOffline(true)
+    await bob.sees('You are offline')
   })
 
   if (!isThorough) return
@@ -166,7 +173,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     const { ann, bob } = await meet()
     await bob.closeLid()
     for (const button of ['Applause', 'Speak']) await ann.press(button)
-    for (const text of ['waits for the other members', 'Not available', 'The others do not answer'])
+    for (const text of ['waits for the other members', 'Not available', 'The others do not answer', 'not saved yet'])
       await ann.sees(text)
     await photograph(ann, 'waiting')
     await ann.press('Go on without them')
@@ -205,7 +212,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     const session = await ann.page.context().newCDPSession(ann.page)
     await session.send('Storage.clearDataForOrigin', { origin: new URL(url).origin, storageTypes: 'all' })
     await ann.open(link)
-    await ann.sees('No member is online')
+    await ann.sees('No member was found')
     await photograph(ann, 'no-member')
     for (const button of ['Start this room again', 'Speak']) await ann.press(button)
     await ann.sees('You speak')
