@@ -157,6 +157,8 @@ const serverMessageSchema = s.variant('type', {
     ice: s.optional(iceSchema),
     /** Set if a keeper has stored the room. This server then lets no page found it (M7). */
     kept: s.optional(s.boolean),
+    /** Set after an outage: for this long `peers` may lack a page that has yet to dial again, ms (X2). */
+    unsureMs: s.optional(s.number(0, waitMsMax)),
   },
   /** This server keeps rooms, and at present not this one. `message` is a sentence that says why. */
   unkept: { message: s.text(messageLengthMax) },

@@ -136,6 +136,8 @@ export class Channel {
   readonly #authorizing: ((isRefused: boolean) => void)[] = []
   /** Whether the server said at the last entry that a keeper has stored the room (M7). */
   isKept = false
+  /** Until this time of the platform's clock, `peers` may lack a page that has yet to dial again, ms (X2). */
+  unsureUntil?: number
 
   constructor(url: string, options: ChannelSettings) {
     this.url = url
@@ -413,6 +415,7 @@ export class Channel {
     this.#serverId = message.serverId
     this.#heldId = message.roomId
     this.isKept = message.kept === true
+    this.unsureUntil = this.#upSince + (message.unsureMs ?? 0)
     this.#tellsForgotten = message.tellsForgotten === true
     for (const { peerId, browserId } of message.peers) {
       if (peerId !== this.#identity.peerId) this.#peers.set(peerId, browserId)

@@ -249,6 +249,11 @@ export class SignalingClient {
     return this.#channels.some(({ up, isKept }) => up && isKept)
   }
 
+  /** True for a while after a server's outage, in which its list of peers may lack a page that has yet to dial again (X2). */
+  get isUnsure(): boolean {
+    return this.#channels.some(({ unsureUntil = 0 }) => unsureUntil > this.#platform.now())
+  }
+
   /** The routes to each peer that a server relays to. */
   get routes(): ReadonlyMap<string, readonly string[]> {
     const routes = new Map<string, string[]>()

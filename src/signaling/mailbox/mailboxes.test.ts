@@ -79,7 +79,7 @@ describe('X5: a directory', () => {
     await Promise.all([put(trip, first), put(other, first)])
     await server.deleteMailbox('trip')
     expect([await trip.list(box), await other.list(box)]).toEqual([[], [first.id]])
-    expect(readdirSync(directory)).toHaveLength(1)
+    expect(readdirSync(directory).filter((name) => name.endsWith(box))).toHaveLength(1)
     rmSync(directory, { recursive: true })
     await put(other, second)
     expect(await other.list(box)).toEqual([second.id])

@@ -190,6 +190,7 @@ export class RedisRooms<M extends BackendMember> {
     seats = [],
     roomId,
     isKept,
+    unsureMs = 0,
     removals = [],
   }: Extract<RoomEvent, { type: 'entered' }>): void {
     const occupant = occupantOf(seat)
@@ -211,6 +212,7 @@ export class RedisRooms<M extends BackendMember> {
         peers,
         roomId: JSON.parse(roomId ?? 'null'),
         ...(isKept && { kept: true }),
+        ...(unsureMs > 0 && { unsureMs }),
         ...(local.member.user && { removals: removals.map(({ user, ms }) => ({ user, ms })) }),
       })
     }

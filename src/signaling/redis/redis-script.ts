@@ -6,6 +6,7 @@
  * Texts of clients arrive as JSON and are never decoded: Redis's decoder throws for a lone surrogate.
  */
 import { waitMsMax } from '../protocol.js'
+import { dialAgainMs } from '../rooms/attendance.js'
 import { leaveWithinMs, removalsMax, type StoredRemoval } from '../rooms/removals.js'
 import { bringMs, earlierLifeWaitsMs, restartFactor } from '../rooms/rooms.js'
 
@@ -55,7 +56,15 @@ export type Renewal = readonly [hasMore: number, isFull: number]
 
 /** `forgetInMs`: when the room's id is to be forgotten. Absent while the room has a holder, or no id. */
 export type RoomEvent = { room: Encoded; forgetInMs?: number } & (
-  | { type: 'entered'; seat: Seat; seats?: Seat[]; roomId?: Encoded; isKept?: boolean; removals?: StoredRemoval[] }
+  | {
+      type: 'entered'
+      seat: Seat
+      seats?: Seat[]
+      roomId?: Encoded
+      isKept?: boolean
+      unsureMs?: number
+      removals?: StoredRemoval[]
+    }
   | { type: 'removed'; user: string }
   | { type: 'refused'; id: string; reason: 'replaced' | 'room-full' | 'server-full' | 'out-of-memory' | 'removed' }
   | { type: 'registered'; id: string; roomId: Encoded; isNew: boolean }
@@ -78,6 +87,8 @@ export const keyNames = [
   'keptOrder',
   'keptCounts',
   'removals',
+  'broken',
+  'unsure',
 ] as const
 /** What the script publishes to a process that has renewed its members. */
 export const renewedNote = 'renewed'
@@ -93,7 +104,7 @@ const batchMax = 200
  * `allow-oom` the script would not learn of the limit.
  */
 export const script = `
-local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart, keptNumber
+local life = KEYS[1]      -- hash: runId, serverId, startedAt, isRestart, keptNumber, blankUntil
 local rooms = KEYS[2]     -- hash: name -> JSON of { seats, roomId, forgetAt, settledAt }
 local vacant = KEYS[3]    -- sorted set: rooms with an id and without members, by forgetAt
 local processes = KEYS[4] -- sorted set: living processes, by the time at which they expire
@@ -103,6 +114,8 @@ local kept = KEYS[7]      -- hash: name -> JSON of { browserId, address, place }
 local keptOrder = KEYS[8] -- sorted set, by text: the places "ADDRESS NUMBER ROOM", with numbers that rise
 local keptCounts = KEYS[9] -- sorted set: addresses, by the number of their kept names
 local removals = KEYS[10] -- hash: name -> JSON of a list of { user, endsAt }, the oldest first
+local broken = KEYS[11]   -- sorted set: rooms in which a connection has broken lately, by that time
+local unsure = KEYS[12]   -- sorted set: rooms by the time until which pages may dial again; 0 if founded while blank
 local request, settings, caller = cjson.decode(ARGV[1]), cjson.decode(ARGV[2]), ARGV[3]
 local clock = redis.call('TIME')
 local now = tonumber(ARGV[4]) or clock[1] * 1000 + math.floor(clock[2] / 1000)
@@ -115,16 +128,43 @@ redis.call('ZREM', processes, '')
 local function publish(process, room, event)
   event.room = room.name
   event.forgetInMs = room.forgetAt and room.forgetAt - now
-  redis.call('PUBLISH', settings.channel .. process, cjson.encode(event))
+  return redis.call('PUBLISH', settings.channel .. process, cjson.encode(event))
 end
 
 -- Publishes once to each process that has a member in the room, except to the process 'skipped'.
+-- Returns whether one of them no longer listens.
 local function broadcast(room, event, skipped)
   local told = { [skipped or ''] = true }
+  local isUnheard = false
   for _, seat in ipairs(room.seats) do
-    if not told[seat.process] then publish(seat.process, room, event) end
+    if not told[seat.process] and publish(seat.process, room, event) == 0 then isUnheard = true end
     told[seat.process] = true
   end
+  return isUnheard
+end
+
+-- Stands for a room in 'broken' and 'unsure', where long names would keep a full Redis full.
+local function tagOf(name)
+  return string.sub(redis.sha1hex(name), 1, 16)
+end
+
+-- The room's list of peers may lack pages until they have dialed again (X2).
+local function awaitPages(tag)
+  redis.call('ZADD', unsure, now + ${dialAgainMs}, tag)
+end
+
+-- When a process begins or ends, the connections that broke lately may have been its own or its predecessor's.
+local function awaitBroken()
+  for _, tag in ipairs(redis.call('ZRANGE', broken, 0, -1)) do awaitPages(tag) end
+end
+
+-- A new or restarted Redis is blank until this time: it may not know the rooms that are in use.
+local function blankUntil()
+  return tonumber(redis.call('HGET', life, 'blankUntil') or 0)
+end
+
+local function expire(key, from, to)
+  for _, name in ipairs(redis.call('ZRANGE', key, from, to, 'BYSCORE')) do redis.call('ZREM', key, name) end
 end
 
 local function save(room)
@@ -226,6 +266,7 @@ local function leave(name, id, forgetAt)
   release(room, seat, forgetAt)
   save(room)
   broadcast(room, { type = 'left', seat = seat })
+  return true
 end
 
 local function drop(name)
@@ -265,6 +306,11 @@ local calls = {}
 function calls.open()
   if request.previous then finish(request.previous) end
   finishUpTo(now)
+  awaitBroken()
+  if redis.call('HGET', life, 'runId') ~= request.runId and settings.settleMs > 0 then
+    redis.call('HSET', life, 'blankUntil', now + ${dialAgainMs})
+    expire(unsure, 0, '+inf')
+  end
   -- Without a living process no member was connected, so ids may have been forgotten although their rooms go on (N1).
   if redis.call('HGET', life, 'runId') ~= request.runId or redis.call('ZCARD', processes) == 0 then
     finishUpTo('+inf')
@@ -279,12 +325,16 @@ function calls.renew()
   redis.call('ZADD', processes, now + settings.expiryMs, caller)
   redis.call('PUBLISH', settings.channel .. caller, '${renewedNote}')
   finishUpTo(now)
+  expire(broken, 0, now - ${dialAgainMs})
+  if now >= blankUntil() then expire(unsure, 0, now) end
   local process, endedAt = unpack(redis.call('ZRANGE', ended, 0, 0, 'WITHSCORES'))
   if process then
     local entries = redis.call('ZRANGE', seats, '[' .. process .. ' ', '(' .. process .. '!', 'BYLEX', 'LIMIT', 0, ${batchMax})
     for _, entry in ipairs(entries) do
       local id, name = string.match(entry, '^(%S+ %S+) (.*)$')
       leave(name, id, endedAt + idleMsOf(name))
+      redis.call('ZADD', broken, now, tagOf(name))
+      awaitPages(tagOf(name))
       redis.call('ZREM', seats, entry)
     end
     if #entries < ${batchMax} then redis.call('ZREM', ended, process) end
@@ -297,6 +347,7 @@ end
 
 function calls.close()
   finish(caller)
+  awaitBroken()
 end
 
 function calls.enter()
@@ -316,11 +367,13 @@ function calls.enter()
   end
   if replaced then release(room, replaced, now + idleMsOf(room.name)) end
   -- Before the replaced seat is overwritten, so that its process is told.
-  broadcast(room, { type = 'entered', seat = seat }, caller)
+  if broadcast(room, { type = 'entered', seat = seat }, caller) then awaitPages(tagOf(room.name)) end
   room.seats[index or #room.seats + 1] = seat
   redis.call('ZADD', seats, 0, seat.id .. ' ' .. room.name)
   save(room)
   local event = { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId, isKept = isKept(room.name) }
+  local sureAt = tonumber(redis.call('ZSCORE', unsure, tagOf(room.name)) or blankUntil())
+  event.unsureMs = math.max(0, math.min(${dialAgainMs}, math.ceil(sureAt - now)))
   event.removals = request.user and removalsOf(room.name)
   publish(caller, room, event)
 end
@@ -337,6 +390,7 @@ function calls.register()
     local settledAt = startedAt + settings.settleMs * (isRestart == '1' and ${restartFactor} or 1)
     local ms = math.min(${waitMsMax}, math.ceil(math.max(settledAt, room.settledAt or 0) - now))
     if ms > 0 then return publish(caller, room, { type = 'wait', id = seat.id, ms = ms }) end
+    if now < blankUntil() then redis.call('ZADD', unsure, 'NX', 0, tagOf(room.name)) end
   end
   room.roomId = room.roomId or request.roomId
   if room.roomId == request.roomId then
@@ -348,7 +402,10 @@ function calls.register()
 end
 
 function calls.leave()
-  leave(request.room, request.id, now + (request.isGoodbye and settings.roomLeftMs or idleMsOf(request.room)))
+  local forgetAt = now + (request.isGoodbye and settings.roomLeftMs or idleMsOf(request.room))
+  if leave(request.room, request.id, forgetAt) and not request.isGoodbye then
+    redis.call('ZADD', broken, now, tagOf(request.room))
+  end
 end
 
 function calls.free()

@@ -70,6 +70,22 @@ describe('servers on Redis', () => {
     expect(JSON.stringify(one.statuses.all)).not.toContain('sesame')
   })
 
+  it.each(['closed', 'killed'])('[X2] are unsure only of the rooms that were in use at a %s process', async (end) => {
+    setTiming({ renewMs: 1e6, expiryMs: 2e6 })
+    const first = await serve()
+    const leaver = await found(first.url, 'ben', 'left')
+    leaver.send({ type: 'leave' })
+    await leaver.closed
+    await found(first.url)
+    // A killed process leaves its keys as they are now.
+    const keys = end === 'killed' ? ((await redis.command('KEYS', '*')) as string[]) : []
+    for (const key of keys) await redis.command('COPY', key, key.replace('comity', 'killed'))
+    await first.close()
+    const { url } = await serve({}, end === 'killed' ? 'killed' : 'comity')
+    expect((await bench.entered(url, 'room', 'newcomer')).answer.unsureMs).toBeGreaterThan(0)
+    expect((await bench.entered(url, 'left', 'newcomer')).answer.unsureMs).toBeUndefined()
+  })
+
   it('[N1] keep the ids of a recent snapshot, and drop its members', async () => {
     const server = await serve()
     const { answer } = await found(server.url)
@@ -78,7 +94,7 @@ describe('servers on Redis', () => {
     await redis.run()
     await server.back()
     const bob = await bench.entered(server.url, 'room', 'bob')
-    expect(bob.answer).toMatchObject({ roomId: 'id', peers: [] })
+    expect(bob.answer).toMatchObject({ roomId: 'id', peers: [], unsureMs: expect.any(Number) })
     expect(bob.answer.serverId).not.toBe(answer.serverId)
   })
 

@@ -147,6 +147,17 @@ describe.for(['in memory', 'on Redis'])('rooms %s', (where) => {
     expect(here.count()).toEqual({ rooms: 0, peers: 0 })
   })
 
+  test('[X2] without a state, is unsure of each room that it has not seen founded, until pages have dialed', async () => {
+    const [here, there] = await open({}, 2_000)
+    now = 3_000
+    const founder = await enter(here, 'founder', { room: 'new' })
+    await founder.register('id')
+    expect((await enter(there, 'second', { room: 'new' })).answer.unsureMs).toBeUndefined()
+    expect((await enter(there, 'early')).answer.unsureMs).toBe(12_000)
+    now = 15_000
+    expect((await enter(there, 'late')).answer.unsureMs).toBeUndefined()
+  })
+
   test('passes signals and packets on in order, within the room, and ahead of the goodbye', async () => {
     const [here, there] = await open()
     const [near, far] = [await enter(here, 'near', { relays: true }), await enter(there, 'far', { relays: true })]

@@ -27,6 +27,8 @@ export interface Entered {
   readonly roomId: string | null
   /** Set if a keeper has stored the room (M7). */
   readonly kept?: true
+  /** Set after an outage: for this long `peers` may lack a page that has yet to dial again, ms (X2). */
+  readonly unsureMs?: number
   /** Set for a member with a user. */
   readonly removals?: readonly Removal[]
 }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Packet } from '../packet.js'
 import type { Freeing } from '../protocol.js'
+import { Attendance, type Attendee, attendeesOf, saysMoreThanIds } from './attendance.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
 import { Removals, removedMessage, type StoredRemoval } from './removals.js'
 import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
@@ -12,6 +13,8 @@ export interface MemoryBackendOptions {
   readonly settleMs: number
   /** What the server knew before it restarted. */
   readonly saved?: SavedRooms | null
+  /** The `attendees` of the previous run, for a server that has saved nothing else. */
+  readonly attendees?: readonly Attendee[] | undefined
   /** Called when the result of `save` may have changed. */
   readonly onChange?: () => void
   /** The clock, ms. Default: `performance.now`. */
@@ -26,15 +29,19 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   readonly #onChange: () => void
   readonly #rooms: Rooms<M>
   readonly #removals: Removals
+  readonly #attendance: Attendance
   readonly #roomOf = new Map<M, Room<M>>()
   /** For rooms whose peers wait for others that had the room: fires when the room's id is to be forgotten. */
   readonly #forgetTimers = new Map<Room<M>, NodeJS.Timeout>()
   #listener!: BackendListener<M>
 
-  constructor({ limits, settleMs, saved, onChange = () => {}, now }: MemoryBackendOptions) {
+  constructor({ limits, settleMs, saved, attendees, onChange = () => {}, now }: MemoryBackendOptions) {
     this.#now = now ?? (() => performance.now())
     this.#onChange = onChange
     this.#removals = new Removals(saved?.removed)
+    // A server that does not settle has had no previous run that a page could know.
+    const before = saved ? attendeesOf(saved) : (attendees ?? (settleMs > 0 ? null : []))
+    this.#attendance = new Attendance(before, this.#now())
     this.#rooms = new Rooms({ limits, settleMs, ...saved, now: this.#now() })
   }
 
@@ -56,8 +63,10 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     }
     const { room, replaced } = result
     this.#roomOf.set(member, room)
+    this.#attendance.enter(member)
     if (replaced) {
       this.#roomOf.delete(replaced)
+      this.#attendance.leave(replaced, true, this.#now())
       this.#listener.refused(replaced, 'replaced', replacedMessage)
     }
     const peers = [...room.members.values()].filter((other) => other !== member).map(peerOf)
@@ -65,7 +74,10 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     const removals = member.user && {
       removals: this.#removals.of(room.name, this.#now()).map(({ user, ms }) => ({ user, ms })),
     }
-    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId, ...kept, ...removals })
+    const unsureMs = this.#attendance.unsureMs(room.name, this.#now())
+    const notes = { ...kept, ...removals, ...(unsureMs > 0 && { unsureMs }) }
+    this.#onChange()
+    this.#listener.entered(member, { serverId: this.#serverId, peers, roomId: room.roomId, ...notes })
     this.#tellOthers(room, member, { type: 'peer-entered', ...peerOf(member) })
     this.#forgetInTime(room)
   }
@@ -79,6 +91,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     this.#listener.tell(member, result)
     if (member.keeperAddress !== undefined) this.#onChange()
     if (!isNew || result.type === 'wait') return
+    if (!request.existing) this.#attendance.founded(room.name)
     this.#listener.founded()
     this.#onChange()
     // Founders that were told to wait can go on now.
@@ -105,6 +118,8 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     if (!room) return
     this.#roomOf.delete(member)
     this.#rooms.leave(room, member, { now: this.#now(), isGoodbye })
+    this.#attendance.leave(member, isGoodbye, this.#now())
+    if (isGoodbye) this.#onChange()
     this.#tellOthers(room, member, { type: 'peer-left', peerId: member.peerId })
     this.#forgetInTime(room)
   }
@@ -130,7 +145,9 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   /** What the server's next run has to know. */
   save(): SavedRooms {
     const removed = this.#removals.saved
-    return { ids: this.#rooms.ids(this.#now()), kept: this.#rooms.kept, ...(removed.length > 0 && { removed }) }
+    const [ids, attendees] = [this.#rooms.ids(this.#now()), this.#attendance.save(this.#now())]
+    const attendance = saysMoreThanIds(attendees, ids) && { attendees }
+    return { ids, kept: this.#rooms.kept, ...(removed.length > 0 && { removed }), ...attendance }
   }
 
   count(): { rooms: number; peers: number } {

@@ -1,12 +1,14 @@
 /**
  * The room ids on the disk, so that a restarted server knows its rooms. The file contains only
- * names of rooms, their ids, their keepers and the keys of their removed users, never pages, signals or tokens.
+ * names of rooms, their ids, their keepers, the keys of their removed users and hashes of the browsers in them,
+ * never signals or tokens.
  */
 import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
 import { idLengthMax, roomLengthMax } from '../protocol.js'
+import type { Attendee } from './attendance.js'
 import type { KeptName } from './kept-names.js'
 import type { SavedRemovals } from './removals.js'
 
@@ -14,6 +16,7 @@ export interface SavedRooms {
   readonly ids: readonly (readonly [name: string, roomId: string])[]
   readonly kept: readonly KeptName[]
   readonly removed?: SavedRemovals | undefined
+  readonly attendees?: readonly Attendee[] | undefined
 }
 
 /** The least time between two writes, ms. Many rooms founded at once then cause few writes. */
@@ -27,6 +30,8 @@ const fileSchema = v.object({
   kept: v.optional(v.array(v.tuple([name(roomLengthMax), name(idLengthMax), v.string()])), []),
   /** Absent if there is none. Releases up to 0.6.0 neither write nor read it. */
   removed: v.optional(v.array(v.tuple([name(roomLengthMax), v.array(name(idLengthMax))]))),
+  /** Releases up to 0.10.0 neither write nor read it. */
+  attendees: v.optional(v.array(v.tuple([name(roomLengthMax), name(idLengthMax)]))),
 })
 
 export class StateFile {
@@ -120,15 +125,15 @@ function parse(text: string): SavedRooms | undefined {
   try {
     const parsed = v.safeParse(fileSchema, JSON.parse(text))
     if (!parsed.success) return undefined
-    const { rooms, kept, removed } = parsed.output
-    return { ids: rooms, kept, removed }
+    const { rooms, kept, removed, attendees } = parsed.output
+    return { ids: rooms, kept, removed, attendees }
   } catch {
     return undefined
   }
 }
 
-function format({ ids, kept, removed }: SavedRooms): string {
-  return `${JSON.stringify({ comitySignaling: 1, rooms: ids, ...(kept.length > 0 && { kept }), removed })}\n`
+function format({ ids, kept, removed, attendees }: SavedRooms): string {
+  return `${JSON.stringify({ comitySignaling: 1, rooms: ids, ...(kept.length > 0 && { kept }), removed, attendees })}\n`
 }
 
 /** Replaces the whole file or nothing, even if the machine stops meanwhile. */

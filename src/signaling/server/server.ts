@@ -19,6 +19,7 @@ import { isMailboxUrl } from '../mailbox-protocol.js'
 import { roomLengthMax, settleMsDefault, waitMsMax } from '../protocol.js'
 import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions, UserOf } from '../public.js'
 import { RedisBackend } from '../redis/redis-backend.js'
+import { type Attendee, attendeesOf } from '../rooms/attendance.js'
 import { MemoryBackend } from '../rooms/memory-backend.js'
 import { readStateFile, type SavedRooms, StateFile } from '../rooms/state-file.js'
 import { StunServer } from '../stun/stun.js'
@@ -232,10 +233,18 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
     if (given.stateFile === undefined) throw new TypeError(message)
     process.emitWarning(`comity signaling: ${message}`)
   }
-  const server = new WebSocketSignalingServer(options, saved, site)
+  const attendanceFile = attendanceFileOf(options)
+  // Without that file the server is only unsure of its rooms for a while, so a damaged one does not stop it.
+  const attendance = attendanceFile ? await readStateFile(attendanceFile).catch(() => null) : null
+  const server = new WebSocketSignalingServer(options, saved, site, attendance ? attendeesOf(attendance) : undefined)
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
+}
+
+/** Where a server with mailboxes and no state file notes the rooms in use, so that a restart delays no others (X2). */
+function attendanceFileOf({ stateFile, mailbox }: SignalingServerOptions): string | undefined {
+  return stateFile === undefined && mailbox?.directory ? join(mailbox.directory, 'attendance.json') : undefined
 }
 
 /** Checks the options that go with `userOf`. A server that forgot a removal would leave the links of absent pages uncut. */
@@ -275,7 +284,12 @@ class WebSocketSignalingServer implements SignalingServer {
   #url: string | undefined
 
   /** `saved` comes from the state file; null without one. */
-  constructor(options: SignalingServerOptions, saved: SavedRooms | null, site: Site | null) {
+  constructor(
+    options: SignalingServerOptions,
+    saved: SavedRooms | null,
+    site: Site | null,
+    attendees?: readonly Attendee[],
+  ) {
     const { server, port = signalingPortDefault } = options
     // With port 0 the port is new, so no member of an earlier run knows it.
     const { settleMs = port === 0 && !server && !options.redis ? 0 : settleMsDefault } = options
@@ -319,6 +333,7 @@ class WebSocketSignalingServer implements SignalingServer {
       limits: this.#limits,
       settleMs: saved ? 0 : settleMs,
       saved,
+      attendees,
       onChange: () => this.#state?.changed(),
     })
     this.#service = new SignalingService({
@@ -334,7 +349,10 @@ class WebSocketSignalingServer implements SignalingServer {
       },
     })
     const { stateFile } = options
-    this.#state = stateFile === undefined ? null : new StateFile(stateFile, () => memory.save())
+    const file = stateFile ?? attendanceFileOf(options)
+    const save = (): SavedRooms =>
+      stateFile ? memory.save() : { ids: [], kept: [], attendees: memory.save().attendees }
+    this.#state = file === undefined ? null : new StateFile(file, save)
   }
 
   get url(): string {

@@ -162,7 +162,7 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> {
+  get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> & { readonly isUnsure?: boolean | undefined } {
     const hasNoRoute = this.#unlinked().some((peerId) => this.#hasNoWay(peerId))
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     const unheard = this.#dialed().filter((peerId) => !this.#isHeard(peerId))
@@ -170,9 +170,22 @@ export class PageNetwork {
     const dialing = obstacle && obstacle === this.#platform.withoutRelay ? this.#unlinked() : those('failing')
     const shown = this.#shown()
     const keepers = shown.filter((peerId) => isKeeperId(this.#visible.get(peerId)))
-    const { objection, isClaiming, remedy, answer, isKept } = this.#signaling ?? {}
+    const { objection, isClaiming, remedy, answer, isKept, isUnsure } = this.#signaling ?? {}
     const [connecting, silent] = [those('connecting'), those('silent')]
-    return { shown, dialing, connecting, silent, obstacle, keepers, objection, isClaiming, remedy, answer, isKept }
+    return {
+      shown,
+      dialing,
+      connecting,
+      silent,
+      obstacle,
+      keepers,
+      objection,
+      isClaiming,
+      remedy,
+      answer,
+      isKept,
+      isUnsure,
+    }
   }
 
   /**
