@@ -16,7 +16,7 @@ import type { VariablesNews, VariablesNotice } from './variables.js'
  * The version of this protocol. Page and worker can come from different deployments if a file is
  * cached. It rises once in each release in which a message changes its form or its meaning.
  */
-export const bridgeVersion = 15
+export const bridgeVersion = 16
 
 /** A message of one life, in either direction. The page numbers the lives in a worker. */
 export interface Envelope {
@@ -96,10 +96,10 @@ export interface BeginRequest {
   readonly shared: Shared | null
   /** False if this peer must not found the room. */
   readonly create: boolean
-  /** The page has chosen `partition: 'continue'` or `'reopen'`. */
-  readonly continues: boolean
-  /** The page has chosen `'reopen'`, and has signaling (N12). */
-  readonly reopens?: boolean | undefined
+  /** The page's option, unless it is `'pause'`. Without signaling no visit has a look, so `'reopen'` counts as `'continue'`. */
+  readonly partition?: 'continue' | 'reopen' | undefined
+  /** The page has the option `mailbox` (X1). */
+  readonly hasMailbox?: boolean | undefined
   /** The page's option `continueAfter`, ms. */
   readonly continueAfter?: number | undefined
   /** The page's option `largeStore` (F5). */

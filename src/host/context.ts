@@ -4,7 +4,6 @@ import type { PeerId } from '../raft/entry.js'
 import type { Raft } from '../raft/raft.js'
 import type { Instant } from '../shared/instant.js'
 import type { Lookout } from './history/lookout.js'
-import type { Visit } from './history/visit.js'
 import type { OnlyKeepers } from './leader/only-keepers.js'
 import type { KeeperRest } from './timing/keeper-rest.js'
 import type { Abilities } from './wire/abilities.js'
@@ -42,10 +41,8 @@ export interface HostContext {
   readonly largeStore?: boolean | undefined
   /** Each carry of this peer ends with receipts, since copies of an ended history may turn up again (N4). */
   readonly leavesReceipts?: boolean | undefined
-  /** With `continueAfter`, once its code has loaded. Or the same object as `visit`. */
-  readonly lookout?: (Omit<Lookout, 'returned'> & Partial<Pick<Lookout, 'returned'>>) | undefined
-  /** Exists only with `partition: 'reopen'` and signaling (N12). */
-  readonly visit?: Visit | undefined
+  /** With `partition: 'reopen'` and signaling (N12), or with `continueAfter` once its code has loaded (N6). */
+  readonly lookout?: Lookout | undefined
   /** Exists only in a keeper with `voters: 'keepers'` (M9). */
   readonly onlyKeepers?: OnlyKeepers | undefined
   /** Exists only in a keeper (M6). */

@@ -25,7 +25,7 @@ import type { Peers } from './wire/peers.js'
 export interface HistoryActionsParts {
   readonly options: Pick<
     HostOptions,
-    'continues' | 'create' | 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'reopens' | 'self' | 'tokenFloor'
+    'create' | 'emit' | 'expectedRoomId' | 'listener' | 'merges' | 'partition' | 'self' | 'tokenFloor'
   >
   readonly log: Pick<EventLog, 'history'>
   readonly turns: Pick<Turns, 'now'>
@@ -101,7 +101,7 @@ export class HistoryActions implements OwnHistoryActions {
     } = this.#parts
     // Without a session of this life the page has sent no write, and the machine may be far behind.
     if (
-      options.continues &&
+      options.partition &&
       machine.peers.get(options.self.peerId)?.incarnation.nonce === options.self.incarnation.nonce
     )
       this.#unappliedFrom.set(lineage.foundation?.index, machine.appliedIndex + 1)

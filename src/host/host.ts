@@ -120,7 +120,7 @@ export class Host {
     const isShown = notice.type === 'condition' && notice.condition.visible && !conditions.isVisible
     if (isShown || notice.type === 'online') context.lookout?.returned?.()
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
-    else if (notice.type === 'shown') context.visit?.shown(notice.peerIds)
+    else if (notice.type === 'shown') context.lookout?.shown?.(notice.peerIds)
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
     else if (notice.type === 'condition') conditions.changed(notice.condition)
     else if (notice.type === 'role') {

@@ -8,11 +8,11 @@ import { KeptUnmerged } from './carry/kept-unmerged.js'
 import { keepTies } from './carry/ties.js'
 import { Channels } from './channels/channels.js'
 import { leaveCopy, leaveHistory } from './history/ending.js'
-import { Lookout } from './history/lookout.js'
 import { LostVotes } from './history/lost-votes.js'
 import { HistoryMerge } from './history/merge.js'
 import { judgeStandings } from './history/parting.js'
 import { Recovery } from './history/recover.js'
+import { RollCall } from './history/roll-call.js'
 import { takeInventory } from './inspection/inventory.js'
 import { AbsentParties } from './page/absent-parties.js'
 import { Inquiry } from './page/inquiry.js'
@@ -26,10 +26,10 @@ export const lateCode = {
   Channels,
   HistoryMerge,
   Inquiry,
-  Lookout,
   LostVotes,
   Presence,
   Recovery,
+  RollCall,
   answerLateCall,
   judgeStandings,
   keepTies,

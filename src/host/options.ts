@@ -72,10 +72,9 @@ export interface HostOptions {
   readonly tombstones?: Promise<readonly Tombstone[]> | undefined
   /** The page's option `create`. Only with true does this peer found a room anew whose logs are all deleted (N8). */
   readonly create?: boolean
-  /** The page has chosen `partition: 'continue'` or `'reopen'`, so its writes go on into a fork (N6). */
-  readonly continues?: boolean
-  /** The page has chosen `'reopen'` and has signaling, so each visit begins with a look (N12). */
-  readonly reopens?: boolean | undefined
+  /** As in `BeginRequest`. */
+  readonly partition?: 'continue' | 'reopen' | undefined
+  readonly hasMailbox?: boolean | undefined
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
   /** The page's option `largeStore` (F5). */

@@ -127,7 +127,6 @@ export class HostParts {
   readonly outputs: Outputs
   readonly #copyWatch: CopyWatch
   #lookout: HostContext['lookout']
-  #visit: Visit | undefined
   readonly #keeperRest: HostContext['keeperRest']
   readonly #onlyKeepers: HostContext['onlyKeepers']
 
@@ -198,12 +197,13 @@ export class HostParts {
 
   /** Begins to look for the others: at once with `'reopen'` (N12), and with `continueAfter` once its code is there (N6). */
   startLookout(): void {
-    const { late, continueAfter, reopens } = this.options
-    if (reopens) this.#lookout = this.#visit = new Visit(this.context, () => this.pageSide.page.leaderChanged())
+    const { late, continueAfter, partition, hasMailbox = false } = this.options
+    if (partition === 'reopen')
+      this.#lookout = new Visit(this.context, hasMailbox, () => this.pageSide.page.leaderChanged())
     if (continueAfter === undefined) return
-    late.need(({ Lookout }) =>
+    late.need(({ RollCall }) =>
       this.turns.run(() => {
-        this.#lookout = new Lookout(this.context, continueAfter)
+        this.#lookout = new RollCall(this.context, continueAfter)
       }),
     )
   }
@@ -298,7 +298,7 @@ export class HostParts {
       recover: (reply, founds) => this.histories.history.recovery.begin(reply, founds),
       merges: options.merges ?? null,
       lineage: () => this.histories.history.lineage,
-      continues: options.continues ?? false,
+      partition: options.partition,
       opening: (to) => this.members.departures.orderly.tellEarlier(to, options.self),
       wrote: () => this.log.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,
@@ -462,7 +462,7 @@ export class HostParts {
       successorBrowsers: shared?.browsers,
       settings: inMemory ? { ...settings, storage: 'memory' } : settings,
       create: this.options.create ?? false,
-      merges: this.options.continues ? this.options.merges : undefined,
+      merges: this.options.partition ? this.options.merges : undefined,
       actions,
       late: this.options.late,
       inTurn: (step) => this.turns.run(step),
@@ -500,11 +500,9 @@ export class HostParts {
       },
       continueAfter: this.options.continueAfter,
       largeStore: this.options.largeStore,
+      leavesReceipts: this.options.hasMailbox,
       get lookout() {
         return parts.#lookout
-      },
-      get visit() {
-        return parts.#visit
       },
       get keeperRest() {
         return parts.#keeperRest

@@ -276,8 +276,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       // A disk that has failed stops the host in another way.
       tombstones: identities.tombstones?.().catch(() => []),
       create: request.create,
-      continues: request.continues,
-      reopens: request.reopens,
+      partition: request.partition,
+      hasMailbox: request.hasMailbox,
       continueAfter: request.continueAfter,
       largeStore: request.largeStore,
       ...(this.#merges && { merges: this.#merges }),

@@ -5,7 +5,7 @@
 
 import type { Merges } from '../../contract/merges.js'
 import type { Founding, MemberRecord, Shared, Successor } from '../../contract/messages.js'
-import type { Claimed } from '../../contract/protocol.js'
+import type { BeginRequest, Claimed } from '../../contract/protocol.js'
 import type { RoomSettings } from '../../machine/command.js'
 import { type Failure, internalFailure } from '../../shared/failure.js'
 import { leaveWithinMax } from '../../shared/life.js'
@@ -388,8 +388,8 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker find or found the room. */
   async #begin(life: PageLife, port: PeerPort): Promise<void> {
-    const { learnerOnly, state, user, settings, links, create, keys } = this.#joining
-    const request = {
+    const { learnerOnly, state, user, settings, links, create, keys, partition } = this.#joining
+    const request: BeginRequest = {
       links,
       linkKey: keys?.linkKey ?? null,
       learnerOnly,
@@ -397,8 +397,7 @@ export class PagePeer implements SharedRoom {
       user,
       settings,
       create,
-      continues: this.partition !== 'pause',
-      reopens: this.#reopening && Boolean(life.registrar),
+      partition: partition === 'pause' ? undefined : life.registrar ? partition : 'continue',
       continueAfter: this.#joining.continueAfter,
       largeStore: this.#joining.largeStore,
       merges: this.#merges,

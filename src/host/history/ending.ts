@@ -83,7 +83,7 @@ export function leaveHistory(
   peers.flush()
   parts.log.history('this history ends, and merges into', successor)
   // N3: a page that must not found the room can go on only from a saved state.
-  const isNeeded = options.continues && (options.reopens || !options.create) && logged.roomId !== null
+  const isNeeded = options.partition && (options.partition === 'reopen' || !options.create) && logged.roomId !== null
   const ended = history.lineage && endedStoreOf(logged, history.lineage, ties, calls, isNeeded)
   const state = ended &&
     !options.self.resident && { state: { index: appliedIndex, data: encodeMachine({ ...logged, successor: null }) } }

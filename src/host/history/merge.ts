@@ -106,8 +106,8 @@ export class HistoryMerge {
   }
 
   heard({ peerId, lineage }: Stranger, claim: HistoryClaim): void {
-    const { raft, machine, visit } = this.#context
-    visit?.judged(peerId, claim.hasQuorum)
+    const { raft, machine, lookout } = this.#context
+    lookout?.judged?.(peerId, claim.hasQuorum)
     const mine = this.#lineage()
     if (!mine || machine.successor) return
     const hasQuorum = raft.hasQuorum && !this.#isLooking
@@ -117,7 +117,7 @@ export class HistoryMerge {
     const other: History = { lineage, claim }
     if (!yieldsTo(own, other)) return
     // N12: a page that only reads must not reset the counters and phases of one that has worked.
-    if (visit?.isLooking && isAhead(own, other)) return
+    if (lookout?.reopens && lookout.isLooking && isAhead(own, other)) return
     if (hasQuorum) this.#end(own, other)
     else this.#leave(own, other)
   }

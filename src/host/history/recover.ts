@@ -100,7 +100,7 @@ export class Recovery {
 
   /** The page calls `recover()`. */
   begin(done: Done, founds: Founding = 'after-search'): void {
-    const { raft, self, now, lookout, visit, peers } = this.#context
+    const { raft, self, now, lookout, peers } = this.#context
     if (raft.hasQuorum) {
       done(refused('the room has its quorum: there is nothing to recover'))
       return
@@ -110,7 +110,7 @@ export class Recovery {
       return
     }
     // N12: a new tab has found the room if the log of a closed tab has it.
-    const hasLog = visit && peers.all().some(({ resident, founded }) => resident && founded)
+    const hasLog = lookout?.reopens && peers.all().some(({ resident, founded }) => resident && founded)
     const isOutside = raft.configuration.voters.length === 0 && !hasLog
     if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {
       done(refused(`this peer has not reached the room yet, and looks for it for ${foundAnewAfter} ms`))
@@ -192,8 +192,8 @@ export class Recovery {
    * agree when it wakes up, to a history that was begun without regard to its log.
    */
   #peersToAsk(): readonly Peer[] {
-    const { peers, continueAfter, visit } = this.#context
-    const asksAll = !continueAfter && !visit
+    const { peers, lookout } = this.#context
+    const asksAll = !lookout
     const all = peers.all()
     // Each peer is pinged within its turn. One more round is for the answer.
     const silentAfter = (turnsOf(all.length) + 1) * pingEvery

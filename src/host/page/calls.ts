@@ -37,6 +37,7 @@ import type { HostContext } from '../context.js'
 import { HostFailure } from '../failure.js'
 import type { EventLog } from '../inspection/event-log.js'
 import type { LateCode } from '../late-code.js'
+import type { HostOptions } from '../options.js'
 import type { Item } from '../wire/frame.js'
 import { EndedSessions } from './ended-sessions.js'
 import { Testament } from './goodbye.js'
@@ -60,8 +61,7 @@ export interface PageSideOptions {
   readonly recover: (reply: (reply: Reply<null>) => void, founds?: Founding) => void
   readonly merges: MergeRecords | null
   readonly lineage: () => Lineage | null
-  /** The page has chosen `partition: 'continue'` or `'reopen'`. */
-  readonly continues: boolean
+  readonly partition: HostOptions['partition']
   /** A write of the page was answered. */
   readonly wrote: () => void
   /** The peer that should lead if this one leaves, or null. */
@@ -324,7 +324,7 @@ export class PageSide {
   /** This peer has moved to a new history, with its session and its locks (N3). */
   enteredNewHistory(): void {
     // A write that goes on may be in both histories. Only origins tell that apart at their merge (N4).
-    if (!this.#options.continues || this.#context.machine.version < originsSince) this.#session.enteredNewHistory()
+    if (!this.#options.partition || this.#context.machine.version < originsSince) this.#session.enteredNewHistory()
     this.#context.emit({
       type: 'reset',
       reset: { cause: 'forked', store: [], deleted: [], counters: [], complete: true },
