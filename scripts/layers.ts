@@ -208,11 +208,11 @@ export const layers: readonly Layer[] = [
     name: 'mailbox',
     files: ['mailbox/**'],
     may: [
-      ...['arguments', 'error-of', 'errors', 'observable'].map((name) => `client/${name}.ts`),
+      ...['arguments', 'errors', 'observable', 'page/waiting/waiting'].map((name) => `client/${name}.ts`),
       ...[entryPeer, ...pageSignaling, 'shared/**'],
     ],
     mayTypes: ['client/**', 'contract/**'],
-    packages: ['valibot', '@noble/ciphers', '@noble/hashes'],
+    packages: ['valibot', '@noble/hashes'],
   },
   {
     name: 'guests',

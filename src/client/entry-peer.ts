@@ -7,7 +7,7 @@ import type { Scope } from './scope.js'
 import type { Store } from './store/store.js'
 
 type Options = 'joining' | 'localName' | 'storage' | 'hasDatabases' | 'hasSecret' | 'hasSignaling'
-type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged'
+type Shared = 'peerId' | 'settings' | 'members' | 'silences' | 'variables' | 'documents' | 'unmerged' | 'mailbox'
 type ToWorker = 'status' | 'attached' | 'ended' | 'listen' | 'call' | 'watch' | 'watches'
 
 /** The page's peer in a room. All results of `join` for that room have the same one. */

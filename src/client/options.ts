@@ -188,6 +188,18 @@ export interface JoinOptions<P = DeclaredState> {
   timing?: Partial<Timing>
   /** The room's limits. A call that would exceed one rejects with `LimitExceededError`. */
   limits?: Partial<Limits>
+  /**
+   * From `mailbox()` of `comity/mailbox`: a sealed copy of the room waits there for people who come later. It needs
+   * `signaling`, and `partition: 'reopen'` as in `defaults`. A room with a keeper ignores it. Default: none.
+   */
+  mailbox?: Mailbox | undefined
+}
+
+/** The result of `mailbox()`. Only `join` uses its members. */
+export interface Mailbox {
+  /** Null for a storage of the app. */
+  readonly url: string | null
+  readonly open: (parts: never) => unknown
 }
 
 /** The checked options, with all defaults. */
@@ -216,6 +228,7 @@ export interface Joining {
   readonly debug: ((line: string) => void) | null
   readonly create: boolean
   readonly defaults?: DefaultSet
+  readonly mailbox?: Mailbox
   readonly partition: 'pause' | 'continue' | 'reopen'
   readonly continueAfter: number | undefined
   readonly merge: 'store' | 'keys'
@@ -266,6 +279,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   timing: true,
   limits: true,
   defaults: true,
+  mailbox: true,
 }
 /** The warnings that were given. Each is given once for a page. */
 const warned = new Set<string>()
@@ -289,6 +303,18 @@ export function checkJoin(room: unknown, options: unknown, isProcess = false): J
   const admission = oneOf(given, 'admission', ['any', 'server'])
   if (admission === 'server' && (signaling.urls.length > 1 || signaling.transports.length > 0))
     throw new TypeError('options.admission: expected one signaling server, and no transport')
+  const mailbox = given['mailbox'] as Mailbox | undefined
+  if (
+    mailbox !== undefined &&
+    !(
+      typeof mailbox?.open === 'function' &&
+      given['partition'] === 'reopen' &&
+      (signaling.urls[0] || signaling.transports[0])
+    )
+  )
+    throw new TypeError(
+      "options.mailbox: expected a result of mailbox(), with signaling and partition: 'reopen' beside it",
+    )
   return {
     room,
     keys: null,
@@ -311,6 +337,7 @@ export function checkJoin(room: unknown, options: unknown, isProcess = false): J
     create: oneOf(given, 'create', [true, false]),
     partition: oneOf(given, 'partition', ['pause', 'continue', 'reopen']),
     ...(defaults && { defaults }),
+    ...(mailbox && { mailbox }),
     continueAfter,
     merge: oneOf(given, 'merge', ['store', 'keys']),
     largeStore: oneOf(given, 'largeStore', [false, true]),

@@ -193,6 +193,7 @@ function canContinue({ joining: first, peer }: Shared, joining: Joining): boolea
       more.largeStore,
       more.user,
       more.admission,
+      more.mailbox,
     ])
   }
   // After `setRole` both the role of the first `join` and the present one fit.
@@ -220,6 +221,7 @@ function refuseContradiction(first: Joining, second: Joining, given: Omit<JoinOp
   if (second.continueAfter && first.continueAfter !== second.continueAfter)
     throw new OptionsMismatchError('continueAfter')
   if (second.largeStore && !first.largeStore) throw new OptionsMismatchError('largeStore')
+  if (second.mailbox && first.mailbox?.url !== second.mailbox.url) throw new OptionsMismatchError('mailbox')
 }
 
 function withAbort<T>(promise: Promise<T>, signal: AbortSignal | null): Promise<T> {

@@ -13,6 +13,7 @@ import type { Instant } from '../shared/instant.js'
 import type { ImportPlan, NamedValues } from './backup.js'
 import type { ChannelNews, ChannelNotice } from './channels.js'
 import type { InspectionValue, InspectionWatch } from './inspection.js'
+import type { MailAnswers, MailCall } from './mail.js'
 import type { Merges } from './merges.js'
 import type {
   ChangesRecord,
@@ -43,6 +44,7 @@ export type WatchId = number
  * ends earlier only by the page's own time-out or by `leave`.
  */
 export type Call =
+  | MailCall
   | { readonly type: 'lock.query' }
   | { readonly type: 'lock.holders'; readonly name: string }
   | { readonly type: 'lock.waitGraph' }
@@ -109,7 +111,7 @@ export type Founding = 'never' | 'after-search' | 'at-once'
 export type CallType = Call['type']
 
 /** The answer to each call. */
-export interface Answers {
+export interface Answers extends MailAnswers {
   'lock.waitGraph': WaitGraphRecord
   'lock.query': { readonly held: readonly LockRecord[]; readonly pending: readonly LockRecord[] }
   /** In the order of the grants. */
@@ -171,6 +173,8 @@ export interface Declaration {
 export type Notice =
   /** Signaling has answered during a look: a server with its peers, or a transport with null (N12). */
   | { readonly type: 'shown'; readonly peerIds: readonly string[] | null }
+  /** The look need not wait for the mailbox any longer (X2). */
+  | { readonly type: 'mailRead' }
   /**
    * A command that may have to wait, of the kind `hold` or `verdict` (`machine/define.ts`). Events
    * with the same handle tell the result. `isEarly`: a vote waits in the page's line, and comes again. The host only
@@ -261,6 +265,8 @@ export type HostEvent =
    * and confirm that, since the host is about to send such a write.
    */
   | { readonly type: 'traces'; readonly traces: readonly (readonly [id: number, trace: WriteTrace])[] | null }
+  /** The room has changed since the page's last `mail.mark` or `mail.write`. */
+  | { readonly type: 'mail' }
   | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }

@@ -5,6 +5,7 @@ import type { Raft } from '../raft/raft.js'
 import type { Instant } from '../shared/instant.js'
 import type { Lookout } from './history/lookout.js'
 import type { OnlyKeepers } from './leader/only-keepers.js'
+import type { Mail } from './mail/mail.js'
 import type { KeeperRest } from './timing/keeper-rest.js'
 import type { Abilities } from './wire/abilities.js'
 import type { Item } from './wire/frame.js'
@@ -43,6 +44,8 @@ export interface HostContext {
   readonly leavesReceipts?: boolean | undefined
   /** With `partition: 'reopen'` and signaling (N12), or with `continueAfter` once its code has loaded (N6). */
   readonly lookout?: Lookout | undefined
+  /** Exists from the first call of the page's mailbox on (X3). */
+  mail?: Mail | undefined
   /** Exists only in a keeper with `voters: 'keepers'` (M9). */
   readonly onlyKeepers?: OnlyKeepers | undefined
   /** Exists only in a keeper (M6). */

@@ -4,6 +4,7 @@
  * those in its options. This class passes what arrives on to the parts of the host (`parts.ts`).
  */
 
+import type { MailCall } from '../contract/mail.js'
 import type { Answers, Call, CallType, Notice, Reply } from '../contract/messages.js'
 import type { MachineState } from '../machine/machine.js'
 import { hasSession } from '../machine/session/view.js'
@@ -78,6 +79,8 @@ export class Host {
     if (shutdown.isStopped) reply({ ok: false, failure: left })
     else if (!options.late.value && needsLateCode(call)) options.late.need(() => this.call(call, reply))
     else if (call.type === 'leave') turns.run(() => this.#beginToLeave(reply as (reply: Reply<null>) => void))
+    else if (call.type.startsWith('mail.'))
+      options.late.need(({ answerMail }) => answerMail(this.#parts, call as MailCall, reply))
     else if (isLocal(call)) turns.run(handle)
     else
       turns.gather(() => {
@@ -121,6 +124,7 @@ export class Host {
     if (isShown || notice.type === 'online') context.lookout?.returned?.()
     if (notice.type === 'frame') inbox.frameOfPage(notice.peerId, notice.frame)
     else if (notice.type === 'shown') context.lookout?.shown?.(notice.peerIds)
+    else if (notice.type === 'mailRead') context.lookout?.mailRead?.()
     else if (notice.type === 'foreign') admission.foreign(notice.peerId, notice.version)
     else if (notice.type === 'condition') conditions.changed(notice.condition)
     else if (notice.type === 'role') {

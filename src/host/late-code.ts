@@ -14,6 +14,7 @@ import { judgeStandings } from './history/parting.js'
 import { Recovery } from './history/recover.js'
 import { RollCall } from './history/roll-call.js'
 import { takeInventory } from './inspection/inventory.js'
+import { answerMail } from './mail/mail.js'
 import { AbsentParties } from './page/absent-parties.js'
 import { Inquiry } from './page/inquiry.js'
 import { answerLateCall } from './page/late-calls.js'
@@ -31,6 +32,7 @@ export const lateCode = {
   Recovery,
   RollCall,
   answerLateCall,
+  answerMail,
   judgeStandings,
   keepTies,
   leaveCopy,

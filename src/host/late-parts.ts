@@ -84,6 +84,7 @@ export function lateVariables(late: Late<Variables>): VariablesPart {
       attach: (neighbours: Neighbours) => late.whenHere((variables) => variables.attach(neighbours)),
       met: (peerId: PeerId) => late.whenHere((variables) => variables.met(peerId)),
       setDurability: (durability) => late.whenHere((variables) => variables.setDurability(durability)),
+      follow: (onchange) => late.value?.follow(onchange),
       compareWithDisk: () => late.value?.compareWithDisk(),
       stop: () => late.value?.stop(),
     }

@@ -84,6 +84,11 @@ export function yjsPrefix(room: string): string {
   return `comity-yjs:${JSON.stringify(room)}:`
 }
 
+/** The database with the last sealed copy from the room's mailbox. */
+export function mailboxName(room: string): string {
+  return `comity-mailbox:${room}`
+}
+
 /**
  * The longest time that a peer stays after its page has asked it to leave, ms (M8). Over the slowest
  * supported links a hand-over and a change of members take about half of it.

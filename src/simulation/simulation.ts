@@ -21,6 +21,7 @@ import { LogSizeChecker } from './checkers/log-size.js'
 import type { RaftChecker } from './checkers/raft.js'
 import { SimBrowser } from './doubles/browser.js'
 import type { DeviceClockOptions } from './doubles/clock.js'
+import { SimMailbox } from './doubles/mailbox.js'
 import { SimMesh } from './doubles/mesh.js'
 import { Ether, fairWeather, type Weather } from './doubles/network.js'
 import { SimRegistrar } from './doubles/registrar.js'
@@ -67,6 +68,7 @@ export class Simulation implements Stage {
   readonly options: SimulationOptions
   readonly ether: Ether
   readonly registrar: SimRegistrar | null
+  readonly mailbox: SimMailbox
   readonly mesh: SimMesh | undefined
   readonly browsers: SimBrowser[] = []
   readonly tabs: SimTab[] = []
@@ -92,6 +94,8 @@ export class Simulation implements Stage {
     this.ether = new Ether(this.world, this.options.weather)
     this.registrar = this.options.registrar ? new SimRegistrar(this.world) : null
     this.mesh = this.options.topology ? new SimMesh(this.world, this.ether) : undefined
+    const delays = this.world.prng.fork('mailbox')
+    this.mailbox = new SimMailbox(this.world, () => delays.tail(15, 300))
     this.ether.signaling = () => this.registrar?.isUp ?? false
     this.ether.onframe = (frame) => coverFrame(this.world.coverage, frame)
     this.logMatching = new LogMatchingChecker(this.world)

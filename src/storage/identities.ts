@@ -5,7 +5,7 @@
  */
 import type { DBSchema, IDBPDatabase } from 'idb'
 import type { Incarnation } from '../raft/entry.js'
-import { variablesName, yjsPrefix } from '../shared/life.js'
+import { mailboxName, variablesName, yjsPrefix } from '../shared/life.js'
 import { registryName } from '../shared/registry-name.js'
 import { type StorageFault, storageFaultOf } from '../shared/storage-fault.js'
 import { findLogs } from './found-logs.js'
@@ -191,7 +191,7 @@ export class Identities {
     for (const { peerId } of all) await this.remove(peerId)
     await deleteDatabase(variablesName(this.#room))
     for (const { name } of await indexedDB.databases())
-      if (name?.startsWith(yjsPrefix(this.#room))) await deleteDatabase(name)
+      if (name?.startsWith(yjsPrefix(this.#room)) || name === mailboxName(this.#room)) await deleteDatabase(name)
     await this.#database.delete('rooms', this.#mergesKey)
     await this.#database.delete('rooms', this.#room)
     return ends.size > 0

@@ -4,13 +4,15 @@ import { nodeModule } from '../simulation/doubles/macrotask.js'
 
 type Encoders = Pick<typeof globalThis, 'TextEncoder' | 'TextDecoder'>
 
-/** Adds Node's encoders, WebCrypto and `throwIfAborted` where they are missing. Replaces nothing that is there. */
+/** Adds Node's encoders, compression, WebCrypto and `throwIfAborted` where they are missing. Replaces nothing that is there. */
 export function supplyGlobals(): void {
   const util = nodeModule<Encoders>('node:util')
   const webcrypto = nodeModule<{ webcrypto: Crypto }>('node:crypto')?.webcrypto
   if (!util || !webcrypto) return
   supply(globalThis, 'TextEncoder', inThisRealm(util.TextEncoder))
   supply(globalThis, 'TextDecoder', util.TextDecoder)
+  for (const name of ['CompressionStream', 'DecompressionStream'] as const)
+    supply(globalThis, name, nodeModule<typeof globalThis>('node:stream/web')?.[name])
   supply(globalThis, 'crypto', webcrypto)
   supply(crypto, 'subtle', webcrypto.subtle)
   supply(crypto, 'randomUUID', () => webcrypto.randomUUID())

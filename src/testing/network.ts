@@ -6,6 +6,7 @@ import { keysOf } from '../client/secret.js'
 import type { RoomKeys } from '../shared/secret.js'
 import { DeviceClock, epoch } from '../simulation/doubles/clock.js'
 import { SimGuests } from '../simulation/doubles/guests.js'
+import { SimMailbox } from '../simulation/doubles/mailbox.js'
 import { Thread } from '../simulation/doubles/thread.js'
 import { World } from '../simulation/doubles/world.js'
 import { checkDuration } from './duration.js'
@@ -34,6 +35,13 @@ export interface TestNetwork extends AsyncDisposable {
   partition(...groups: (readonly string[])[]): void
   /** Ends the partition. */
   heal(): void
+  /**
+   * The network answers for each `mailbox(url)`, from memory. This cuts all pages off from that mailbox, which keeps
+   * its copies. `partition` and `heal` do not affect it.
+   */
+  cutMailbox(): void
+  /** Ends that cut. */
+  healMailbox(): void
   /** Skips this many virtual ms, at most a day. Rejects if a peer has had an uncaught error. */
   advance(ms: number): Promise<void>
   /**
@@ -86,6 +94,7 @@ class MemoryNetwork implements TestNetwork {
     this.#world = new World(seed)
     const surroundings: Surroundings = {
       world: this.#world,
+      mailbox: new SimMailbox(this.#world, () => latency),
       clock: { rate: 1, wallOffset: Date.now() - epoch, countsSleep: true },
       latency,
       groupOf: (id) => this.#groups.get(id) ?? 0,
@@ -146,6 +155,17 @@ class MemoryNetwork implements TestNetwork {
 
   heal(): void {
     this.partition()
+  }
+
+  readonly cutMailbox = (): void => {
+    this.#surroundings.mailbox.passes = () => false
+  }
+
+  readonly healMailbox = (): void => {
+    this.#surroundings.mailbox.passes = () => true
+    // As the return of signaling does, which usually has the same server.
+    for (const { peer, thread } of this.#surroundings.seats())
+      thread.post(0, 'mailbox is back', () => peer.mailbox?.start.answered())
   }
 
   async advance(ms: number): Promise<void> {

@@ -36,6 +36,7 @@ function unrestOfGroup(
     const phase = peer.connection.status?.phase ?? 'joining'
     if (hasQuorum !== (phase === 'ready'))
       return `${thread.name} is '${phase}' ${hasQuorum ? 'with' : 'without'} a quorum`
+    if (peer.mailbox?.isBusy) return `${thread.name} is reading or sending a copy of its mailbox`
   }
   for (const { host, thread, network } of hosts) {
     if ([...network.links].some((link) => link.buffered('bulk') > 0)) return `${thread.name} is sending a large message`

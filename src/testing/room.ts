@@ -7,6 +7,7 @@ import { defaultSnapshotSizes } from '../host/log/state-machine.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
 import type { DeviceClockOptions } from '../simulation/doubles/clock.js'
+import type { SimMailbox } from '../simulation/doubles/mailbox.js'
 import { Ether } from '../simulation/doubles/network.js'
 import { SimPlatform } from '../simulation/doubles/platform.js'
 import { SimRegistrar } from '../simulation/doubles/registrar.js'
@@ -19,6 +20,7 @@ import { MemoryLeftovers } from './leftovers.js'
 /** What the rooms of a network share. */
 export interface Surroundings {
   readonly world: World
+  readonly mailbox: SimMailbox
   readonly clock: DeviceClockOptions
   /** Between two browsers, in one direction, ms. */
   readonly latency: number
@@ -60,6 +62,7 @@ export class TestRoom implements Stage {
   readonly world: World
   readonly ether: Ether
   readonly registrar: SimRegistrar
+  readonly mailbox: SimMailbox
   readonly options: StageOptions = { goodbyeLost: 0, snapshotSizes: defaultSnapshotSizes, idleAfter: null, surgery: {} }
   /** When a page and its worker last had news for each other, virtual ms. */
   lastNewsAt = 0
@@ -80,6 +83,7 @@ export class TestRoom implements Stage {
     this.world = world
     this.ether = new Ether(world, { tabDelay, remoteDelay: latency, connect: latency, lostWithin })
     this.registrar = new SimRegistrar(world, latency)
+    this.mailbox = surroundings.mailbox
     this.#surroundings = surroundings
     this.#number = number
   }

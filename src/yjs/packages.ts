@@ -8,6 +8,7 @@ import { requireFeatures } from '../shared/optional-package.js'
 import type { Yjs } from './content.js'
 
 export const decodeUpdate: typeof Y.decodeUpdate = Y.decodeUpdate
+export const encodeStateVectorFromUpdate: typeof Y.encodeStateVectorFromUpdate = Y.encodeStateVectorFromUpdate
 export const mergeUpdates: typeof Y.mergeUpdates = Y.mergeUpdates
 export const IndexeddbPersistence: typeof storage.IndexeddbPersistence = storage.IndexeddbPersistence
 export type IndexeddbPersistence = storage.IndexeddbPersistence

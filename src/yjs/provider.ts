@@ -6,6 +6,7 @@ import type { OpenDocument, Updates } from '../client/documents/documents.js'
 import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
+import type { MailedDocumentHandle } from '../client/page/mailbox.js'
 import type { Room } from '../client/room.js'
 import { statusListenersOf } from '../client/status-listeners.js'
 import type { YjsForGuests } from '../guests/member/shares/document-share.js'
@@ -14,6 +15,7 @@ import { yjsPrefix } from '../shared/life.js'
 import type { Flushed } from './audience.js'
 import { Connection, untilAborted } from './connection.js'
 import { catchUpLexical } from './lexical.js'
+import { mailedOf } from './mailed.js'
 import { nameMax } from './message.js'
 import { decodeUpdate, mergeUpdates, yjs } from './packages.js'
 import { deleteCopy, StoredCopy } from './stored-copy.js'
@@ -78,6 +80,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   /** Ends the shares of `comity/guests`. */
   readonly #whenDestroyed = new Set<() => void>()
   #connection: Connection | null = null
+  /** Set while the provider is connected in a room with a mailbox. */
+  #mailed: MailedDocumentHandle | undefined
   /** Counts this page's edits, and those of them that a flush has covered. What `doc` has at first counts as one. */
   readonly #edits = { made: 0, flushed: 0 }
   /** Set by `destroy()` if there is something to flush. */
@@ -272,6 +276,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     if (isOwn) this.#edits.made += 1
     if (isOwn) this.#copy?.edited()
     if (!this.#connection) return
+    this.#mailed?.changed(isOwn)
     this.#connection.document.changed(isOwn ? update : null)
     if (isOwn) for (const { doc } of siblings) applyUpdate(doc, update, this)
   }
@@ -297,6 +302,8 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   #close(connection: Connection): void {
     const needsLastFlush = this.#isDestroyed && this.#needsLastFlush
+    this.#mailed?.close()
+    this.#mailed = undefined
     this.#connection = null
     connectedOf.get(this.#peer)?.delete(this)
     if (needsLastFlush) this.#lastFlush = connection.closeAfterFlush()
@@ -338,6 +345,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     }
     connectedOf.set(this.#peer, (connectedOf.get(this.#peer) ?? new Set()).add(this))
     this.#connection.awareness.greet()
+    this.#mailed = this.#peer.mailbox?.openDocument(mailedOf(name, doc, this, this.#connection))
   }
 
   #show(): void {

@@ -7,6 +7,7 @@ import type { Room } from '../../src/client/room.js'
 import { keysOf } from '../../src/client/secret.js'
 import { replicate } from '../../src/reducer/index.js'
 import { SimBrowser } from '../../src/simulation/doubles/browser.js'
+import { SimMailbox } from '../../src/simulation/doubles/mailbox.js'
 import { SimPlatform } from '../../src/simulation/doubles/platform.js'
 import type { OpenPage } from '../../src/simulation/doubles/stage.js'
 import type { Thread } from '../../src/simulation/doubles/thread.js'
@@ -43,7 +44,7 @@ export class MixedRoom extends TestRoom {
 
   /** `latency`: between two browsers, in one direction, ms. */
   constructor(world: World, latency: number) {
-    super({ world, clock, latency, groupOf: () => 0 }, 'mixed', 1)
+    super({ world, clock, latency, mailbox: new SimMailbox(world, () => latency), groupOf: () => 0 }, 'mixed', 1)
   }
 
   /** Opens a page in the browser of this user. No other page may have its name. */

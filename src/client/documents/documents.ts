@@ -1,5 +1,6 @@
 /** A room's Yjs documents in a backup. A document is a list of updates here, so this file needs no Yjs. */
 import type { NamedValues } from '../../contract/backup.js'
+import type { KeptContent } from '../../shared/documents.js'
 import { decodeValue, encodeValue } from '../../shared/value.js'
 import { InvalidExportError } from '../errors.js'
 import type { DocumentKeepers } from './keepers.js'
@@ -33,6 +34,8 @@ export class PageDocuments {
   /** The last flushes of destroyed providers. Each ends within a bound, and never rejects. */
   readonly closing = new Set<Promise<void>>()
   readonly keepers: DocumentKeepers
+  /** The documents of the room's mailbox. */
+  mailbox?: { all(): KeptContent[]; add(name: string, updates: Updates): void }
   readonly #copies: () => DocumentCopies | null
 
   /** `copies` returns null for a room without a disk. */
@@ -54,7 +57,7 @@ export class PageDocuments {
 
   /** All documents that this page has open or this browser has stored, and unless `isLocal` those of keepers, sorted by name. */
   async export(isLocal: boolean): Promise<NamedValues> {
-    const kept = (!isLocal && (await this.keepers.request())) || []
+    const kept = (!isLocal && (await this.keepers.request())) || this.mailbox?.all() || []
     const copies = this.#copies()
     const stored = copies ? await copies.names() : [...this.imported.keys()]
     const names = new Set([...stored, ...[...this.open, ...kept].map(({ name }) => name)])
@@ -94,6 +97,7 @@ export class PageDocuments {
     }
     // A provider may have opened it meanwhile.
     for (const one of this.#named(name)) one.merge(updates)
+    this.mailbox?.add(name, updates)
   }
 
   #named(name: string): OpenDocument[] {

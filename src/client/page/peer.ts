@@ -25,9 +25,10 @@ import { PatientPort } from './connection/patient-port.js'
 import { startDebugLog } from './debug-log.js'
 import { Handles } from './life/handles.js'
 import { PageLife, type StartedLife } from './life/life.js'
+import type { MailboxParts, OpenMailbox } from './mailbox.js'
 import type { PagePlatform, PeerPort } from './platform.js'
 import { PageRegistrar } from './waiting/registrar.js'
-import { Reopening } from './waiting/reopening.js'
+import { Reopening, type VisitStart } from './waiting/reopening.js'
 import { type Surroundings, WaitWatch } from './waiting/waiting.js'
 
 /** Longest wait for a worker that is still starting, and for its answer after its own bound (M8), ms. */
@@ -55,6 +56,7 @@ export class PagePeer implements SharedRoom {
   readonly documents: PageDocuments
   readonly waiting: WaitWatch
   readonly unmerged: PageUnmerged
+  readonly mailbox: OpenMailbox | undefined
   settings: RoomSettings
   members: readonly MemberRecord[] = []
   /** For each of `members`, how long it had been silent when the worker listed it, ms. */
@@ -64,7 +66,7 @@ export class PagePeer implements SharedRoom {
   readonly platform: PagePlatform
   readonly #onClosed: () => void
   readonly #handles: Handles
-  readonly #reopening: Reopening | undefined
+  readonly #reopening: VisitStart | undefined
   readonly #peerChanged = new Set<() => void>()
   readonly #failures = new Set<(failure: Failure) => void>()
   #claimed: Claimed | null = null
@@ -109,13 +111,21 @@ export class PagePeer implements SharedRoom {
       others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
       ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
     })
-    if (joining.partition === 'reopen')
-      this.#reopening = new Reopening({
+    if (joining.partition === 'reopen') {
+      const reopening = new Reopening({
         connection: this.connection,
         surroundings,
         goOn: () => this.recover('never'),
-        probe: () => this.#life?.links?.kick(true),
+        woke: () => {
+          this.#reopening?.begin(true)
+          this.#life?.links?.kick(true)
+        },
       })
+      const reasonAgainstFork = () => this.#life?.links?.reasonAgainstFork()
+      const parts: MailboxParts = { peer: this, reopening, surroundings, reasonAgainstFork }
+      this.mailbox = joining.mailbox?.open(parts as never) as OpenMailbox | undefined
+      this.#reopening = this.mailbox?.start ?? reopening
+    }
     this.waiting = new WaitWatch({
       connection: this.connection,
       surroundings,
@@ -388,6 +398,10 @@ export class PagePeer implements SharedRoom {
 
   /** Lets the worker find or found the room. */
   async #begin(life: PageLife, port: PeerPort): Promise<void> {
+    const { mailbox } = this
+    // X2: a room that has a copy is not founded again.
+    const hasCopy = mailbox && !this.#claimed?.hadRoom && (await mailbox.hasCopy())
+    if (this.#life !== life) return
     const { learnerOnly, state, user, settings, links, create, keys, partition } = this.#joining
     const request: BeginRequest = {
       links,
@@ -396,7 +410,8 @@ export class PagePeer implements SharedRoom {
       state,
       user,
       settings,
-      create,
+      create: create && !hasCopy,
+      hasMailbox: Boolean(mailbox),
       partition: partition === 'pause' ? undefined : life.registrar ? partition : 'continue',
       continueAfter: this.#joining.continueAfter,
       largeStore: this.#joining.largeStore,
@@ -495,6 +510,7 @@ export class PagePeer implements SharedRoom {
   async #leave(before: Promise<void> = Promise.resolve()): Promise<void> {
     await this.#handles.written
     for (const flushed of this.documents.closing) await flushed
+    if (this.mailbox) await this.mailbox.flush()
     if (this.#isClosed) return
     // The worker closes the session, so other peers may get what this page has held.
     this.connection.loseHolds()

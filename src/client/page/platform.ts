@@ -11,6 +11,7 @@ import type { Batons } from '../variables/batons.js'
 import type { VariablesPort } from '../variables/page-variables.js'
 import type { RoomConnection } from './connection/connection.js'
 import type { NoteStore } from './life/goodbye-note.js'
+import type { MailboxGround } from './mailbox.js'
 import type { PageNetwork, PageNetworkEvents } from './network/network.js'
 import type { PagePeer } from './peer.js'
 
@@ -65,6 +66,8 @@ export interface PagePlatform {
   notes(room: string): NoteStore | null
   /** Stands in for `localStorage` if the browser is a simulated one. */
   textStorage?(): TextStorage
+  /** Stands in for a server's mailboxes if the browser is a simulated one. */
+  mailboxGround?(): MailboxGround
   /** Where the authors of variables pass from page to page. Absent if there are no further pages. */
   batons?(room: string): Batons
   /** Passes the events of the page's life cycle to the peer. Returns a function that ends this. */

@@ -92,7 +92,7 @@ export class Access {
   /** True once this member has its saved ends, and the tickets of a majority. Before that it may have last night's. */
   get isCurrent(): boolean {
     if (this.#context.keeping?.ends) return this.#hasStore && this.#saved.isLoaded
-    return this.#hasRead && this.#saved.isLoaded
+    return this.#hasRead && this.#saved.isLoaded && !this.#context.peer.mailbox?.mayLackWork
   }
 
   /** True if a ticket has expired, and its timer has not fired yet. */
@@ -282,6 +282,8 @@ export class Access {
     const isNeeded = ([key, end]: [string, End]): boolean =>
       !this.#hasStore || ticketsOf(key, end).some((id) => this.#stored.has(`ticket/${id}`))
     await this.#context.keeping?.ends?.write([...this.#ends].filter(isNeeded))
+    // X3: a member that returns alone learns of this end only from there.
+    await this.#context.peer.mailbox?.flush()
   }
 
   /** The ends that would be lost with this page. */

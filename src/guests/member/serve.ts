@@ -45,6 +45,9 @@ const guestsKey: unique symbol = Symbol.for('comity.guests')
 /** A member that is stuck sends its players away after the first time, ms: longer than an election. It doubles up to the second. */
 const sendAwayAfter = { first: 5_000, most: 60_000 } as const
 
+/** The peers that have had their chance of the warning about a reopened room. */
+const judged = new WeakSet<EntryPeer>()
+
 type ServingPeer = EntryPeer & { [guestsKey]?: RoomGuests | undefined }
 
 /**
@@ -280,8 +283,23 @@ class RoomGuests implements KeeperGuests {
     if (status === 'suspended') this.#closeDoor()
     else if (this.#mayOpenDoor) this.#door ??= new Door(this.#context, this.#ways, this.#seats)
     this.#seats.setQuorum(status === 'ready')
-    if (status === 'ready') this.#access.catchUp()
+    if (status === 'ready') {
+      this.#access.catchUp()
+      this.#warnIfReopened()
+    }
     this.#watchStuck()
+  }
+
+  /** Judges the first `ready` that this peer has while it serves guests. */
+  #warnIfReopened(): void {
+    const { peer, keeping } = this.#context
+    if (judged.has(peer) || keeping || peer.mailbox || peer.joining.partition !== 'reopen') return
+    judged.add(peer)
+    const browsers = peer.members.filter(({ connected }) => connected).map(({ browserId }) => browserId)
+    if (peer.variables.hadRoom && new Set(browsers).size <= 1)
+      peer.warn(
+        'has reopened without its other members, so it may admit a guest whose ticket one of them has revoked. A mailbox (comity/mailbox) or a keeper prevents that.',
+      )
   }
 
   /** A member that is cut off from the others, or outdated, would keep its guests out of a game that goes on. */

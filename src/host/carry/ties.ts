@@ -24,6 +24,11 @@ export function keepTies(ties: Set<Tie>, records: Pick<MergeRecords, 'update'> |
   else void records.update(({ ties: stored = [] }) => ({ ties: latest([...stored, ...added]) })).then(drop, drop)
 }
 
+/** Those of the ties that a browser would store. */
+export function tiesToKeep(ties: readonly Tie[]): Tie[] {
+  return latest(relevant(ties))
+}
+
 /**
  * Joins the revisions that ties connect, also by way of other keys. A group takes the place of its last revision.
  * A group of any size is one command: a group that fits the store is smaller than the largest frame.

@@ -2,7 +2,7 @@
  * Begins a fork from the state that this browser saved when its history ended (N3). It is for a peer that has lost
  * the others before it got their log. The fork is a snapshot, since the old log belongs to an archived identity.
  */
-import type { MergeRecords } from '../../contract/merges.js'
+import type { EndedStore, MergeRecords } from '../../contract/merges.js'
 import type { Instruction } from '../../machine/command.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine } from '../../machine/machine.js'
@@ -17,13 +17,27 @@ import type { HostContext } from '../context.js'
  * lineage with the core's next write. Null, with nothing changed, if no saved state reaches further than the log.
  */
 export function forkSaved(
-  { raft, self, now, abilities }: HostContext,
+  context: HostContext,
   records: MergeRecords | undefined,
   randomText: () => string,
 ): Lineage | null {
   const ended = records && savedStateOf(records.current)
-  if (!ended?.state || ended.state.index <= raft.lastIndex) return null
-  const { index, data } = ended.state
+  if (!ended?.state || ended.state.index <= context.raft.lastIndex) return null
+  // Otherwise the page would wait a lease for the locks that it has held itself, or that absent pages hold (N12).
+  const isGone = (peerId: string): boolean =>
+    Boolean(context.lookout?.reopens || records?.current.archived?.includes(peerId))
+  return forkState(context, { ...ended, ...ended.state }, records, randomText, isGone)
+}
+
+/** The same for any encoded machine that reaches further than the log. `isGone`: whether that peer's session ends. */
+export function forkState(
+  { raft, self, now, abilities }: HostContext,
+  ended: Pick<EndedStore, 'lineage' | 'ties'> & NonNullable<EndedStore['state']>,
+  records: MergeRecords | undefined,
+  randomText: () => string,
+  isGone: (peerId: string) => boolean,
+): Lineage {
+  const { index, data } = ended
   const { appliedTerm: previousTerm, clusterTime: time, sessions } = decodeMachine(data, abilities.canApply)
   const incarnations = { [self.peerId]: self.incarnation }
   const configuration = { voters: [self.peerId], outgoing: [], learners: [], learnersNext: [], incarnations }
@@ -38,9 +52,8 @@ export function forkSaved(
   const epoch = ended.lineage.epoch + 1
   const seconds = Math.floor(baseAt(now.wall) / tokensPerSecond)
   const instructions: Instruction[] = [{ type: 'fork', epoch, forkId, seconds, members: 1 }]
-  // Otherwise the page would wait a lease for the locks that it has held itself.
   for (const { peerId, incarnation } of sessions.values())
-    if (records?.current.archived?.includes(peerId)) instructions.push({ type: 'close', peerId, incarnation })
+    if (isGone(peerId)) instructions.push({ type: 'close', peerId, incarnation })
   raft.propose(time, instructions.map(encodeInstruction))
   // The carry finds nothing to do and drops the saved store, but the next merge needs its ties.
   keepTies(new Set(ended.ties), records)

@@ -141,7 +141,7 @@ export class PageSide {
     this.#watches.applied = () => this.#writes.applied()
     this.#watches.saved = () => this.#readSaved()
     this.#storeWatches = new StoreWatches(context, whenCurrent)
-    this.#status = new RoomStatus(context, () => !this.#deferred && this.#isCurrent, options)
+    this.#status = new RoomStatus(context, () => !this.#deferred && this.isCurrent, options)
     this.#testament = new Testament(
       context,
       () => ({
@@ -164,12 +164,21 @@ export class PageSide {
   }
 
   /** True if the session is open, and this host has applied what the room had a moment ago (S1). */
-  get #isCurrent(): boolean {
+  get isCurrent(): boolean {
     const { id, wasOpenedPromptly } = this.#session
     if (id === null) return false
     if (this.#lease.heardSession === id) return true
     // The entry that adds this peer comes after that of its session if it has waited for another change.
     return wasOpenedPromptly && membersOf(this.#context.raft.configuration).includes(this.#context.self.peerId)
+  }
+
+  get hasSession(): boolean {
+    return this.#session.id !== null
+  }
+
+  /** True until each write of an ended history is carried or listed. */
+  get isCarrying(): boolean {
+    return this.#carrier?.isDone === false
   }
 
   call(call: HostCall, reply: (reply: Reply<never>) => void): void {
@@ -224,6 +233,7 @@ export class PageSide {
           | 'signal'
           | 'foreign'
           | 'shown'
+          | 'mailRead'
           | 'declare'
           | 'channel'
           | 'note'
@@ -356,6 +366,7 @@ export class PageSide {
     this.#lease.noticeRest()
     this.#reads.serve()
     this.#lease.deliver()
+    this.#context.mail?.serve()
     const saved = this.#status.hasNoQuorum ? this.#readSaved() : null
     if (this.#watches.flush(this.#status.hasRoom || saved !== null)) this.#writes.answer()
     const { isAlone } = this.#status
@@ -497,7 +508,7 @@ export class PageSide {
 }
 
 /** The calls that reach the host. */
-export type HostCall = Exclude<Call, { type: 'dismiss' | 'leave' }>
+export type HostCall = Exclude<Call, { type: 'dismiss' | 'leave' | `mail.${string}` }>
 
 function needsRoom(call: Call): boolean {
   if ('consistency' in call) return call.consistency !== 'local'

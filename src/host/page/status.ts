@@ -161,12 +161,12 @@ export class RoomStatus {
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, peers, now, lookout, continueAfter = Number.POSITIVE_INFINITY } = this.#context
+    const { raft, peers, now, lookout, mail, continueAfter = Number.POSITIVE_INFINITY } = this.#context
     if (lookout?.reopens && lookout.isLooking) {
       this.#wasReady = false
       return 'joining'
     }
-    const certain = this.#isCertain() && (this.#wasReady || !lookout?.expectsMerge)
+    const certain = this.#isCertain() && (this.#wasReady || !(lookout?.expectsMerge || mail?.isBusy))
     if (raft.hasQuorum && !lookout?.isLooking) {
       if (certain) this.#wasReady = true
       return certain || this.#wasReady ? 'ready' : 'joining'

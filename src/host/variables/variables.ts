@@ -126,6 +126,7 @@ export class Variables {
   #comparing: Timer | null = null
   /** Counts comparisons, so that each neighbour has its turn. */
   #turn = 0
+  #onchange: (() => void) | undefined
 
   constructor(options: VariablesOptions) {
     this.#options = options
@@ -228,6 +229,12 @@ export class Variables {
       this.#feed.watch(notice)
       this.#tellPageSoon()
     }
+  }
+
+  /** For a mailbox: the replica, or undefined until the disk is read. `onchange` hears of that, and of each change. */
+  follow(onchange: () => void): Replica | undefined {
+    this.#onchange = onchange
+    return this.#early ? undefined : this.#replica
   }
 
   /** Another tab may have written something to the disk that it has not sent to any peer. */
@@ -407,6 +414,7 @@ export class Variables {
       isMore = next !== undefined
     }
     if (isNewToPage) this.#tellPage()
+    this.#onchange?.()
     this.#disk.save(isKnown)
     this.#compareIn(compareEvery)
   }
@@ -543,6 +551,7 @@ export class Variables {
     if (early) {
       for (const peerId of this.#neighbours?.all() ?? []) this.#sendFingerprint(peerId)
       for (const [from, message] of early) this.#handle(from, message)
+      this.#onchange?.()
     }
     this.#sync.look()
   }

@@ -60,6 +60,8 @@ export class SimBrowser {
   > = {}
   /** What the browser keeps of ended histories (N4, N5). */
   merges: Merges | undefined
+  /** The last sealed copy that it has seen in the room's mailbox. */
+  mailboxCopy: Uint8Array | undefined
   /** What `forgetRoom` has left (N8). */
   #tombstones: readonly Tombstone[] = []
   readonly #mergeReaders = new Set<() => void>()
@@ -138,7 +140,7 @@ export class SimBrowser {
     this.textStorage.stored.clear()
     this.variables = new MemoryVariables()
     this.roomId = null
-    this.merges = undefined
+    this.merges = this.mailboxCopy = undefined
   }
 
   /** The record of merges as a thread has it. */

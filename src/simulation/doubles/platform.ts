@@ -1,4 +1,5 @@
 import type { NoteStore } from '../../client/page/life/goodbye-note.js'
+import type { MailboxGround } from '../../client/page/mailbox.js'
 import type { PagePeer } from '../../client/page/peer.js'
 import type { OpenLinks, PageLinks, PagePlatform, StartedWorker, TextStorage } from '../../client/page/platform.js'
 import type { Goodbye } from '../../contract/messages.js'
@@ -86,6 +87,10 @@ export class SimPlatform implements PagePlatform {
 
   textStorage(): TextStorage {
     return this.#place.browser.textStorage.of(this.#place.thread)
+  }
+
+  mailboxGround(): MailboxGround {
+    return this.#stage.mailbox.groundOf(this.#place.browser, this.#place.thread)
   }
 
   recallIdentity(): string | null {

@@ -15,6 +15,7 @@ import type { Late } from '../../shared/late.js'
 import type { Storage } from '../../storage/storage.js'
 import type { LockService } from '../../tabs/browser.js'
 import type { SimBrowser } from './browser.js'
+import type { SimMailbox } from './mailbox.js'
 import type { SimMesh } from './mesh.js'
 import type { Ether } from './network.js'
 import type { SimRegistrar } from './registrar.js'
@@ -63,6 +64,7 @@ export interface Stage {
   readonly world: World
   readonly ether: Ether
   readonly registrar: SimRegistrar | null
+  readonly mailbox: SimMailbox
   /** Absent if all pairs of browsers are linked. */
   readonly mesh?: SimMesh | undefined
   readonly options: StageOptions

@@ -40,6 +40,7 @@ export class World {
   #events = 0
   readonly #heap: Event[] = []
   readonly #checks: (() => void)[] = []
+  readonly #outside: Promise<unknown>[] = []
   #violation: Violation | null = null
   /** The thread whose task the present event runs. Only its state may have changed. */
   active: { readonly name: string } | null = null
@@ -79,6 +80,11 @@ export class World {
     this.#checks.push(run)
   }
 
+  /** No event happens until this work has settled. So the real time that it takes decides nothing. */
+  waitFor(work: Promise<unknown>): void {
+    this.#outside.push(work.catch(() => {}))
+  }
+
   after(delay: number, label: string, run: () => void): Planned {
     const event: Event = { time: this.#now + Math.max(0, delay), order: this.#order++, label, run, cancelled: false }
     push(this.#heap, event)
@@ -96,6 +102,7 @@ export class World {
   async run(ms: number, until: () => boolean = () => false): Promise<boolean> {
     const end = this.#now + ms
     while (!this.#violation) {
+      while (this.#outside.length > 0) await this.#outside.pop()
       if (until()) return true
       const next = this.#heap[0]
       if (!next || next.time > end) break

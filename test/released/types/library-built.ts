@@ -23,6 +23,7 @@ const handles = [
   'SignalingServer',
   'Store',
   'Subscription',
+  'TestNetwork',
   'TestPage',
   'Variable',
   'VariableMap',

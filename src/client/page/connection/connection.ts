@@ -51,6 +51,7 @@ export interface ConnectionListener {
   /** `successor` is set if the host has stopped and another one will come. */
   reset?(reset: Reset & { readonly locks: readonly string[] }, successor: Successor | null): void
   testament?(event: Extract<HostEvent, { type: 'testament' }>): void
+  mail?(): void
   merges?(merges: Merges): void
   noteUsed?(note: string): void
   signal?(from: string, text: string): void
@@ -478,6 +479,9 @@ export class RoomConnection {
         break
       case 'reset':
         this.#reset(event.reset, event.successor)
+        break
+      case 'mail':
+        for (const listener of this.#listeners) listener.mail?.()
         break
       case 'merges':
         for (const listener of this.#listeners) listener.merges?.(event.merges)

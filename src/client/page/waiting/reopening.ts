@@ -15,12 +15,23 @@ export interface ReopeningOptions {
   surroundings(): Surroundings
   /** Begins a new history with the peers in reach. Rejects if a member that is out of reach answers. */
   goOn(): Promise<unknown>
-  /** Drops the sockets that have not outlived a sleep. */
-  probe(): void
+  /** A visit has to begin. The server's list is from before the sleep, and only a new socket brings a new one. */
+  woke(): void
 }
 
-export class Reopening {
+/** How a page begins its visits: as `Reopening` does, or with a mailbox. Its peer chooses once. */
+export interface VisitStart {
   /** True if the page's browser has the room, or a merge's saved state. */
+  hasRoom: boolean
+  /** A visit begins. It is open for a fork as long as the connection keeps the page's calls. */
+  begin(hasSlept?: boolean): void
+  /** A server or a transport may have answered just now. */
+  answered(): void
+  /** Takes the reason of a wait, and goes on if that is due. Returns the reason to tell. */
+  review(why: Waiting, surroundings: Surroundings): Waiting
+}
+
+export class Reopening implements VisitStart {
   hasRoom = false
   readonly #options: ReopeningOptions
   /** Since when signaling answers, and the earliest time for the next attempt: ms of monotonic time. */
@@ -36,20 +47,18 @@ export class Reopening {
         const before = this.#isLooking
         this.hasRoom ||= phase === 'ready'
         if (before === null) this.answered()
-        else if (isLooking && !before) this.#woke()
+        else if (isLooking && !before) options.woke()
         this.#isLooking = isLooking
       },
     })
   }
 
-  /** A visit begins. It is open for a fork as long as the connection keeps the page's calls. */
   begin(): void {
     this.#options.connection.keepCalls()
     this.#answeredAt = this.#isLooking = null
     this.#retryAt = 0
   }
 
-  /** A server or a transport may have answered just now. */
   answered(): void {
     const { connection, surroundings } = this.#options
     const { answer, shown } = surroundings()
@@ -58,7 +67,6 @@ export class Reopening {
     connection.notify({ type: 'shown', peerIds: answer === 'server' ? shown : null })
   }
 
-  /** Takes the reason of a wait, and goes on if that is due. Returns the reason to tell. */
   review(why: Waiting, surroundings: Surroundings): Waiting {
     const { connection, goOn } = this.#options
     const now = this.#now
@@ -76,12 +84,6 @@ export class Reopening {
     return why.reason === 'unreachable' || now > this.#answeredAt + doneWithin
       ? why
       : { reason: 'loading', missing: [] }
-  }
-
-  /** The server's list is from before the sleep, so the worker does not get it. A new socket brings a new one. */
-  #woke(): void {
-    this.begin()
-    this.#options.probe()
   }
 
   get #now(): number {

@@ -49,6 +49,8 @@ export interface Surroundings {
   readonly obstacle?: Obstacle | undefined
   /** What of the page's signaling answers, apart from pairing. Only a server lists all peers. */
   readonly answer?: 'server' | 'transport' | undefined
+  /** True while that server's list may lack a page that has yet to dial again, as after a restart (X2). */
+  readonly isUnsure?: boolean | undefined
   /** True if a server knows a keeper of the room, which may be down. */
   readonly isKept?: boolean | undefined
   /** Those of `shown` that are keepers. */
@@ -216,7 +218,7 @@ export class WaitWatch {
     const found = this.#why(surroundings)
     const isUsed = connection.isWaiting || !this.#options.isLeft()
     const reviewed = (isUsed && this.#options.reopening?.review(found, surroundings)) || found
-    const why = found.reason === 'loading' ? { ...found, ...this.#download } : reviewed
+    const why = found.reason === 'loading' ? { ...reviewed, ...this.#download } : reviewed
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer

@@ -1,0 +1,61 @@
+/** What a page's peer and `comity/mailbox` know of each other. This file has only types, so the core loads nothing of it. */
+import type { MailboxStorage } from '../../shared/mailbox.js'
+import type { Updates } from '../documents/documents.js'
+import type { PagePeer } from './peer.js'
+import type { VisitStart } from './waiting/reopening.js'
+import type { Surroundings } from './waiting/waiting.js'
+
+/** What a mailbox gets when its peer is created. */
+export interface MailboxParts {
+  readonly peer: PagePeer
+  /** How the page would begin its visits without a mailbox. */
+  readonly reopening: VisitStart
+  surroundings(): Surroundings
+  /** As in `PageNetwork`. */
+  reasonAgainstFork(): Promise<string | null> | undefined
+}
+
+/** A Yjs document whose provider is connected. */
+export interface MailedDocument {
+  readonly name: string
+  /** The whole document. */
+  state(): Uint8Array
+  /** Returns false if Yjs cannot read the update. */
+  receive(update: Uint8Array): boolean
+  /** Resolves with the peers that have all that the document has now. */
+  flush(): Promise<readonly string[]>
+  /** One update with all of both lists, or null if `more` adds nothing. It works for any document, and throws for damage. */
+  readonly join: (known: Updates, more: Updates) => Uint8Array | null
+}
+
+export interface MailedDocumentHandle {
+  changed(isOwn: boolean): void
+  close(): void
+}
+
+export interface OpenMailbox {
+  readonly start: VisitStart
+  /** True until the room has what the box had at the start of this visit. */
+  readonly mayLackWork: boolean
+  /** For `comity/testing`: true while a step is under way or planned, unless the storage fails. */
+  readonly isBusy: boolean
+  /** Resolves with true if the box has a copy, so that the room must not be founded. Never rejects. */
+  hasCopy(): Promise<boolean>
+  /** Sends without the usual pause. Resolves when the box has all, has failed, or after 5 s. */
+  flush(): Promise<void>
+  openDocument(document: MailedDocument): MailedDocumentHandle
+}
+
+/** The last sealed copy that a browser has seen in the box. Neither call rejects. */
+export interface CopyCache {
+  read(): Promise<Uint8Array | undefined>
+  write(bytes: Uint8Array): Promise<void>
+}
+
+/** What a simulated browser has in place of a server, a database and real time. */
+export interface MailboxGround {
+  readonly storage: MailboxStorage
+  readonly cache: CopyCache
+  /** Settles as `work` does, which takes real time, in a task of the page. */
+  outside<T>(work: Promise<T>): Promise<T>
+}

@@ -1,0 +1,46 @@
+/** What a page with a mailbox asks of its host (X2 to X4). A letter is the host's part of a copy: machine and variables. */
+
+/** How far a peer has come. A letter that reaches the mark has all that this peer's page had settled by then. */
+export interface MailMark {
+  readonly history: string
+  /** Of the last command. */
+  readonly index: number
+  /** The latest updates of variables. */
+  readonly tips: readonly string[]
+}
+
+export interface WrittenLetter {
+  readonly letter: Uint8Array
+  /** Equal for letters with the same lasting data. */
+  readonly stamp: string
+  /** The ids of the taken letters whose whole content this one has. */
+  readonly covered: readonly string[]
+  /** False if it may lack a write of the page, as during a carry. */
+  readonly isWhole: boolean
+  /** For each mark of the call, whether the letter reaches it. */
+  readonly reached: readonly boolean[]
+}
+
+export type MailCall =
+  /** `isAlone`: a server shows no other peer. */
+  | {
+      readonly type: 'mail.take'
+      readonly consistency: 'local'
+      readonly letters: readonly (readonly [id: string, letter: Uint8Array])[]
+      readonly isAlone: boolean
+    }
+  | { readonly type: 'mail.follow'; readonly consistency: 'local'; readonly mayFork: boolean }
+  | { readonly type: 'mail.mark'; readonly consistency: 'local' }
+  | { readonly type: 'mail.write'; readonly consistency: 'local'; readonly marks: readonly MailMark[] }
+
+/** After `mail.mark` or `mail.write`, the event `mail` tells of the next change. */
+export interface MailAnswers {
+  /** The ids of the letters that this release cannot read. */
+  'mail.take': readonly string[]
+  /** True if the visit has to go on from a letter. With `mayFork` the host does that, unless a linked peer goes first. */
+  'mail.follow': boolean
+  /** Null while a letter would not be whole. */
+  'mail.mark': MailMark | null
+  /** Null while this peer has no room, or is between two histories. */
+  'mail.write': WrittenLetter | null
+}

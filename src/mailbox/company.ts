@@ -1,0 +1,73 @@
+/** Of the pages that are online together, one sends the copies. The others ask it to confirm their work (X4). */
+import * as v from 'valibot'
+import type { MailboxParts } from '../client/page/mailbox.js'
+import type { MailMark } from '../contract/mail.js'
+import { encodeValue } from '../shared/value.js'
+
+const channel = 'comity/mailbox/1'
+
+/** `work` numbers the asker's writes. `documents`: those that it has edited, and has sent to the sender. */
+export interface Ask {
+  readonly work: number
+  readonly mark: MailMark
+  readonly documents: readonly string[]
+  readonly isUrgent: boolean
+}
+
+/** Without `isSaved` the asker has to send a copy itself. */
+export interface Answer {
+  readonly work: number
+  readonly isSaved: boolean
+}
+
+const texts = v.array(v.string())
+const askSchema = v.object({
+  work: v.number(),
+  mark: v.object({ history: v.string(), index: v.number(), tips: texts }),
+  documents: texts,
+  isUrgent: v.boolean(),
+})
+const answerSchema = v.object({ work: v.number(), isSaved: v.boolean() })
+
+export interface CompanyEvents {
+  asked(from: string, ask: Ask): void
+  answered(answer: Answer): void
+  /** A page with a mailbox has come or gone. */
+  changed(): void
+}
+
+export class Company {
+  readonly #peer: MailboxParts['peer']
+
+  constructor(peer: MailboxParts['peer'], events: CompanyEvents) {
+    const { channels } = peer.connection
+    this.#peer = peer
+    channels.use()
+    channels.watchers.add((name) => name === channel && events.changed())
+    channels.listen(channel, (message, from) => {
+      if (v.is(askSchema, message)) events.asked(from, message)
+      else if (v.is(answerSchema, message)) events.answered(message)
+    })
+  }
+
+  /** The leader if it has a mailbox, and else the page with the lowest id. Null for this page, also without a majority. */
+  get sender(): string | null {
+    const { peerId, connection } = this.#peer
+    const { phase, raftLeader } = connection.status ?? {}
+    const all = [peerId, ...this.peers].sort()
+    const chosen = all.find((one) => one === raftLeader) ?? all[0]
+    return phase === 'ready' && chosen && chosen !== peerId ? chosen : null
+  }
+
+  get peers(): string[] {
+    return this.#peer.connection.channels.peers(channel).map(({ peerId }) => peerId)
+  }
+
+  tell(to: string, message: Ask | Answer): void {
+    try {
+      this.#peer.connection.channels.send(channel, [to], encodeValue(message), () => {})
+    } catch {
+      // The app's own messages fill the page's limit. An asker without an answer sends its copy itself.
+    }
+  }
+}

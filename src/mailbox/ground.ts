@@ -1,0 +1,30 @@
+/** Chooses the storage and the cache of a page's mailbox. */
+import type { MailboxGround, MailboxParts } from '../client/page/mailbox.js'
+import type { MailboxStorage } from '../shared/mailbox.js'
+import { browserCache, noCache } from './cache.js'
+import { httpStorage } from './http.js'
+import { guarded } from './own-storage.js'
+
+/** `onProgress` gets the bytes of a download from a server. */
+export function groundOf(
+  peer: MailboxParts['peer'],
+  where: string | MailboxStorage,
+  onProgress: (loaded: number, total: number) => void,
+): MailboxGround {
+  const { platform, connection, joining } = peer
+  const simulated = platform.mailboxGround?.()
+  const disk = simulated?.cache ?? (platform.documentCopies ? browserCache(peer.localName) : noCache)
+  const cache = joining.storage === 'memory' ? noCache : disk
+  const url = typeof where === 'string' ? (simulated?.storage ?? where) : where
+  const first = joining.token
+  // A later `join` may bring another function.
+  const token = first && (() => (peer.joining.token ?? first)())
+  const address = joining.keys?.address ?? joining.room
+  return {
+    storage:
+      typeof url === 'string' ? httpStorage({ url, address, token, onProgress }) : guarded(url, connection.clock),
+    // After its end the room may have been deleted by `forget()`.
+    cache: { read: cache.read, write: async (bytes) => (connection.ended ? undefined : cache.write(bytes)) },
+    outside: simulated?.outside ?? ((work) => work),
+  }
+}

@@ -1,0 +1,43 @@
+/** `comity/mailbox`: work reaches people who are not online together. See docs/guide/mailbox.md. */
+import { typeOf } from '../client/arguments.js'
+import { peerOf } from '../client/entry-peer.js'
+import { type Observable, ObservableValue } from '../client/observable.js'
+import type { Mailbox } from '../client/options.js'
+import type { MailboxParts } from '../client/page/mailbox.js'
+import type { Room } from '../client/room.js'
+import type { MailboxStorage } from '../shared/mailbox.js'
+import { PageMailbox } from './page-mailbox.js'
+import type { MailboxStatus } from './status.js'
+
+export { MailboxError, type MailboxReason } from './error.js'
+export type { Mailbox, MailboxStatus, MailboxStorage }
+
+let unused: Observable<MailboxStatus> | undefined
+
+/**
+ * Makes the option `mailbox` of `join`. The room then keeps a sealed copy there, and each visit goes on from it.
+ * `where` is the address of a signaling server that has mailboxes, such as `'/signal'`, or a storage of the app.
+ * The call opens nothing, so it may stand inline in a render. Throws `TypeError`.
+ */
+export function mailbox(where: string | URL | MailboxStorage): Mailbox {
+  const storage = where instanceof URL ? where.href : where
+  const isUrl = typeof storage === 'string'
+  if (isUrl ? !/^(\/|(http|ws)s?:\/\/)/i.test(storage) : !isStorage(storage))
+    throw new TypeError(
+      `where: expected a path such as '/signal', a server's URL, or an object with list, get and put, got ${isUrl ? JSON.stringify(storage) : typeOf(storage)}`,
+    )
+  return { url: isUrl ? storage : null, open: (parts: MailboxParts) => new PageMailbox(parts, storage) }
+}
+
+/**
+ * Tells whether absent people will get this page's work. Each call with a room returns the same observable.
+ * Throws `TypeError` for anything but a result of `join`.
+ */
+export function observeMailbox(room: Pick<Room, 'status'>): Observable<MailboxStatus> {
+  unused ??= new ObservableValue({ state: 'unused' })
+  return (peerOf(room).mailbox as PageMailbox | undefined)?.status ?? unused
+}
+
+function isStorage(given: unknown): boolean {
+  return ['list', 'get', 'put'].every((name) => typeof Object(given)[name] === 'function')
+}

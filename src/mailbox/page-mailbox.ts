@@ -1,0 +1,277 @@
+/** The mailbox of one peer: connects its parts, runs their steps one at a time, and tells the app its state. */
+import type { Updates } from '../client/documents/documents.js'
+import type { ComityError } from '../client/errors.js'
+import { ObservableValue } from '../client/observable.js'
+import type { MailboxParts, MailedDocument, MailedDocumentHandle, OpenMailbox } from '../client/page/mailbox.js'
+import { knowsKeeper } from '../client/page/waiting/waiting.js'
+import type { Timer } from '../shared/instant.js'
+import type { MailboxStorage } from '../shared/mailbox.js'
+import { Box } from './box.js'
+import { MailedDocuments } from './documents.js'
+import type { MailboxError } from './error.js'
+import { groundOf } from './ground.js'
+import { Opening } from './opening.js'
+import { sendAfter } from './pace.js'
+import { Reader } from './reader.js'
+import { keysOf } from './seal.js'
+import { Sender } from './sender.js'
+import type { MailboxStatus } from './status.js'
+
+/** The pauses after failures double from the first to the second, ms. An answer of signaling ends a pause. */
+const retryAfter = { first: 1_000, most: 30_000 } as const
+/** The longest wait of `flush`, ms: as long as `leave()` waits for writes. */
+const flushWithin = 5_000
+/** A document that is opened this long after the last read causes another one, ms: the least time between two copies. */
+const freshFor = 2_000
+
+export class PageMailbox implements OpenMailbox {
+  readonly status: ObservableValue<MailboxStatus> = new ObservableValue<MailboxStatus>({ state: 'reading' })
+  readonly start: Opening
+  readonly #parts: MailboxParts
+  readonly #box: Box
+  readonly #documents: MailedDocuments
+  readonly #reader: Reader
+  readonly #sender: Sender
+  readonly #flushes = new Set<() => void>()
+  /** The causes that the console has heard of. */
+  readonly #warned = new Set<string>()
+  /** Stands in `room.unsaved` for all work that the box lacks. */
+  readonly #unsent = {}
+  #uncount: (() => void) | null = null
+  /** The next step, with its time. The times are ms of monotonic time. */
+  #planned: { readonly at: number; readonly timer: Timer } | null = null
+  #retryAt = 0
+  #failures = 0
+  #isRunning = false
+  #isWoken = false
+  #wantsRead = false
+  #visits = 0
+  /** When the documents on the browser's disk are added. Providers have opened by then, and have brought Yjs. */
+  #storedAt: number | undefined
+  #hasStored = false
+
+  constructor(parts: MailboxParts, where: string | MailboxStorage) {
+    const { peer } = parts
+    const { connection, joining } = peer
+    const ground = groundOf(peer, where, (loaded, total) => {
+      this.start.progress = { loaded, total }
+    })
+    this.#parts = parts
+    this.#box = new Box(ground, keysOf(joining.room, joining.keys?.linkKey), connection.clock, () => this.start.look())
+    this.#documents = new MailedDocuments((name, isOwn) => (isOwn ? this.#sender.worked(name) : this.#sender.changed()))
+    this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
+    this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
+    this.start = new Opening(parts, this.#box, this.#reader, {
+      begun: () => {
+        this.#visits += 1
+        this.#retryAt = 0
+        this.#sender.changed()
+      },
+      answered: () => {
+        this.#retryAt = 0
+        this.#wake()
+      },
+    })
+    peer.documents.mailbox = {
+      all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
+      add: (name, updates) => this.#documents.take(name, updates, true),
+    }
+    connection.unsaved.onsettle = (write) => write !== this.#unsent && this.#sender.worked()
+    this.#listen()
+  }
+
+  /** A page that has just founded the room cannot have missed anything. */
+  get mayLackWork(): boolean {
+    const { variables, connection } = this.#parts.peer
+    const hasFounded =
+      this.#visits === 1 && !variables.hadRoom && !this.#box.listed && connection.status?.role === 'leader'
+    return !this.#isUnused && !hasFounded && (this.#reader.visit.stage !== 'applied' || Boolean(this.#reader.refusal))
+  }
+
+  get isBusy(): boolean {
+    const isOpening = this.#isJoining && this.start.hasRoom
+    return !this.#error && (this.#isRunning || this.#planned !== null || isOpening)
+  }
+
+  hasCopy(): Promise<boolean> {
+    return this.start.hasCopy()
+  }
+
+  flush(): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#flushes.delete(end)
+        resolve(timer.cancel())
+      }
+      const timer = this.#parts.peer.connection.clock.after(flushWithin, end)
+      this.#flushes.add(end)
+      this.#sender.hurry()
+    })
+  }
+
+  openDocument(document: MailedDocument): MailedDocumentHandle {
+    // A page that has come and gone during this visit may have edited it.
+    this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#now > this.#reader.readAt + freshFor
+    this.#wake()
+    return this.#documents.open(document)
+  }
+
+  #listen(): void {
+    const { peer } = this.#parts
+    const { connection } = peer
+    const sendSealed = (): void => void this.#sender.send().then(this.#wake, (error) => this.#failed(error))
+    let wasVisible = true
+    peer.onpeerchange(() => peer.suspended && sendSealed())
+    connection.listen({
+      status: () => this.#sender.changed(),
+      mail: () => this.#sender.changed(),
+      members: this.#wake,
+      clocks: () => {
+        if (wasVisible && !connection.isVisible) {
+          sendSealed()
+          this.#sender.hurry()
+        }
+        wasVisible = connection.isVisible
+      },
+      ended: () => {
+        sendSealed()
+        this.#planned?.timer.cancel()
+        this.#count()
+      },
+    })
+  }
+
+  /** Counts at once, so that `room.unsaved` does not touch 0 between a write's commit and its copy. */
+  readonly #wake = (): void => {
+    this.#isWoken = true
+    this.#count()
+    if (this.#isRunning) return
+    this.#isRunning = true
+    void Promise.resolve().then(() => this.#run())
+  }
+
+  async #run(): Promise<void> {
+    const { connection } = this.#parts.peer
+    let at = 0
+    while (!connection.ended && (this.#isWoken || at <= this.#now)) {
+      this.#isWoken = false
+      this.#show()
+      at = await this.#step().catch((error) => this.#failed(error))
+    }
+    this.#isRunning = false
+    this.#show()
+    if (connection.ended) return this.status.end()
+    if (at === this.#planned?.at) return
+    this.#planned?.timer.cancel()
+    const due = (): void => {
+      this.#planned = null
+      this.#wake()
+    }
+    this.#planned = Number.isFinite(at) ? { at, timer: connection.clock.after(Math.ceil(at - this.#now), due) } : null
+  }
+
+  /** Resolves with the time of the next step. */
+  async #step(): Promise<number> {
+    const { connection } = this.#parts.peer
+    const [reader, { visit }] = [this.#reader, this.#reader]
+    if (this.#isJoining || this.#isUnused) return Number.POSITIVE_INFINITY
+    if (this.#now < this.#retryAt) return this.#retryAt
+    if (visit.stage === 'begun' || visit.stage === 'listed' || reader.error || this.#wantsRead) {
+      await reader.reading
+      if (reader.error || this.#wantsRead) await reader.read()
+      if (reader.error) throw reader.error
+      this.#wantsRead = false
+      await reader.take()
+      return 0
+    }
+    if (visit.stage === 'taken' && connection.status?.phase === 'ready')
+      if (await connection.call({ type: 'mail.mark', consistency: 'local' })) visit.stage = 'applied'
+    if (!this.#hasStored) {
+      this.#storedAt ??= this.#now + sendAfter
+      if (this.#now < this.#storedAt && this.#flushes.size === 0) return this.#storedAt
+      await this.#addStored()
+      return 0
+    }
+    const at = await this.#sender.step()
+    if (!this.#sender.error) this.#failures = 0
+    return at
+  }
+
+  /** An earlier page of this browser may have ended before its edits were sent. */
+  async #addStored(): Promise<void> {
+    const { peer } = this.#parts
+    const copies = peer.hasDatabases ? peer.platform.documentCopies?.(peer.localName) : undefined
+    const skip = ({ message }: Error): never[] => {
+      peer.warn(`cannot pass a stored document on to its mailbox: ${message}`)
+      return []
+    }
+    for (const name of (await copies?.names().catch(skip)) ?? []) {
+      if (this.#documents.named(name).length > 0 || peer.connection.ended) continue
+      const updates: Updates | undefined = await copies?.read(name).catch(skip)
+      this.#documents.take(name, updates ?? [], true)
+    }
+    this.#hasStored = true
+  }
+
+  /** The page may have been offline, so it reads before it writes again. Returns the time of that. */
+  #failed(error: ComityError): number {
+    this.#wantsRead = true
+    this.#retryAt = this.#now + Math.min(retryAfter.most, retryAfter.first * 2 ** this.#failures++)
+    if (!this.#parts.peer.connection.ended) this.#sender.failed(error)
+    return this.#retryAt
+  }
+
+  #count(): void {
+    const { unsaved, ended } = this.#parts.peer.connection
+    const uncount = this.#uncount
+    const counts = this.#sender.hasWork && !this.#error && !ended && !this.#isUnused
+    if (counts === (uncount !== null)) return
+    // A subscriber of `room.unsaved` may write, and so come here again.
+    this.#uncount = counts ? () => {} : null
+    if (counts) this.#uncount = unsaved.add(this.#unsent)
+    else uncount?.()
+  }
+
+  #show(): void {
+    const { peer } = this.#parts
+    const { current } = this.status
+    const next = this.#describe()
+    const { error } = next
+    const cause = error && ((error as MailboxError).reason ?? error.code)
+    if (error && cause && !this.#warned.has(cause)) {
+      this.#warned.add(cause)
+      peer.warn(`has trouble with its mailbox (${cause}): ${error.message}`)
+    }
+    if (next.state !== current.state || error?.message !== current.error?.message) this.status.set(next)
+    this.#count()
+    const isOver = peer.connection.ended || this.#error || this.#isUnused || peer.connection.keepsCalls
+    if (isOver || !this.#sender.isSending) for (const end of this.#flushes) end()
+  }
+
+  #describe(): MailboxStatus {
+    const { visit, refusal, loss } = this.#reader
+    if (this.#isUnused) return { state: 'unused' }
+    const hasOnlyDamage = !this.start.hasRoom && this.#box.sound.length === 0
+    const error = refusal ?? this.#error ?? (hasOnlyDamage ? loss : undefined)
+    if (error) return { state: (error as MailboxError).reason === 'unreachable' ? 'unreachable' : 'refused', error }
+    const isRead = visit.stage === 'applied' || (visit.stage === 'taken' && !this.#isJoining)
+    const state = !isRead ? 'reading' : this.#sender.isSending || !this.#hasStored ? 'sending' : 'current'
+    return { state, ...(loss && { error: loss }) }
+  }
+
+  get #error(): ComityError | undefined {
+    return this.#reader.error ?? this.#sender.error
+  }
+
+  get #isJoining(): boolean {
+    return (this.#parts.peer.connection.status?.phase ?? 'joining') === 'joining'
+  }
+
+  get #isUnused(): boolean {
+    return knowsKeeper(this.#parts.surroundings())
+  }
+
+  get #now(): number {
+    return this.#parts.peer.connection.clock.now().monotonic
+  }
+}

@@ -1,0 +1,96 @@
+/** Brings the box's copies into the room: their letters to the host, and their documents to the providers (X2). */
+import { type ComityError, IncompatiblePeerError } from '../client/errors.js'
+import type { MailboxParts } from '../client/page/mailbox.js'
+import type { Box } from './box.js'
+import type { MailedDocuments } from './documents.js'
+import { MailboxError } from './error.js'
+import { contentBytesMax } from './seal.js'
+
+/** What holds for one visit. A step that ends after its visit changes only an object that is no longer used. */
+export class VisitRecord {
+  /** The ids of the copies that the host has got. */
+  readonly taken: Set<string> = new Set()
+  /** The ids of this host's own copies that may be in the box. A `put` without an answer may have arrived. */
+  readonly own: Set<string> = new Set()
+  /** `listed`: a read has succeeded. `taken`: the host has its copies. `applied`: the room has them. */
+  stage: 'begun' | 'listed' | 'taken' | 'applied' = 'begun'
+}
+
+export class Reader {
+  visit: VisitRecord = new VisitRecord()
+  /** Why the last read has failed. */
+  error: ComityError | undefined
+  /** The box has a copy that this page can neither read nor replace. */
+  refusal: ComityError | undefined
+  /** The box has had a damaged copy, or has lost one. */
+  loss: MailboxError | undefined
+  /** When the last read ended, ms of monotonic time. */
+  readAt = 0
+  /** Settles with the last read. */
+  reading: Promise<void> = Promise.resolve()
+  readonly #parts: MailboxParts
+  readonly #box: Box
+  readonly #documents: MailedDocuments
+  readonly #changed: () => void
+
+  constructor(parts: MailboxParts, box: Box, documents: MailedDocuments, changed: () => void) {
+    this.#parts = parts
+    this.#box = box
+    this.#documents = documents
+    this.#changed = changed
+  }
+
+  /** Reads the box. Never rejects: `error` has the result. */
+  read(): Promise<void> {
+    const { visit } = this
+    const end = (error?: ComityError): void => {
+      if (!error && visit.stage === 'begun') visit.stage = 'listed'
+      if (reading === this.reading) this.error = error
+      this.readAt = this.#parts.peer.connection.clock.now().monotonic
+      this.#judge()
+    }
+    const reading = this.#box.read().then(() => end(), end)
+    this.reading = reading
+    return reading
+  }
+
+  /** Passes on the copies that are read and not yet taken. Rejects only if the room ends. */
+  async take(): Promise<void> {
+    const { peer, surroundings } = this.#parts
+    const [{ visit }, box] = [this, this.#box]
+    if (visit.stage === 'begun') return
+    const copies = box.sound.concat(box.lost ?? []).filter(({ id }) => !visit.taken.has(id) && !visit.own.has(id))
+    for (const { content } of copies)
+      for (const [name, updates] of content.documents) this.#documents.take(name, updates, false)
+    if (copies.length > 0) {
+      const { answer, shown, isUnsure } = surroundings()
+      const isAlone = answer === 'server' && shown.length === 0 && !isUnsure
+      const letters = copies.map(({ id, content }) => [id, content.letter] as const)
+      const unread = await peer.connection.call({ type: 'mail.take', consistency: 'local', letters, isAlone })
+      // The seal of such a copy is sound, so a member has written it.
+      for (const id of unread) if (box.copies.has(id)) box.copies.set(id, 'newer')
+      for (const { id } of copies) visit.taken.add(id)
+    }
+    if (visit.stage === 'listed') visit.stage = 'taken'
+    this.#judge()
+  }
+
+  #judge(): void {
+    const flaws = [...this.#box.copies.values()]
+    if (flaws.includes('newer'))
+      this.refusal ??= new IncompatiblePeerError(
+        "a newer release of Comity has written the mailbox's copy: reload the page",
+      )
+    else if (flaws.includes('too-large'))
+      this.refusal ??= new MailboxError('too-large', `a copy unpacks to more than ${contentBytesMax} bytes`)
+    else {
+      this.refusal = undefined
+      const remedy = 'Work that only this copy had arrives when a member that has it returns'
+      if (flaws.includes('damaged'))
+        this.loss ??= new MailboxError('damaged', `a copy in the mailbox is damaged. ${remedy}`)
+      else if (this.#box.lost)
+        this.loss ??= new MailboxError('lost', `the mailbox has lost its latest copy, or was set back. ${remedy}`)
+    }
+    this.#changed()
+  }
+}

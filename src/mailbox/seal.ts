@@ -1,0 +1,117 @@
+/**
+ * The format of a copy (X1): a byte for its version, a nonce, and its content as deflated CBOR under AES-256-GCM.
+ * The browser does the heavy steps itself, off the page's thread or in slices.
+ */
+import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
+import * as v from 'valibot'
+import { decode, encode } from '../shared/codec.js'
+
+/** The version of the format. A page never replaces a copy with a higher one. */
+const copyVersion = 1
+/** The length of GCM's nonce, bytes. It is random, which is safe for four billion copies of one room. */
+const nonceBytes = 12
+/** The most bytes of a copy before its compression: eight times what a server takes, and bearable for a phone. */
+export const contentBytesMax = 64 * 2 ** 20
+/** The most items in the lists of a copy: far more documents and updates than fit a server's limit in practice. */
+const itemsMax = 1_000_000
+/** The bytes that one task packs or unpacks. That takes a few ms, and unpacks to at most `contentBytesMax`. */
+const sliceBytes = 64 * 1024
+
+export interface Content {
+  /** Above that of each copy that its writer knew. So the highest one in a box never falls. */
+  readonly generation: number
+  /** As in `WrittenLetter`. */
+  readonly stamp: string
+  readonly letter: Uint8Array
+  readonly documents: readonly (readonly [name: string, updates: readonly Uint8Array[]])[]
+}
+
+/** Why a copy does not open. */
+export type Flaw = 'damaged' | 'newer' | 'too-large'
+
+export interface BoxKeys {
+  /** The box's name: 32 hex digits. */
+  readonly box: string
+  readonly key: CryptoKey
+}
+
+const bytesSchema = v.custom<Uint8Array>(ArrayBuffer.isView)
+const contentSchema = v.object({
+  generation: v.pipe(v.number(), v.safeInteger()),
+  stamp: v.string(),
+  letter: bytesSchema,
+  documents: v.array(v.tuple([v.string(), v.array(bytesSchema)])),
+})
+
+/** `linkKey` is that of a private room, which no guest has. An open room derives its keys from its name alone. */
+export async function keysOf(room: string, linkKey: Uint8Array = new Uint8Array(32)): Promise<BoxKeys> {
+  const { subtle } = crypto
+  const [salt, info] = ['comity mailbox 1', room].map((text) => new TextEncoder().encode(text))
+  const base = await subtle.importKey('raw', linkKey.slice(), 'HKDF', false, ['deriveBits'])
+  const bits = new Uint8Array(await subtle.deriveBits({ name: 'HKDF', hash: 'SHA-256', salt, info }, base, 48 * 8))
+  const key = await subtle.importKey('raw', bits.slice(16), 'AES-GCM', false, ['encrypt', 'decrypt'])
+  return { box: bytesToHex(bits.slice(0, 16)), key }
+}
+
+/** The id of a sealed copy. */
+export async function idOf(bytes: Uint8Array): Promise<string> {
+  return bytesToHex(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes as BufferSource)))
+}
+
+/** Null if the content has more than `contentBytesMax`, since no page would open it. */
+export async function seal(content: Content, key: CryptoKey): Promise<Uint8Array | null> {
+  const plain = encode(content)
+  const packed = plain.length <= contentBytesMax && (await through(new CompressionStream('deflate'), plain))
+  if (!packed) return null
+  const head = crypto.getRandomValues(new Uint8Array(1 + nonceBytes)).fill(copyVersion, 0, 1)
+  return concatBytes(head, new Uint8Array(await crypto.subtle.encrypt(algorithmOf(head), key, packed)))
+}
+
+/** Takes any bytes, and never rejects. */
+export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Content | Flaw> {
+  if ((bytes[0] ?? 0) > copyVersion) return 'newer'
+  try {
+    const packed = await crypto.subtle.decrypt(algorithmOf(bytes), key, bytes.subarray(1 + nonceBytes) as BufferSource)
+    const plain = await through(new DecompressionStream('deflate'), new Uint8Array(packed))
+    return plain ? v.parse(contentSchema, decode(plain, itemsMax)) : 'too-large'
+  } catch {
+    return 'damaged'
+  }
+}
+
+function algorithmOf(head: Uint8Array): AesGcmParams {
+  return { name: 'AES-GCM', additionalData: head.slice(0, 1), iv: head.slice(1, 1 + nonceBytes) }
+}
+
+/** Null if the result would have more than `contentBytesMax`. */
+async function through(stream: GenericTransformStream, bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer> | null> {
+  const reader = stream.readable.getReader()
+  const parts: Uint8Array[] = []
+  let length = 0
+  // The reader gets the same error.
+  feed(stream.writable.getWriter(), bytes).catch(() => {})
+  for (let next = await reader.read(); !next.done; next = await reader.read()) {
+    parts.push(next.value)
+    length += next.value.length
+    if (length > contentBytesMax) return reader.cancel().then(() => null)
+  }
+  return concatBytes(...parts)
+}
+
+async function feed(writer: WritableStreamDefaultWriter, bytes: Uint8Array): Promise<void> {
+  for (let at = 0; at < bytes.length; at += sliceBytes) {
+    // Jest's jsdom has no such channel.
+    if (at > 0 && typeof MessageChannel === 'function') await nextTask()
+    await writer.write(bytes.subarray(at, at + sliceBytes))
+  }
+  await writer.close()
+}
+
+/** A hidden page's timers fire once a second, and its messages at once. */
+function nextTask(): Promise<void> {
+  const { port1, port2 } = new MessageChannel()
+  return new Promise((resolve) => {
+    port1.onmessage = () => resolve(port1.close())
+    port2.postMessage(null)
+  })
+}

@@ -1,0 +1,245 @@
+/** Gets each change into the box: by a copy of this page, or by one of the page that sends for all (X4). */
+import type { ComityError } from '../client/errors.js'
+import type { MailboxParts } from '../client/page/mailbox.js'
+import type { Box, Copy } from './box.js'
+import { type Ask, Company } from './company.js'
+import type { MailedDocuments } from './documents.js'
+import { keepaliveMax } from './http.js'
+import { Pace, pauseFor, sendAfter } from './pace.js'
+import type { Reader, VisitRecord } from './reader.js'
+
+/** A closing page has no time to seal. So a small copy is sealed this long after a change, ms: before a hand can close it. */
+const sealAfter = 200
+/** A page waits this much longer than the sender's pace for its confirmation, ms: an upload and a few round trips. */
+const confirmWithin = 4_000
+
+const never = Number.POSITIVE_INFINITY
+
+/** A sealed state of the room, and what is settled once the box has it. */
+interface Parcel {
+  readonly visit: VisitRecord
+  /** Null if the box has this state already. */
+  readonly copy: Copy | null
+  readonly replaces: readonly string[]
+  /** The counts of changes, of the page's work and of the documents' changes at that time. */
+  readonly changes: number
+  readonly work: number
+  readonly documents: number
+  readonly asks: readonly (readonly [from: string, ask: Ask])[]
+}
+
+export class Sender {
+  /** Why the last copy has not arrived. */
+  error: ComityError | undefined
+  readonly #peer: MailboxParts['peer']
+  readonly #box: Box
+  readonly #reader: Reader
+  readonly #documents: MailedDocuments
+  readonly #wake: () => void
+  readonly #company: Company
+  readonly #pace = new Pace()
+  /** Counts the room's changes: all, those that are sealed, those in the box, and those that must not wait. */
+  readonly #changes = { made: 0, sealed: 0, saved: 0, urgent: 0 }
+  /** Counts this page's settled writes and edits: all, and those in the box. */
+  readonly #work = { made: 0, saved: 0 }
+  /** By the name of a document, the number of this page's last edit that the box may lack. */
+  readonly #edited = new Map<string, number>()
+  readonly #asks = new Map<string, Ask>()
+  /** When the first change came that is not sent, and the first that is not sealed: ms of monotonic time. */
+  #unsentSince = never
+  #unsealedSince = never
+  #savedDocuments = 0
+  #parcel: Parcel | null = null
+  /** This page's open question to the sender. From `until` on the page sends its copy itself. */
+  #question: { readonly to: string; readonly isUrgent: boolean; until: number } | null = null
+  /** Another page has been the sender since this page's last read. */
+  #hasFollowed = false
+
+  /** `wake` asks for a `step`. */
+  constructor({ peer }: MailboxParts, box: Box, reader: Reader, documents: MailedDocuments, wake: () => void) {
+    this.#peer = peer
+    this.#box = box
+    this.#reader = reader
+    this.#documents = documents
+    this.#wake = wake
+    this.#company = new Company(peer, {
+      changed: wake,
+      asked: (from, ask) => this.#asked(from, ask),
+      answered: ({ work, isSaved }) => {
+        if (isSaved) this.#saved(work)
+        else if (this.#question) this.#question.until = 0
+        wake()
+      },
+    })
+  }
+
+  /** True if the box may lack a write of this page. */
+  get hasWork(): boolean {
+    return this.#work.made > this.#work.saved
+  }
+
+  /** The same, or it lacks a change that this page has to send for the others. */
+  get isSending(): boolean {
+    return this.hasWork || (this.#changes.made > this.#changes.saved && this.#company.sender === null)
+  }
+
+  /** The room may have changed. */
+  changed(): void {
+    this.#changes.made += 1
+    this.#unsentSince = Math.min(this.#unsentSince, this.#now)
+    this.#unsealedSince = Math.min(this.#unsealedSince, this.#now)
+    this.#wake()
+  }
+
+  /** A write of this page has settled, or the page has edited that document. */
+  worked(document?: string): void {
+    this.#work.made += 1
+    if (document !== undefined) this.#edited.set(document, this.#work.made)
+    this.changed()
+  }
+
+  /** The changes so far go out without a pause. */
+  hurry(): void {
+    this.#changes.urgent = this.#changes.made
+    this.#wake()
+  }
+
+  /** Puts what is sealed, within this call. Rejects with `MailboxError`. */
+  async send(): Promise<void> {
+    const parcel = this.#parcel
+    if (!parcel) return
+    const { copy, visit } = parcel
+    this.#parcel = null
+    this.#unsentSince = this.#unsealedSince
+    if (copy) {
+      visit.own.add(copy.id)
+      this.#pace.sent(this.#now, copy.bytes.length)
+      for (const id of await this.#box.put(copy, parcel.replaces)) visit.own.delete(id)
+    }
+    this.#changes.saved = Math.max(this.#changes.saved, parcel.changes)
+    this.#savedDocuments = Math.max(this.#savedDocuments, parcel.documents)
+    this.#saved(parcel.work)
+    for (const [from, ask] of parcel.asks) this.#answer(from, ask, true)
+  }
+
+  /** A read or a copy has failed, so the asking pages have to try for themselves. */
+  failed(error: ComityError): void {
+    this.error = error
+    this.#question = this.#parcel = null
+    for (const [from, ask] of this.#asks) this.#answer(from, ask, false)
+    this.changed()
+  }
+
+  /** Does what is due, and resolves with the time of the next step. Rejects with `MailboxError`. */
+  async step(): Promise<number> {
+    const { sender } = this.#company
+    const changes = this.#changes
+    const isUrgent = changes.urgent > changes.saved
+    if (sender) {
+      this.#hasFollowed = true
+      for (const [from, ask] of this.#asks) this.#answer(from, ask, false)
+      const until = this.#ask(sender, isUrgent)
+      if (this.#now < until) return until
+    }
+    if (this.#parcel?.visit !== this.#reader.visit) this.#parcel = null
+    const dueAt = isUrgent ? 0 : this.#pace.dueAt(this.#unsentSince)
+    const sealAt = Math.min(dueAt, this.#box.size <= keepaliveMax ? this.#unsealedSince + sealAfter : never)
+    if (changes.made > changes.sealed && this.#now >= sealAt) {
+      // A follower's copy lies beside the sender's. A new sender replaces the copy of the last one.
+      if (!sender && this.#hasFollowed) await this.#readAgain()
+      await this.#seal()
+      if (this.#parcel?.copy === null || this.#now >= dueAt) await this.send()
+      return 0
+    }
+    if (this.#parcel && this.#now >= dueAt) return this.send().then(() => 0)
+    return changes.made > changes.sealed ? sealAt : this.#parcel ? dueAt : never
+  }
+
+  async #readAgain(): Promise<void> {
+    await this.#reader.read()
+    if (this.#reader.error) throw this.#reader.error
+    await this.#reader.take()
+    this.#hasFollowed = false
+  }
+
+  async #seal(): Promise<void> {
+    const [box, { visit }] = [this.#box, this.#reader]
+    const [changes, work, asks, own] = [this.#changes.made, this.#work.made, [...this.#asks], [...visit.own]]
+    const marks = asks.map(([, { mark }]) => mark)
+    this.#changes.sealed = changes
+    this.#unsealedSince = never
+    const written = await this.#peer.connection.call({ type: 'mail.write', consistency: 'local', marks })
+    // Another host may have answered, which lacks what the last one has put.
+    if (!written || visit !== this.#reader.visit) return
+    const { letter, stamp, covered, isWhole, reached } = written
+    const listed = [...covered, ...own].filter((id) => box.copies.has(id))
+    const replaces = [...new Set([...listed, ...box.idsWith('damaged'), ...own.reverse()])]
+    const documents = this.#documents.version
+    const isThere = box.sound.some(({ id, content }) => content.stamp === stamp && replaces.every((one) => one === id))
+    const isNeeded = !isThere || documents !== this.#savedDocuments || box.lost !== undefined
+    const copy = isNeeded ? await box.seal({ stamp, letter, documents: this.#documents.all() }) : null
+    const settled = { changes, documents, work: isWhole ? work : 0, asks: asks.filter((_, i) => reached[i]) }
+    this.#parcel = { visit, copy, replaces, ...settled }
+  }
+
+  #saved(work: number): void {
+    this.#work.saved = Math.max(this.#work.saved, Math.min(work, this.#work.made))
+    for (const [name, last] of this.#edited) if (last <= work) this.#edited.delete(name)
+    this.#question = null
+    this.error = undefined
+  }
+
+  /** Asks the sender if that is due. Returns the time until which this page relies on it. */
+  #ask(to: string, isUrgent: boolean): number {
+    if (!this.hasWork) {
+      this.error = undefined
+      this.#changes.urgent = 0
+      return never
+    }
+    const open = this.#question
+    if (open?.to === to && (open.isUrgent || !isUrgent)) return open.until
+    const question = {
+      to,
+      isUrgent,
+      until: this.#now + (isUrgent ? sendAfter : pauseFor(this.#box.size)) + confirmWithin,
+    }
+    this.#question = question
+    const giveUp = (): void => {
+      question.until = 0
+      this.#wake()
+    }
+    this.#prepareAsk(to, isUrgent).then((ask) => (ask ? this.#company.tell(to, ask) : giveUp()), giveUp)
+    return question.until
+  }
+
+  /** Null if that page cannot have all of this page's work. */
+  async #prepareAsk(to: string, isUrgent: boolean): Promise<Ask | null> {
+    const [work, documents] = [this.#work.made, [...this.#edited.keys()]]
+    const [mark, ...flushed] = await Promise.all([
+      this.#peer.connection.call({ type: 'mail.mark', consistency: 'local' }),
+      ...documents.map((name) => this.#documents.named(name)[0]?.flush()),
+    ])
+    return mark && flushed.every((peers) => peers?.includes(to)) ? { work, mark, documents, isUrgent } : null
+  }
+
+  #asked(from: string, ask: Ask): void {
+    if (this.error || ask.documents.some((name) => this.#documents.named(name).length === 0)) {
+      this.#answer(from, ask, false)
+      return
+    }
+    const { peers } = this.#company
+    for (const peerId of this.#asks.keys()) if (!peers.includes(peerId)) this.#asks.delete(peerId)
+    this.#asks.set(from, ask)
+    this.changed()
+    if (ask.isUrgent) this.hurry()
+  }
+
+  #answer(to: string, ask: Ask, isSaved: boolean): void {
+    if (this.#asks.get(to) === ask) this.#asks.delete(to)
+    this.#company.tell(to, { work: ask.work, isSaved })
+  }
+
+  get #now(): number {
+    return this.#peer.connection.clock.now().monotonic
+  }
+}
