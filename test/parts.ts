@@ -59,6 +59,7 @@ export const mainFiles: readonly string[] = [
   'test/recipes/inspector.test.ts',
   'test/recipes/keeper.test.ts',
   'test/recipes/node.test.ts',
+  'test/recipes/mailbox.test.ts',
   'test/recipes/pairing.test.ts',
   'test/recipes/presence.test.ts',
   'test/recipes/react.test.ts',

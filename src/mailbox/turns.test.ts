@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Doc } from 'yjs'
 import { serveGuests } from '../guests/index.js'
+import { contentOf } from '../react/content.js'
 import { replicate } from '../reducer/index.js'
 import { ComityProvider } from '../yjs/index.js'
 import { mailbox, observeMailbox } from './index.js'
@@ -174,4 +175,11 @@ it('[X1] wrong arguments get a TypeError that names them', async () => {
   expect(() => observeMailbox({ status: 'ready' })).toThrow(TypeError)
   for (const options of [{ mailbox: '/signal' }, { mailbox: null }, { partition: 'pause' }, { signaling: undefined }])
     await expect(open('ann', options as never)).rejects.toThrow(/^options\.mailbox: /)
+})
+
+it('[X1] RoomProvider takes an inline mailbox for the same option, unless its address changes', () => {
+  const [first, second, other] = ['/signal', '/signal', '/other'].map((url) =>
+    contentOf({ mailbox: mailbox(url) }, 'state'),
+  )
+  expect([first === second, first === other]).toEqual([true, false])
 })

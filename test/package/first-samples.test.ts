@@ -71,6 +71,15 @@ const stories: Record<string, Story> = {
     await expect(b.getByText('webrtc').first()).toBeVisible()
   },
   interruptions: (a, b) => follow(a, b, 'Connected', 'Connected'),
+  async mailbox(a, b) {
+    const url = a.url()
+    await press(a, 'Take a ticket')
+    await shows(a, 'Ticket 1Saved')
+    await a.goto('about:blank')
+    await b.goto(url)
+    await press(b, 'Take a ticket')
+    await shows(b, 'Ticket 2Saved')
+  },
   meeting: (a, b) => follow(a, b, 'pages: 1', 'pages: 2'),
   async offline(a, b) {
     await follow(a, b, 'Our notes', 'Our notes')

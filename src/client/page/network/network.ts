@@ -162,7 +162,7 @@ export class PageNetwork {
   }
 
   /** The peers that signaling shows, and those of them to which no connection has come up. */
-  get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> & { readonly isUnsure?: boolean | undefined } {
+  get peers(): Omit<Surroundings, 'hasIdentity' | 'others'> {
     const hasNoRoute = this.#unlinked().some((peerId) => this.#hasNoWay(peerId))
     const obstacle = this.#unreached.obstacle ?? (hasNoRoute ? this.#platform.withoutRelay : undefined)
     const unheard = this.#dialed().filter((peerId) => !this.#isHeard(peerId))

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import type { JoinOptions } from '../../src/index.js'
+import * as entry from '../../src/mailbox/index.js'
+import { planTrip } from '../../src/mailbox/test-trip.js'
+import { blockOf, evaluate, itRunsEveryBlock } from './harness.js'
+
+const manual = ['docs/guide/mailbox.md', 'docs/reference/mailbox.md']
+
+it('gives people who come in turn one ticket each, and says when absent people will not see one', async () => {
+  const { network, done, until } = await planTrip()
+  for (const [i, name] of ['ann', 'ben', 'ann', 'cat'].entries()) {
+    const page = network.page(name)
+    const given = { ...entry, join: page.join }
+    const { button, hint } = await done(
+      evaluate<Record<'button' | 'hint', HTMLElement>>(blockOf(manual, 'tickets'), given, '{ button, hint }'),
+    )
+    await until(() => hint.textContent === 'Saved')
+    if (name === 'cat') network.cutMailbox()
+    button.click()
+    await until(() => hint.textContent === 'Saving…')
+    await until(() => hint.textContent !== 'Saving…')
+    expect(button.textContent).toBe(`Ticket ${i + 1}`)
+    expect(hint.textContent).toMatch(name === 'cat' ? /^Absent people/ : /^Saved$/)
+    page.crash()
+  }
+})
+
+it("passes work on through the app's own storage", async () => {
+  const { enter, network } = await planTrip()
+  const options = await evaluate<JoinOptions>(blockOf(manual, 'MailboxStorage'), entry, 'options')
+  network.cutMailbox()
+  const ann = await enter('ann', options)
+  await ann.set('city', 'Porto')
+  await ann.saved()
+  await ann.crash()
+  expect(await (await enter('ben', options)).store()).toEqual({ city: 'Porto' })
+})
+
+itRunsEveryBlock(manual)
