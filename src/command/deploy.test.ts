@@ -3,6 +3,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { root } from '../../scripts/tree.js'
+import { httpStorage } from '../mailbox/http.js'
+import { box, copyOf, newFolder, put } from '../signaling/mailbox/test-mailbox.js'
 import { Bench } from '../signaling/test-kit.js'
 import { buildProgram, type Program } from './test-program.js'
 
@@ -46,6 +48,21 @@ it('the unit listens on loopback and keeps its state, unless /etc/default says o
   child.kill()
   await exited()
   expect(existsSync(join(program.folder, 'rooms.json'))).toBe(true)
+})
+
+it('[X5] a copy outlives a kill of the unit, and the flags serve it within their limits', async () => {
+  const [directory, copy] = [newFolder(), copyOf('copy')]
+  const unit = startUnit({ STUN: '', COMITY_MAILBOX: directory })
+  await unit.firstLine()
+  await put(httpStorage({ url: unit.output.stdout, address: 'trip' }), copy)
+  unit.child.kill('SIGKILL')
+  await unit.exited()
+  const flags = ['--host', '127.0.0.1', '--port', '0', '--mailbox', directory, '--mailbox-limit', 'copies=1']
+  const { firstLine, output } = program.run(['signal', ...flags])
+  await firstLine()
+  const storage = httpStorage({ url: output.stdout, address: 'trip' })
+  expect(await storage.get(box, copy.id)).toEqual(copy.bytes)
+  await expect(put(storage, copyOf('other'))).rejects.toThrow('copies=1')
 })
 
 it('each recipe for a proxy passes on /signal alone, and so not /metrics', () => {

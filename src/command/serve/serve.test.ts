@@ -287,6 +287,7 @@ describe('comity serve', () => {
     ],
     ['could download the private key', () => [at('.'), '--cert', at('own.pem'), '--key', at('own.pem')]],
     ['could download the directory of --keep', () => [at('app'), '--keep', at('app/rooms')]],
+    ['could download the directory of --mailbox', () => [at('app'), '--mailbox', at('app/boxes')]],
     ['could download the state file', () => [at('app'), '--state', at('app/rooms.json')]],
   ])('refuses to start with one line: %s', async (message, args) => {
     const { exited, output } = run(...args())

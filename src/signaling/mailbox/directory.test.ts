@@ -1,0 +1,126 @@
+import { existsSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { DirectoryStore } from './directory.js'
+import { type Disk, nodeDisk } from './disk.js'
+import { dayMs } from './limits.js'
+import { type Copy, copyOf, newFolder, sha256 } from './test-mailbox.js'
+
+const [box, otherBox] = [sha256('box'), sha256('other')]
+const [old, next] = [copyOf('old', 5_000), copyOf('next', 6_000)]
+
+async function open(folder: string, disk: Disk = nodeDisk): Promise<DirectoryStore> {
+  const store = new DirectoryStore(folder, { unusedMs: 10 * dayMs, onProblem: expect.unreachable, disk })
+  await store.open()
+  onTestFinished(() => store.close())
+  return store
+}
+
+function put(store: DirectoryStore, { id, bytes }: Copy): Promise<void> {
+  return store.put(box, id, bytes, [old.id])
+}
+
+function age(path: string, days: number): void {
+  const time = new Date(Date.now() - days * dayMs)
+  utimesSync(path, time, time)
+}
+
+/** A real disk on which one step fails. It knows the names that no flush of their folder has followed. */
+class FailingDisk {
+  readonly disk: Disk
+  stepsLeft = Number.POSITIVE_INFINITY
+  #unflushed: string[] = []
+
+  /** `isCrash`: all later steps fail too. */
+  constructor(isCrash: boolean) {
+    const watch =
+      (name: string, step: (...args: unknown[]) => Promise<unknown>) => async (path: string, second: unknown) => {
+        const left = this.stepsLeft--
+        if (left === 0 && name === 'writeFlushed') writeFileSync(path, 'half')
+        if (left === 0 || (isCrash && left < 0)) throw new Error('EIO')
+        const made = name === 'rename' ? String(second) : name === 'makeFolder' && path
+        if (made && !existsSync(made)) this.#unflushed.push(made)
+        if (name === 'flushFolder') this.#unflushed = this.#unflushed.filter((one) => dirname(one) !== path)
+        return step(path, second)
+      }
+    const steps = Object.entries(nodeDisk).map(([name, step]) => [name, watch(name, step)])
+    this.disk = Object.fromEntries(steps)
+  }
+
+  /** The worst case: each removal has reached the disk, and no new name that was not flushed. */
+  losePower(): void {
+    for (const path of this.#unflushed) rmSync(path, { recursive: true, force: true })
+  }
+}
+
+describe.each(['an error', 'a kill', 'a loss of power'])('X5: %s at each step of a put', (fault) => {
+  test.each<[string, Copy | null]>([
+    ['a new box', null],
+    ['a box with an older copy', old],
+    ['a box with the same copy', next],
+  ])(
+    'leaves only whole copies in %s, and loses none that was confirmed',
+    async (_, before) => {
+      let step = 0
+      for (let isConfirmed = false; !isConfirmed; step++) {
+        const [folder, failing] = [newFolder(), new FailingDisk(fault !== 'an error')]
+        const store = await open(folder, failing.disk)
+        if (before) await put(store, before)
+        failing.stepsLeft = step
+        isConfirmed = await put(store, next).then(
+          () => true,
+          () => false,
+        )
+        failing.stepsLeft = Number.POSITIVE_INFINITY
+        if (fault === 'a loss of power') failing.losePower()
+
+        const after = fault === 'an error' ? store : await open(folder)
+        const ids = await after.list(box)
+        for (const id of ids) expect(sha256((await after.get(box, id)) ?? '')).toBe(id)
+        if (before) expect(ids).not.toEqual([])
+        if (isConfirmed) expect(ids).toEqual([next.id])
+        await put(after, next)
+        expect([after.bytes, await after.list(box)]).toEqual([4_096 + 6_000, [next.id]])
+      }
+      expect(step).toBeGreaterThan(4)
+    },
+    30_000,
+  )
+})
+
+test('X5: no listing reads a folder while a put changes it', async () => {
+  let isChanging = false
+  let listing: Promise<string[]> | undefined
+  const store: DirectoryStore = await open(newFolder(), {
+    ...nodeDisk,
+    names: async (folder) => (isChanging ? [] : nodeDisk.names(folder)),
+    async rename(from, to) {
+      isChanging = true
+      listing = store.list(box)
+      await nodeDisk.rename(from, to)
+      isChanging = false
+    },
+  })
+  await put(store, old)
+  await put(store, next)
+  expect(await listing).toEqual([next.id])
+})
+
+test('X5: a sweep ends unused boxes and old temporary files, and counts the rest', async () => {
+  const folder = newFolder()
+  const store = await open(folder)
+  await Promise.all([put(store, next), store.put(otherBox, old.id, old.bytes, [])])
+  const [left, young] = [`${'0'.repeat(36)}.tmp`, `${'1'.repeat(36)}.tmp`]
+  for (const file of [join(box, left), join(box, young), 'notes.txt']) writeFileSync(join(folder, file), 'text')
+  for (const path of [box, otherBox, join(box, left), 'notes.txt']) age(join(folder, path), 11)
+  await store.list(box)
+
+  const restarted = await open(folder)
+  await restarted.sweep()
+  expect(readdirSync(folder).sort()).toEqual([box, 'notes.txt'])
+  expect(readdirSync(join(folder, box)).sort()).toEqual([young, next.id].sort())
+  expect(restarted.bytes).toBe(4_096 + 6_000)
+  rmSync(join(folder, box), { recursive: true })
+  await restarted.sweep()
+  expect(restarted.bytes).toBe(0)
+})
