@@ -52,7 +52,7 @@ export type { Member, Metrics, Room, RoomEventMap, RoomReset, RoomStatus, Settin
 export { createSecret, roomAddress, type SecretOptions } from './client/secret.js'
 export type { Permit } from './client/semaphore/permit.js'
 export type { AcquireOptions, Semaphore, SemaphoreOptions } from './client/semaphore/semaphore.js'
-export { type Edit, type EditState, editKey } from './client/store/edit.js'
+export { type Edit, type EditOptions, type EditState, editKey } from './client/store/edit.js'
 export {
   createFence,
   type FenceClaim,

@@ -240,7 +240,7 @@ export class OutcomeUnknownError extends ComityError {
   }
 }
 
-/** The function of `store.update` threw, so nothing was written. `cause` is what it threw. */
+/** Nothing was written: the function of `store.update` threw `cause`, or the key of an edit was deleted. */
 export class UpdateRefusedError extends ComityError {
   override readonly name = 'UpdateRefusedError'
 

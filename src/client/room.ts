@@ -348,7 +348,7 @@ export interface Room<P = DeclaredState, S = DeclaredPresence>
   /**
    * Leaves the room and releases everything that was acquired through this handle. Writes that were
    * called before go on: the releases and the peer wait up to 5 s for them, while the room has a
-   * quorum. Later calls reject with `RoomLeftError`. The peer itself
+   * quorum, or up to 15 s while it reopens. Later calls reject with `RoomLeftError`. The peer itself
    * leaves `linger` ms after the last handle of the page. It first gives up its vote, so that the
    * other members keep their quorum. With `linger: 0` the promise waits for that: a few round trips,
    * about 5 s if a member does not answer, and 36 s at most. It never rejects. A second `leave()` does nothing.

@@ -4,7 +4,7 @@
 export { type Turn, useBarrier } from './barrier.js'
 export { MissingProviderError, type Register, useRoom } from './context.js'
 export { useChannel, useVariable } from './declared.js'
-export { type EditView, useEdit } from './edit.js'
+export { type EditView, type UseEditOptions, useEdit } from './edit.js'
 export { type GuestGameView, useGuestGame } from './guest-game.js'
 export { type Held, useHold, useLock } from './hold.js'
 export { useObservable, useStatus } from './observable.js'

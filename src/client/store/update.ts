@@ -38,8 +38,10 @@ const turnMs = 1_000
 export interface Update {
   readonly batch: boolean
   readonly prediction: Prediction
-  /** For a change of an edit. Resolves when its fence has a token. */
-  readonly granted?: Promise<void>
+  /** For a change of an edit. Called before each attempt, and resolves when its fence has a token. */
+  readonly granted?: () => Promise<void>
+  /** For a change of an edit. True if the write is tried again after this error, and keeps its place. */
+  readonly retry?: (error: unknown) => boolean
   readonly fence: FenceCheck | null
   readonly ephemeral: boolean
   readonly rule: MergeRule
@@ -161,11 +163,12 @@ class Line {
     for (const first of this.#calls) {
       while (this.#calls.has(first)) {
         try {
-          if (first.granted) await first.granted
+          if (first.granted) await first.granted()
           if (this.#turn?.state !== 'held') await this.#prepare(first.scope)
           if (this.#calls.has(first)) await this.#attempt(first)
         } catch (error) {
           this.#release()
+          if (first.retry?.(error)) continue
           for (const call of this.#calls) if (call === first || call.isWriting) call.reject(error)
         }
       }
@@ -196,12 +199,13 @@ class Line {
   #compute(first: Call): Result[] {
     // S16: all calls of the page wait for these updates, so they take one round trip.
     const isAwaited = first.scope.connection.order.isAwaited(this.#key)
-    const termsOf = ({ batch, fence, ephemeral, rule, bounds }: Call): unknown => [
+    const termsOf = ({ batch, fence, ephemeral, rule, bounds, retry }: Call): unknown => [
       batch || isAwaited,
       fence,
       ephemeral,
       rule,
       bounds.whenNoQuorum,
+      retry,
     ]
     const results: Result[] = []
     let value = this.#found
