@@ -174,6 +174,11 @@ export class DirectoryStore implements BoxStore {
   }
 }
 
+/** False also for a directory that is missing or cannot be read. */
+export async function hasBoxes(path: string): Promise<boolean> {
+  return (await nodeDisk.names(path).catch(() => [])).some(isName)
+}
+
 function spaceOf(sizes: ReadonlyMap<string, number> | undefined): number {
   return sizes?.size ? [...sizes.values()].reduce((sum, size) => sum + Math.max(size, blockBytes), blockBytes) : 0
 }

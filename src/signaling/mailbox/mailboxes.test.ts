@@ -1,8 +1,10 @@
 import { once } from 'node:events'
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { createServer, type Server } from 'node:http'
+import http2 from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { httpStorage } from '../../mailbox/http.js'
 import type { MailboxStorage } from '../../shared/mailbox.js'
@@ -179,6 +181,24 @@ describe('X5: sockets', () => {
     await server.close()
     await expect(clientOf(server).list(box)).rejects.toMatchObject(failure('no-mailbox', '--mailbox'))
     expect(seen).toEqual([`/?${mailboxQuery}`, `/signal?${mailboxQuery}`])
+  })
+
+  test('requests share a session of HTTP/2, as at Vite with https', async () => {
+    const http = http2.createServer((_, response) => response.end('page'))
+    await once(http.listen(0, '127.0.0.1'), 'listening')
+    const server = await start({ server: http as unknown as Server, mailbox: { directory: newFolder() } })
+    const session = http2.connect(server.url.replace('ws', 'http'))
+    onTestFinished(() => {
+      session.destroy()
+      http.close()
+    })
+    const ask = (head: RequestHead, copy = ''): Promise<string> =>
+      text(session.request({ ':method': 'POST', ':path': `/signal?${mailboxQuery}` }).end(headLine(head) + copy))
+    const copy = 'x'.repeat(600_000)
+    const id = sha256(copy)
+    expect(await ask({ ...listing, type: 'put', id, bytes: copy.length, replaces: [] }, copy)).toBe('{}\n')
+    const [got, listed] = await Promise.all([ask({ ...listing, type: 'get', id }), ask(listing)])
+    expect([sha256(got.split('\n')[1] ?? ''), ...JSON.parse(listed).ids]).toEqual([id, id])
   })
 
   test('a server without mailboxes names the flag', async () => {

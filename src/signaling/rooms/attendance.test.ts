@@ -1,4 +1,4 @@
-import { copyFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { newFolder } from '../mailbox/test-mailbox.js'
@@ -50,6 +50,16 @@ describe('[X2] a restarted server', () => {
     writeFileSync(stateFile, '{"comitySignaling":1,"rooms":[["used","id"]]}\n')
     const server = await bench.server({ stateFile })
     expect([await isUnsure(server, 'used'), await isUnsure(server, 'new')]).toEqual([true, false])
+  })
+
+  it('without a state is unsure only if its mailbox has a box', async () => {
+    const [used, unused] = [newFolder(), join(newFolder(), 'new')]
+    mkdirSync(join(used, 'b'.repeat(64)))
+    writeFileSync(join(used, 'attendance.json'), 'damaged')
+    const servers = await Promise.all(
+      [used, unused].map((directory) => bench.server({ settleMs: 2_000, mailbox: { directory } })),
+    )
+    expect(await Promise.all(servers.map((server) => isUnsure(server, 'room')))).toEqual([true, false])
   })
 
   it('passes the awaited browsers on to its next run, until their time is over', () => {

@@ -19,10 +19,11 @@ import { isMailboxUrl } from '../mailbox-protocol.js'
 import { roomLengthMax, settleMsDefault, waitMsMax } from '../protocol.js'
 import type { Authorize, IceServer, RedisOptions, SignalingMetrics, StunOptions, UserOf } from '../public.js'
 import { RedisBackend } from '../redis/redis-backend.js'
-import { type Attendee, attendeesOf } from '../rooms/attendance.js'
+import type { Attendee } from '../rooms/attendance.js'
 import { MemoryBackend } from '../rooms/memory-backend.js'
 import { readStateFile, type SavedRooms, StateFile } from '../rooms/state-file.js'
 import { StunServer } from '../stun/stun.js'
+import { attendanceFileOf, readAttendees } from './attendance-file.js'
 import type { Member } from './connection.js'
 import { IceOffer } from './ice.js'
 import type { KeepOptions } from './keeping.js'
@@ -233,18 +234,10 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
     if (given.stateFile === undefined) throw new TypeError(message)
     process.emitWarning(`comity signaling: ${message}`)
   }
-  const attendanceFile = attendanceFileOf(options)
-  // Without that file the server is only unsure of its rooms for a while, so a damaged one does not stop it.
-  const attendance = attendanceFile ? await readStateFile(attendanceFile).catch(() => null) : null
-  const server = new WebSocketSignalingServer(options, saved, site, attendance ? attendeesOf(attendance) : undefined)
+  const server = new WebSocketSignalingServer(options, saved, site, saved ? undefined : await readAttendees(options))
   if (options.keep !== undefined) await server.keep(options.keep)
   await server.listen(options.stun)
   return server
-}
-
-/** Where a server with mailboxes and no state file notes the rooms in use, so that a restart delays no others (X2). */
-function attendanceFileOf({ stateFile, mailbox }: SignalingServerOptions): string | undefined {
-  return stateFile === undefined && mailbox?.directory ? join(mailbox.directory, 'attendance.json') : undefined
 }
 
 /** Checks the options that go with `userOf`. A server that forgot a removal would leave the links of absent pages uncut. */
