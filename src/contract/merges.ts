@@ -21,6 +21,8 @@ export interface EndedStore {
    * into its commands as they are. Absent if such a tab has saved the store.
    */
   readonly narrow?: ReadonlyMap<string, Narrow>
+  /** Those of these keys whose last fence was the lock of the same name. Absent if release 0.10.0 has saved the store. */
+  readonly edited?: ReadonlySet<string>
   /** True if its history had the larger limit of keys. Absent if release 0.9.0 has saved the store. */
   readonly isLarge?: boolean
   /** See `Origins.forgotten`, with the marks of `marks.ts`. Absent if release 0.3.0 has saved the store. */
@@ -85,6 +87,11 @@ export interface UnmergedRecord {
   readonly dots: Dots
   /** The id of its `EndedStore`. */
   readonly from: string
+  /**
+   * The id of the first of the writes that were listed together, and their number. It is removed once the room knows of
+   * the dismissal. Absent for all but keys and deletions, in a keeper's copied records, and in those of release 0.10.0.
+   */
+  readonly group?: readonly [id: string, size: number] | undefined
 }
 
 export interface Merges {

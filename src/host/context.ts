@@ -38,6 +38,8 @@ export interface HostContext {
   readonly patience: number
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
+  /** The page has `partition: 'reopen'` and signaling (N12). Its residents have this too, but no `lookout`. */
+  readonly reopens?: boolean | undefined
   /** The page's option `largeStore` (F5). */
   readonly largeStore?: boolean | undefined
   /** Each carry of this peer ends with receipts, since copies of an ended history may turn up again (N4). */

@@ -77,6 +77,8 @@ export interface HostOptions {
   readonly hasMailbox?: boolean | undefined
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
+  /** Whether the page has `'reopen'`. Unlike `partition`, its residents get this too (N12). */
+  readonly reopens?: boolean
   /** The page's option `largeStore` (F5). */
   readonly largeStore?: boolean | undefined
   /** Set in a keeper with `voters: 'keepers'` (M9). `submit` sends a command in this peer's session. */

@@ -499,6 +499,7 @@ export class HostParts {
         return parts.timing.patience
       },
       continueAfter: this.options.continueAfter,
+      reopens: this.options.reopens,
       largeStore: this.options.largeStore,
       leavesReceipts: this.options.hasMailbox,
       get lookout() {

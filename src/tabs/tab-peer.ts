@@ -246,7 +246,11 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
         ...wiring.listener,
         copied: (hasParted: boolean) => this.#markCopies(wiring.self.peerId, tab, hasParted),
       }
-      return this.#platform.createHost({ ...wiring, listener, noted: () => this.#notes.lives }, room, request)
+      return this.#platform.createHost(
+        { ...wiring, listener, reopens: request.partition === 'reopen', noted: () => this.#notes.lives },
+        room,
+        request,
+      )
     }
     this.#watch = new DeathWatch(room, locks, clock, (life) => this.#died(life))
     this.#residents = new Residents({

@@ -14,6 +14,7 @@ import { decodeValue, encodeValue } from '../../shared/value.js'
 import { MemoryRecord } from '../../storage/shared-record.js'
 import { BrowserMerges } from '../../tabs/merges.js'
 import { compareHistories } from '../history/compare.js'
+import type { OwnSession } from '../page/session.js'
 import { Carrier } from './carrier.js'
 import { forkBaseOf, tieOf } from './ended-store.js'
 import { forgottenOf, receiptOf } from './marks.js'
@@ -143,6 +144,28 @@ class History {
     const request = this.machine.sessions.get(session)?.lastNumber ?? 0
     const fence = { name, token: currentToken(this.machine, name) ?? 0 }
     return { fence, release: () => this.run({ type: 'lock.release', request }) }
+  }
+
+  /** A write with `merge: 'keys'` under the lock of its key. */
+  edit(key: string, value: string | null, more: Parameters<History['update']>[1] = {}) {
+    const { fence, release } = this.hold(key)
+    this.update({ [key]: value }, { fence, ...more })
+    release()
+    return this
+  }
+
+  /** Dismisses what this browser lists. Its next worker tells the room, and `meanwhile` overtakes its first command. */
+  async dismiss(merges: BrowserMerges, meanwhile?: () => unknown) {
+    await merges.dismiss(merges.current.unmerged.map(({ id }) => id))
+    let sent = 0
+    const submit: OwnSession['submit'] = (command, { settle }) => {
+      if (sent++ === 0) meanwhile?.()
+      settle(this.run(command))
+    }
+    const carrier = new Carrier(this, { id: session, submit }, merges, () => null)
+    for (let turn = 0; turn < 20; turn++) await carrier.serve()
+    expect(merges.current.unmerged.filter(({ group }) => group)).toEqual([])
+    return this
   }
 
   setAll(keys: readonly string[], value: string | null) {
@@ -626,6 +649,28 @@ describe("[N4] a write with merge: 'keys'", () => {
     expect([await main.take(fork), await main.take(quiet)]).toEqual([['key k conditional'], ['key k conditional']])
   })
 
+  it.each(['fork', null])("under its key's lock is carried, also a second time: %s", async (value) => {
+    const { main, fork } = split()
+    const third = fork.fork().byOther()
+    const { fence, release } = third.hold('k')
+    third.run({ type: 'store.set', key: 'k', value: encodeValue('set'), fence, ephemeral: false })
+    release()
+    expect(await fork.set('more', 'x').take(third.edit('k', '1').update({ k: '2' }).edit('k', value))).toEqual([])
+    expect([await main.take(fork), main.store['k'] ?? null]).toEqual([[], value])
+  })
+
+  const comparing = { compare: [anyValue('open')] }
+  it.each<[string, (fork: History) => History]>([
+    ['compares another key', (fork) => fork.edit('k', 'x', comparing)],
+    ['writes another key', (fork) => fork.edit('k', 'x', { success: [writeOf('k', 'x'), writeOf('b', 'x')] })],
+    ['follows a write that compared another key', (fork) => fork.edit('k', '1', comparing).edit('k', '2')],
+    ['precedes such a write', (fork) => fork.edit('k', '1').update({ k: '2' }, comparing)],
+    ['follows a booking', (fork) => fork.book('k').edit('k', 'x')],
+  ])("under its key's lock stays conditional if it %s", async (_what, write) => {
+    const { main, fork } = split()
+    expect(await main.take(write(fork))).toContain('key k conditional')
+  })
+
   it('is carried after a wide write that a merge has brought many terms ago', async () => {
     const first = History.found(7)
     await first.take(first.fork().book('k'))
@@ -724,5 +769,70 @@ describe('[N4] a receipt', () => {
     expect([await main.take(fork), hasReceipt(main, fork)]).toEqual([['key k pending'], false])
     release()
     expect([await main.take(fork), hasReceipt(main, fork)]).toEqual([[], true])
+  })
+})
+
+describe('[N5] a dismissed write', () => {
+  /** `room` is his history after it has listed her write in `browser`. `hers` and `his` are copies from before. */
+  async function conflict(write = (fork: History) => fork.edit('k', 'hers')) {
+    const base = History.found(7).set('k', 'old')
+    const [hers, his] = [write(base.fork().byOther()), base.fork().byOther().edit('k', 'his')]
+    const [room, browser] = [his.fork().byOther(), newBrowser()]
+    expect((await room.take(hers, browser)).join()).toContain('k changed')
+    return { hers, his, room, browser }
+  }
+
+  /** The list and the key after a merge in each direction. */
+  async function meet(one: History, other: History) {
+    const [first, second] = [one.fork(), other.fork()]
+    return [await first.take(other), first.store['k'], await second.take(one), second.store['k']]
+  }
+
+  it.each(['hers', null])('does not return after she has kept it and written on: %s', async (value) => {
+    const { hers, room, browser } = await conflict((fork) => fork.edit('k', value))
+    await room.update({ k: value }).dismiss(browser, () => room.edit('k', 'more'))
+    expect(await meet(room, hers)).toEqual([[], 'more', [], 'more'])
+  })
+
+  it("leaves the key's revision alone, and is no conflict with his next edit", async () => {
+    const { hers, his, room, browser } = await conflict()
+    const item = room.machine.store.items.get('k')
+    expect((await room.dismiss(browser)).machine.store.items.get('k')).toBe(item)
+    expect(await meet(room, his.edit('k', 'next'))).toEqual([[], 'next', [], 'next'])
+    await his.take(room)
+    expect(await meet(his, hers)).toEqual([[], 'next', [], 'next'])
+  })
+
+  it('does not return if her history ends before it knows of the dismissal', async () => {
+    const { hers, room, browser } = await conflict()
+    await browser.dismiss(browser.current.unmerged.map(({ id }) => id))
+    expect([await hers.take(room, browser), hers.store['k']]).toEqual([['key k dismissed'], 'his'])
+  })
+
+  it('hides no later write that was built on it', async () => {
+    const { hers, room, browser } = await conflict()
+    await room.dismiss(browser)
+    expect(await meet(room, hers.edit('k', 'later'))).toEqual([['key k changed'], 'his', ['key k changed'], 'later'])
+  })
+
+  it.each([false, true])('is listed again after opposite decisions (both keep theirs: %s)', async (keeps) => {
+    const { hers, his, room, browser } = await conflict()
+    const other = newBrowser()
+    await hers.take(his, other)
+    await (keeps ? room.update({ k: 'hers' }) : room).dismiss(browser)
+    await (keeps ? hers.update({ k: 'his' }) : hers).dismiss(other)
+    expect(await meet(room, hers)).toEqual([['key k changed'], room.store['k'], ['key k changed'], hers.store['k']])
+  })
+
+  it('of a transaction lets no later merge carry its other half', async () => {
+    const { hers, room, browser } = await conflict((fork) => fork.update({ k: 'hers', half: 'hers' }))
+    await (await room.dismiss(browser)).take(hers)
+    expect(room.store).toEqual({ k: 'his' })
+  })
+
+  it('of a transaction does not return after she has repeated the call', async () => {
+    const { hers, room, browser } = await conflict((fork) => fork.update({ k: 'hers', half: 'hers' }))
+    await room.update({ k: 'again', half: 'again' }).dismiss(browser)
+    expect(await meet(room, hers)).toEqual([[], 'again', [], 'again'])
   })
 })

@@ -16,6 +16,7 @@ import { forgottenMark, forgottenOf, isMark, isReceipt, marksOf, receiptOf } fro
 import { hasRun, withRule } from './narrow.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
+import { dismissedGroups, isOpposed, isReplaced, replacing } from './settled.js'
 import { joinTied } from './ties.js'
 import { type RoomLog, unmatchedCalls } from './unmatched-calls.js'
 
@@ -35,7 +36,7 @@ export interface Batch {
 
 export class Judge {
   readonly #ended: EndedStore
-  readonly #dots: ReadonlyMap<string, Dots>
+  readonly #dots: Map<string, Dots>
   readonly #revisions: Revision[]
   /** The ids of the writes that were refused or dismissed. They are not judged again. */
   readonly #decided: ReadonlySet<string>
@@ -65,6 +66,9 @@ export class Judge {
     const { clock, forgotten = new Map<string, number>() } = ended
     this.#ended = ended
     this.#dots = new Map(ended.changes.map(({ key, dots }) => [key, dots]))
+    // The ended history may have had no time to learn of a dismissal.
+    for (const group of dismissedGroups(unmerged).filter((one) => isReplaced(one, (key) => this.#dots.get(key))))
+      for (const { key, dots } of group) this.#dots.set(key, [...(this.#dots.get(key) ?? dots), ...dots])
     this.#decided = new Set(unmerged.filter(({ reason }) => reason !== 'pending').map(({ id }) => id))
     this.#forgotten = forgottenOf(origins)
     const common = [...clock].filter((dot) => !isUndated(dot))
@@ -78,7 +82,9 @@ export class Judge {
     const isShared = (dot: Dot): boolean => clockCovers(origins.clock, dot) || clockCovers(this.#forgotten, dot)
     this.#doubtedThere = new Set(doubtedWriters(forgets, own, forgotten, isShared))
     this.#reducers = new Set(ended.changes.flatMap(({ key, value }) => (value && reducerPrefixOf(key)) || []))
-    const writes = ended.changes.filter(({ key, value }) => value || !isMark(key))
+    const writes = ended.changes
+      .filter(({ key, value }) => value || !isMark(key))
+      .map((change) => ({ ...change, dots: this.#dots.get(change.key) ?? change.dots }))
     const ties = (ended.ties ?? []).filter(({ dot }) => clockCovers(clock, dot) && !clockCovers(origins.clock, dot))
     // Each writer gets a receipt, since an earlier copy of that history may end with any of them.
     const receipts = [...(leavesReceipts ? clock : [])]
@@ -104,9 +110,10 @@ export class Judge {
     let at = from
     for (; at < this.#revisions.length; at++) {
       this.#pending.delete(at)
-      const all = (this.#revisions[at] ?? [])
+      const revision = this.#revisions[at] ?? []
+      const all = revision
         .filter((change) => !this.#isKnown(machine, change) && !(this.#pending.size > 0 && isReceipt(change.dots[0])))
-        .map((change) => withRule(machine, change, this.#narrowOf(change.key)))
+        .map((change) => withRule(machine, change, this.#narrowOf(change.key), this.#ended.edited?.has(change.key)))
       const unknown = all.filter((change) => this.#isOpen(change))
       // Equal results are no agreement if one is narrow: two sales from a stock of 100 both write 99.
       const isNarrow = all.some(({ key }) => this.#narrowOf(key) ?? originOf(store.origins, key)?.narrow)
@@ -117,6 +124,11 @@ export class Judge {
         const twin = !isNarrow && !change.value && machine.version >= originsSince && this.#twinOf(machine, change)
         return twin ? [{ ...change, dots: [twin.dots[0], ...change.dots] }] : []
       })
+      // N5: the room may have a write, and not know that a conflict was settled in its favour.
+      for (const change of machine.version >= originsSince ? revision : []) {
+        const replaced = change.dots.slice(1).filter((dot) => !clockCovers(store.origins.clock, dot))
+        if (this.#isKnown(machine, change)) twins.push(...replacing(store, change.key, replaced))
+      }
       const writes = news.filter((change) => !hasResult(store, change))
       const held = writes.flatMap(({ guard }) => (typeof guard === 'object' ? [guard.lock] : []))
       const after = fillAfter(store, fill, writes)
@@ -133,10 +145,15 @@ export class Judge {
       if (waits) locks.push(...held)
       if (reason) {
         // The deletion of a key that the room lacks is listed too, since a late peer may bring that key.
-        for (const change of news.filter(
+        const listed = news.filter(
           (change) => !hasResult(store, change) || clashes(change) || !(change.value || isMark(change.key)),
-        ))
-          left.push(this.#recordOf(change, this.#collides(machine, change) ? 'changed' : reason))
+        )
+        let group: UnmergedRecord['group']
+        for (const change of listed) {
+          const record = this.#recordOf(change, this.#collides(machine, change) ? 'changed' : reason)
+          group ??= [record.id, listed.length]
+          left.push({ ...record, group })
+        }
         continue
       }
       for (const change of writes) if (!originOf(store.origins, change.key)) this.#created.add(change)
@@ -177,7 +194,11 @@ export class Judge {
   }
 
   /** Whether the room has had this write. It may have replaced it since. */
-  #isKnown({ store: { origins } }: MachineState, { key, dots: [dot] }: CarriedChange): boolean {
+  #isKnown({ store }: MachineState, change: CarriedChange): boolean {
+    if (isOpposed(store, change)) return false
+    const { origins } = store
+    const { key } = change
+    const [dot] = change.dots
     const origin = originOf(origins, key)
     return (
       clockCovers(origins.clock, dot) || dotsCover(origin?.dots, dot) || hasRun(origin?.narrow, this.#narrowOf(key))
@@ -237,9 +258,10 @@ export class Judge {
   }
 
   /** Whether the room has set or deleted this key by a write that the ended history did not have. */
-  #collides({ store }: MachineState, { key, dots }: CarriedChange): boolean {
+  #collides({ store }: MachineState, change: CarriedChange): boolean {
+    const { key, dots } = change
     const { origins, items } = store
-    if (typeof items.get(key)?.session === 'number') return true
+    if (typeof items.get(key)?.session === 'number' || isOpposed(store, change)) return true
     const origin = originOf(origins, key)
     if (origin) return !this.#had(key, origin)
     // The room had an earlier value, or may have had one, and has forgotten its deletion.

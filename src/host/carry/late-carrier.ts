@@ -39,7 +39,7 @@ export class LateCarrier {
   /** Called in each turn. */
   serve(): void {
     if (this.#carrier.value) this.#carrier.value.serve()
-    else if (!this.#hasAsked && !this.isDone) {
+    else if (!this.#hasAsked && (!this.isDone || this.#records.current.unmerged.some(({ group }) => group))) {
       this.#hasAsked = true
       this.#carrier.need(() => {})
     }

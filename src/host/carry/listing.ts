@@ -23,6 +23,15 @@ export function settleStore(records: MergeRecords, id: string, left: readonly Un
     .catch((error) => records.failed(error))
 }
 
+/** Notes that the room knows of the dismissal of these records. Never rejects. */
+export function dropGroups(records: MergeRecords, ids: ReadonlySet<string>): Promise<void> {
+  return records
+    .update(({ unmerged }) => ({
+      unmerged: unmerged.map((one) => (ids.has(one.id) ? { ...one, group: undefined } : one)),
+    }))
+    .catch((error) => records.failed(error))
+}
+
 /** Adds the records of a keeper. */
 export function copyRecords(records: MergeRecords, added: readonly UnmergedRecord[]): void {
   records.update(({ unmerged }) => ({ unmerged: newest(unmerged, added) })).catch((error) => records.failed(error))

@@ -15,6 +15,7 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { Stranger } from '../wire/peers.js'
 import { type History, type HistoryClaim, isAhead, isSettled, partsAt, yieldsTo } from './compare.js'
+import { lastWork } from './last-work.js'
 
 /** Peers of other histories are told again after this long, ms. */
 const tellEvery = 1_000
@@ -22,6 +23,13 @@ const tellEvery = 1_000
  * After this long without a quorum a peer decides for itself, ms. It is time for several elections.
  */
 const aloneAfter = 2_000
+/**
+ * A history without work ends for one with work after it has heard that one's quorum for this long, ms. A peer of an
+ * earlier release may have told it of the places, and then it has ended and stopped its claims within one `tellEvery`.
+ */
+const givesWayAfter = 1_500
+/** A returning peer that alone has work follows no history for this long, ms: its look, its page's probes and its fork. */
+const holdsOutFor = 8_000
 /**
  * The id of the reads by which a claim is confirmed. Reads of the page are numbered from 1
  * (`page/reads.ts`).
@@ -55,6 +63,11 @@ export class HistoryMerge {
   #logged: { readonly end: string; readonly claim: HistoryClaim } | null = null
   /** The voters that have left this history for another one. */
   readonly #archived = new Set<PeerId>()
+  /**
+   * Since when a stranger with a quorum has alone had work, ms of the monotonic clock. Null once one of its claims was
+   * not ahead: places at barriers then count as other commands do (N12).
+   */
+  readonly #aheadSince = new WeakMap<Stranger, number | null>()
 
   constructor(context: HostContext, lineage: () => Lineage | null, actions: HistoryMergeActions) {
     this.#context = context
@@ -105,8 +118,9 @@ export class HistoryMerge {
       if (peerIds.includes(peerId)) this.#archived.add(peerId)
   }
 
-  heard({ peerId, lineage }: Stranger, claim: HistoryClaim): void {
-    const { raft, machine, lookout } = this.#context
+  heard(stranger: Stranger, claim: HistoryClaim): void {
+    const { peerId, lineage } = stranger
+    const { raft, machine, lookout, now } = this.#context
     lookout?.judged?.(peerId, claim.hasQuorum)
     const mine = this.#lineage()
     if (!mine || machine.successor) return
@@ -115,11 +129,32 @@ export class HistoryMerge {
     if (!isReady) return
     const own: History = { lineage: mine, claim: this.#claim(hasQuorum), isDeserted: this.#isDeserted() }
     const other: History = { lineage, claim }
-    if (!yieldsTo(own, other)) return
+    const worked: History = { ...own, claim: this.#claimFor(stranger, own.claim) }
+    const givesWay = hasQuorum && this.#givesWay(stranger, worked, other)
+    if (!givesWay && !yieldsTo(own, other)) return
     // N12: a page that only reads must not reset the counters and phases of one that has worked.
-    if (lookout?.reopens && lookout.isLooking && isAhead(own, other)) return
+    const sinceLook = now.monotonic - (lookout?.lookedAt ?? 0)
+    const isReturning = lookout?.reopens && (lookout.isLooking || (sinceLook >= 0 && sinceLook < holdsOutFor))
     if (hasQuorum) this.#end(own, other)
+    else if (isReturning && isAhead(worked, other)) lookout.judged?.(peerId, false)
     else this.#leave(own, other)
+  }
+
+  /** N12: the claim that this stranger is told. It ends with the last work while the stranger may be ahead. */
+  #claimFor(stranger: Stranger, claim: HistoryClaim): HistoryClaim {
+    const { reopens, raft, machine } = this.#context
+    const mayBeAhead = reopens && stranger.lineage.roomId === machine.roomId && this.#aheadSince.get(stranger) !== null
+    return mayBeAhead ? { ...claim, lastCommand: lastWork(raft, claim) } : claim
+  }
+
+  /** N12: notes whether only the stranger's history has work, and returns true once this one has to end for it. */
+  #givesWay(stranger: Stranger, worked: History, other: History): boolean {
+    const { monotonic } = this.#context.now
+    const since = this.#aheadSince.get(stranger)
+    if (since === null || !other.claim.hasQuorum) return false
+    const isBehind = isAhead(other, worked) && yieldsTo(worked, other)
+    this.#aheadSince.set(stranger, isBehind ? (since ?? monotonic) : null)
+    return isBehind && monotonic - (since ?? monotonic) >= givesWayAfter
   }
 
   #leave(own: History, other: History): void {
@@ -187,9 +222,10 @@ export class HistoryMerge {
     const { peers } = this.#context
     const claim = this.#claim(hasQuorum)
     const peerIds = this.#actions.archived()
-    for (const { peerId } of peers.strangers()) {
+    for (const stranger of peers.strangers()) {
+      const { peerId } = stranger
       if (peerIds.length > 0) peers.sendToStranger(peerId, { type: 'archived', peerIds })
-      peers.sendToStranger(peerId, { type: 'claim', claim })
+      peers.sendToStranger(peerId, { type: 'claim', claim: this.#claimFor(stranger, claim) })
     }
   }
 
