@@ -5,7 +5,7 @@ import { encodeInstruction } from '../../machine/instruction.js'
 import { currentToken } from '../../machine/lock/fence.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { defaultSettings } from '../../machine/settings.js'
-import { deletionsMax, lastChange } from '../../machine/store/origins.js'
+import { deletionsMax, dotsMax, lastChange } from '../../machine/store/origins.js'
 import { lock } from '../../machine/test-script.js'
 import { versionNeeded } from '../../machine/version.js'
 import { clockCovers } from '../../shared/dots.js'
@@ -807,6 +807,18 @@ describe('[N5] a dismissed write', () => {
     const { hers, room, browser } = await conflict()
     await browser.dismiss(browser.current.unmerged.map(({ id }) => id))
     expect([await hers.take(room, browser), hers.store['k']]).toEqual([['key k dismissed'], 'his'])
+  })
+
+  it('is not made up from the old dots of a very late peer, which would push out newer ones', async () => {
+    const main = History.found(7)
+    const visits = async (count: number) => {
+      for (let i = 0; i < count; i++) await main.take(main.fork().set('k', `${++ids}`))
+    }
+    await visits(dotsMax)
+    const late = main.fork()
+    await visits(dotsMax - 2)
+    const before = main.machine.store.origins.keys.get('k')
+    expect([await main.take(late), main.machine.store.origins.keys.get('k')]).toEqual([[], before])
   })
 
   it('hides no later write that was built on it', async () => {

@@ -16,7 +16,7 @@ import { forgottenMark, forgottenOf, isMark, isReceipt, marksOf, receiptOf } fro
 import { hasRun, withRule } from './narrow.js'
 import { grouped, reducerCopies } from './reducer-copies.js'
 import { Round } from './round.js'
-import { dismissedGroups, isOpposed, isReplaced, replacing } from './settled.js'
+import { dismissedGroups, isOpposed, isReplaced, passedOn } from './settled.js'
 import { joinTied } from './ties.js'
 import { type RoomLog, unmatchedCalls } from './unmatched-calls.js'
 
@@ -124,11 +124,8 @@ export class Judge {
         const twin = !isNarrow && !change.value && machine.version >= originsSince && this.#twinOf(machine, change)
         return twin ? [{ ...change, dots: [twin.dots[0], ...change.dots] }] : []
       })
-      // N5: the room may have a write, and not know that a conflict was settled in its favour.
-      for (const change of machine.version >= originsSince ? revision : []) {
-        const replaced = change.dots.slice(1).filter((dot) => !clockCovers(store.origins.clock, dot))
-        if (this.#isKnown(machine, change)) twins.push(...replacing(store, change.key, replaced))
-      }
+      for (const change of machine.version >= originsSince ? revision : [])
+        if (this.#isKnown(machine, change)) twins.push(...passedOn(store, change))
       const writes = news.filter((change) => !hasResult(store, change))
       const held = writes.flatMap(({ guard }) => (typeof guard === 'object' ? [guard.lock] : []))
       const after = fillAfter(store, fill, writes)

@@ -5,9 +5,9 @@
 import type { UnmergedRecord } from '../../contract/merges.js'
 import { hasResult } from '../../machine/store/carry.js'
 import type { CarriedChange } from '../../machine/store/command.js'
-import { originOf } from '../../machine/store/origins.js'
+import { dotsMax, originOf } from '../../machine/store/origins.js'
 import type { StoreState } from '../../machine/store/state.js'
-import { type Dot, type Dots, dotsCover } from '../../shared/dots.js'
+import { clockCovers, type Dot, type Dots, dotsCover } from '../../shared/dots.js'
 import { grouped } from './reducer-copies.js'
 
 /** The groups whose writes are all dismissed, and of which the room may not know yet. */
@@ -35,6 +35,15 @@ export function replacing({ origins, items }: StoreState, key: string, replaced:
   const added = replaced.filter((dot) => dot[0] !== dots[0][0] && !dotsCover(dots, dot))
   const value = (origins.keys.has(key) && items.get(key)?.value) || null
   return added.length > 0 ? [{ key, value, guard, dots: [dots[0], ...added], ...(narrow && { narrow }) }] : []
+}
+
+/** The room has had this write, but may not know that a conflict was settled in its favour. Returns what tells it. */
+export function passedOn(store: StoreState, { key, dots }: CarriedChange): CarriedChange[] {
+  const present = originOf(store.origins, key)?.dots
+  // The dots that a full list of a later write lacks may just be old.
+  if (present?.length === dotsMax && !dotsCover(dots, present[0])) return []
+  const unknown = dots.slice(1).filter((dot) => !clockCovers(store.origins.clock, dot))
+  return replacing(store, key, unknown)
 }
 
 /** Whether two histories have settled one conflict in opposite ways, so that each value has replaced the other. */
