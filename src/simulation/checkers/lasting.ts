@@ -14,6 +14,7 @@ import { reducerPrefixOf } from '../../shared/reducer-copy.js'
 import { decodeValue } from '../../shared/value.js'
 import type { Simulation } from '../simulation.js'
 import type { TrueChange } from './changes.js'
+import { boxPrefix, checkConflicts, checkKept } from './edits.js'
 import { ForgottenEntries } from './forgotten.js'
 
 /** The prefix of keys that are written once. They cannot conflict, so they have to be carried. */
@@ -42,6 +43,8 @@ export class LastingChecker {
   readonly forgotten: ForgottenEntries
   readonly #sim: Simulation
   readonly #writes: Write[] = []
+  /** The acknowledged edits and updates. */
+  readonly #edits: { readonly key: string; readonly word: string }[] = []
   readonly #bits: number[] = []
   /** The highest token of each lock: until now, and until the last night. */
   readonly #tokens = new Map<string, number>()
@@ -55,7 +58,7 @@ export class LastingChecker {
   }
 
   get acknowledged(): number {
-    return this.#writes.filter(({ isAcknowledged }) => isAcknowledged).length + this.#bits.length
+    return this.#writes.filter(({ isAcknowledged }) => isAcknowledged).length + this.#bits.length + this.#edits.length
   }
 
   /** Notes a write of these keys, and its acknowledgement. */
@@ -64,6 +67,11 @@ export class LastingChecker {
     this.#writes.push(...writes)
     await call
     for (const write of writes) write.isAcknowledged = true
+  }
+
+  /** An edit or update that appends this word was acknowledged. */
+  edited(key: string, word: string): void {
+    this.#edits.push({ key, word })
   }
 
   added(bit: number): void {
@@ -122,6 +130,17 @@ export class LastingChecker {
         else if (key.startsWith(ownPrefix) && !this.#isFlooded)
           world.convict('lost-write', `${key} had no conflict, and is not stored`)
       }
+    }
+    for (const key of new Set([...stepsOf.keys(), ...listedOf.keys()].filter((one) => one.startsWith(boxPrefix)))) {
+      const box = {
+        key,
+        words: this.#edits.flatMap((edit) => (edit.key === key ? edit.word : [])),
+        texts: (stepsOf.get(key) ?? []).map(({ to }) => to ?? ''),
+        stored: stored(key) ?? '',
+        listed: (listedOf.get(key) ?? []).map(({ value }) => String(value)),
+      }
+      if (!this.forgotten.isAny) checkKept(world, box)
+      if (!this.#isFlooded) checkConflicts(world, box)
     }
     if (stored('left') !== stored('right')) world.convict('torn-write', 'half of a transaction was carried')
     const sums = [

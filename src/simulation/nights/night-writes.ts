@@ -1,7 +1,9 @@
 /** What the pages of a week of nights write. Each value is written once, so the checker can follow it. */
 import { ComityError } from '../../client/errors.js'
+import { editKey } from '../../client/store/edit.js'
 import { transactionOpsMax } from '../../machine/store/limits.js'
 import { deletionsMax } from '../../machine/store/origins.js'
+import { boxPrefix } from '../checkers/edits.js'
 import { type LastingChecker, ownPrefix, sumCounter } from '../checkers/lasting.js'
 import type { Prng } from '../doubles/prng.js'
 import type { World } from '../doubles/world.js'
@@ -13,6 +15,11 @@ const bitsMax = 50
 const floodKeys = deletionsMax + 76
 const floodPrefix = 'flood '
 const kinds = ['own', 'own', 'set', 'set', 'fenced', 'fenced', 'delete', 'drop', 'move', 'transact', 'count'] as const
+const editKinds = ['edit', 'edit', 'edit', 'update'] as const
+/** The keys that edits and updates change: so many that some have a conflict in a week, and some have none. */
+const boxes = 8
+
+type Kind = (typeof kinds)[number] | (typeof editKinds)[number] | 'flood'
 
 export class NightWrites {
   /** Set when the week is over. Pages then write no more. */
@@ -20,10 +27,12 @@ export class NightWrites {
   readonly #world: World
   readonly #checker: LastingChecker
   readonly #prng: Prng
+  readonly #hasEdits: boolean
   #writes = 0
   #bits = 0
 
-  constructor(world: World, checker: LastingChecker, prng: Prng) {
+  constructor(world: World, checker: LastingChecker, prng: Prng, hasEdits: boolean) {
+    this.#hasEdits = hasEdits
     this.#world = world
     this.#checker = checker
     this.#prng = prng
@@ -31,6 +40,7 @@ export class NightWrites {
 
   /** A few writes, with pauses. */
   async work(page: SimPage): Promise<void> {
+    if (this.#hasEdits && !this.isOver) void this.write(page, this.#prng.pick(editKinds))
     for (let count = this.#prng.integer(0, 4); count > 0 && !this.isOver; count--) {
       await this.write(page, this.#prng.pick(kinds))
       await page.thread.sleep(this.#prng.between(0, 400))
@@ -38,7 +48,7 @@ export class NightWrites {
   }
 
   /** One write of that kind. An error that the docs do not name is a violation. */
-  write(page: SimPage, kind: (typeof kinds)[number] | 'flood'): Promise<void> {
+  write(page: SimPage, kind: Kind): Promise<void> {
     return this.#write(page, kind).catch((error: unknown) => {
       const codes = [
         'outcome-unknown',
@@ -51,7 +61,7 @@ export class NightWrites {
     })
   }
 
-  async #write(page: SimPage, kind: (typeof kinds)[number] | 'flood'): Promise<void> {
+  async #write(page: SimPage, kind: Kind): Promise<void> {
     const { room, thread } = page
     const { store, locks } = room
     const checker = this.#checker
@@ -92,9 +102,29 @@ export class NightWrites {
         await room.counter(sumCounter).add(bit)
         return checker.added(bit)
       }
+      case 'update': {
+        const box = boxPrefix + this.#prng.integer(1, boxes)
+        await store.update<string>(box, (text = '') => `${text}<${value}>`)
+        return checker.edited(box, `<${value}>`)
+      }
+      case 'edit':
+        return this.#edit(page, value)
       case 'flood':
         return this.#flood(page, value)
     }
+  }
+
+  /** Types two words into a box, with pauses in which a fault may come. */
+  async #edit({ room, thread }: SimPage, value: string): Promise<void> {
+    const box = boxPrefix + this.#prng.integer(1, boxes)
+    const edit = editKey<string>(room.store, box)
+    const words = [`<${value}a>`, `<${value}b>`]
+    for (const word of words) {
+      edit.update((text = '') => text + word)
+      await thread.sleep(this.#prng.pick([0, 100, 1_500]))
+    }
+    // `leave()` finishes an edit, which then ignores the next word.
+    if (room.status !== 'left' && (await edit.finish())) for (const word of words) this.#checker.edited(box, word)
   }
 
   /**
@@ -107,7 +137,7 @@ export class NightWrites {
       for (let at = 0; at < keys.length; at += transactionOpsMax) {
         const part = keys.slice(at, at + transactionOpsMax)
         const then = part.map((key) => (text === null ? { delete: key } : { set: key, value: text }))
-        await checker.follow(part, text, store.transact({ then }))
+        await checker.follow(part, text, store.transact({ then }, { merge: 'store' }))
       }
     }
     const present = (await store.entries('')).map(({ key }) => key)

@@ -184,7 +184,7 @@ class Week {
     this.sim = sim
     this.#visits = reopens ? new NightVisits(sim, new Prng(`visits of ${seed}`)) : null
     this.checker = new LastingChecker(sim)
-    this.#writes = new NightWrites(sim.world, this.checker, prng)
+    this.#writes = new NightWrites(sim.world, this.checker, prng, reopens || !open)
     this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, ends !== null)
     this.#guests =
       this.games &&
@@ -335,6 +335,7 @@ class Week {
     const browser = this.#connect(this.sim.createBrowser({ wallOffset: prng.between(-skew, skew) }))
     browser.joinOptions = {
       partition: this.#visits?.choose() ? 'reopen' : prng.chance(this.#continuing) ? 'continue' : 'pause',
+      merge: 'keys',
       until: prng.pick(['ready', 'local']),
       ...(this.games && { user: browser.id }),
     }
