@@ -7,6 +7,8 @@ export interface MailMark {
   readonly index: number
   /** The latest updates of variables. */
   readonly tips: readonly string[]
+  /** True while this peer's browser has a game that is not merged yet. No letter of another browser reaches that mark. */
+  readonly hasGames?: boolean
 }
 
 export interface WrittenLetter {

@@ -68,6 +68,27 @@ describe('[X4] pages that are online together', () => {
     expect(await (await nextDay()).store()).toEqual({ city: 'Porto' })
   })
 
+  it('a confirmation for the page before a reload does not count for the next one', async () => {
+    const { ben, storage, nextDay, enter, until, network } = await together()
+    const uploads: (() => void)[] = []
+    storage.before = (call) => call === 'put' && new Promise<void>((resolve) => uploads.push(resolve))
+    await ben.set('city', 'Porto')
+    await until(() => uploads.length > 0)
+    ben.page.close()
+    await network.advance(100)
+    const next = await enter('ben')
+    expect(next.room.peerId).toBe(ben.room.peerId)
+    await next.set('day', 'Monday')
+    uploads.shift()?.()
+    await network.advance(500)
+    expect(next.room.unsaved.current).toBe(1)
+    storage.before = () => {}
+    for (const end of uploads) end()
+    await next.saved()
+    next.page.crash()
+    expect(await (await nextDay()).store()).toEqual({ city: 'Porto', day: 'Monday' })
+  })
+
   it("the next leader replaces the last one's copy", async () => {
     const { ann, ben, storage, done, network } = await together()
     await ann.set('city', 'Porto')

@@ -8,6 +8,8 @@ const channel = 'comity/mailbox/1'
 
 /** `work` numbers the asker's writes. `documents`: those that it has edited, and has sent to the sender. */
 export interface Ask {
+  /** Tells the asker from the page before a reload, which had the same peer id and the same numbers. */
+  readonly page: number
   readonly work: number
   readonly mark: MailMark
   readonly documents: readonly string[]
@@ -16,18 +18,20 @@ export interface Ask {
 
 /** Without `isSaved` the asker has to send a copy itself. */
 export interface Answer {
+  readonly page: number
   readonly work: number
   readonly isSaved: boolean
 }
 
 const texts = v.array(v.string())
 const askSchema = v.object({
+  page: v.number(),
   work: v.number(),
   mark: v.object({ history: v.string(), index: v.number(), tips: texts }),
   documents: texts,
   isUrgent: v.boolean(),
 })
-const answerSchema = v.object({ work: v.number(), isSaved: v.boolean() })
+const answerSchema = v.object({ page: v.number(), work: v.number(), isSaved: v.boolean() })
 
 export interface CompanyEvents {
   asked(from: string, ask: Ask): void
@@ -37,16 +41,19 @@ export interface CompanyEvents {
 }
 
 export class Company {
+  /** As in `Ask`: when this page joined, ms of the wall clock. */
+  readonly page: number
   readonly #peer: MailboxParts['peer']
 
   constructor(peer: MailboxParts['peer'], events: CompanyEvents) {
     const { channels } = peer.connection
+    this.page = peer.connection.clock.now().wall
     this.#peer = peer
     channels.use()
     channels.watchers.add((name) => name === channel && events.changed())
     channels.listen(channel, (message, from) => {
       if (v.is(askSchema, message)) events.asked(from, message)
-      else if (v.is(answerSchema, message)) events.answered(message)
+      else if (v.is(answerSchema, message) && message.page === this.page) events.answered(message)
     })
   }
 

@@ -219,7 +219,8 @@ export class Sender {
       this.#peer.connection.call({ type: 'mail.mark', consistency: 'local' }),
       ...documents.map((name) => this.#documents.named(name)[0]?.flush()),
     ])
-    return mark && flushed.every((peers) => peers?.includes(to)) ? { work, mark, documents, isUrgent } : null
+    const isShared = mark && !mark.hasGames && flushed.every((peers) => peers?.includes(to))
+    return isShared ? { page: this.#company.page, work, mark, documents, isUrgent } : null
   }
 
   #asked(from: string, ask: Ask): void {
@@ -236,7 +237,7 @@ export class Sender {
 
   #answer(to: string, ask: Ask, isSaved: boolean): void {
     if (this.#asks.get(to) === ask) this.#asks.delete(to)
-    this.#company.tell(to, { work: ask.work, isSaved })
+    this.#company.tell(to, { page: ask.page, work: ask.work, isSaved })
   }
 
   get #now(): number {

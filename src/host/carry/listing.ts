@@ -49,7 +49,7 @@ export function dropDismissed(records: MergeRecords, ids: readonly string[]): vo
  * Each log of a browser brings its own state of a key. A write is listed once, and not beside a
  * write that replaced it. A pending record gives way to a decision on the same write.
  */
-function newest(listed: readonly UnmergedRecord[], added: readonly UnmergedRecord[]): UnmergedRecord[] {
+export function newest(listed: readonly UnmergedRecord[], added: readonly UnmergedRecord[]): UnmergedRecord[] {
   const byKey = new Map<string, UnmergedRecord[]>()
   for (const record of [...listed, ...added]) {
     const key = `${record.kind === 'counter'} ${isCopyId(record.id)} ${record.key}`

@@ -3,7 +3,7 @@
  * is carried as the store of an ended history is (N4). It is part of the late code.
  */
 import type { MailAnswers, MailCall, MailMark, WrittenLetter } from '../../contract/mail.js'
-import type { Tie } from '../../contract/merges.js'
+import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { lastChange } from '../../machine/store/origins.js'
@@ -13,8 +13,11 @@ import { encodeMessage } from '../../replica/message.js'
 import { firstOutline } from '../../replica/ranges.js'
 import { emptyReplica, hasSeen } from '../../replica/replica.js'
 import { decode, encode } from '../../shared/codec.js'
+import { isCopyId } from '../../shared/reducer-copy.js'
 import type { Lineage } from '../../storage/storage.js'
 import { savedStateOf } from '../carry/ended-store.js'
+import { Judge } from '../carry/judge.js'
+import { newest } from '../carry/listing.js'
 import { endedStoreOf } from '../carry/taken-along.js'
 import { tiesToKeep } from '../carry/ties.js'
 import { partsAt } from '../history/compare.js'
@@ -27,13 +30,15 @@ import { contains, covers, descends, isBehind, outweighs } from './order.js'
 const rivalWithin = 5_000
 
 /** Stored in mailboxes, as CBOR. */
-interface Letter {
+export interface Letter {
   readonly lineage: Lineage
   /** The machine, as in a snapshot. */
   readonly data: Uint8Array
   readonly ties: readonly Tie[]
   /** The whole replica, as the message `delta`. */
   readonly variables: Uint8Array
+  /** The games of ended histories. Only a page that opens a game can merge them, so they travel on until one does (G6). */
+  readonly games: readonly UnmergedRecord[]
 }
 
 interface Taken extends Letter {
@@ -48,12 +53,18 @@ export function answerMail(parts: HostParts, call: MailCall, reply: (reply: Repl
   })
 }
 
+function isGame({ id, reason }: UnmergedRecord): boolean {
+  return isCopyId(id) && reason !== 'dismissed'
+}
+
 export class Mail {
   readonly #parts: HostParts
   /** By id, the machine of each taken letter. Null once the room covers it, which it then does for this whole life. */
   readonly #taken = new Map<string, MachineState | null>()
   /** The letters that are still to be forked or carried, the best first. None covers another. */
   #heads: Taken[] = []
+  /** The letters whose games this browser has yet to store. They include `#heads`. */
+  readonly #fresh: Taken[] = []
   /** The writes of ended stores that are under way. */
   #saving = 0
   /** The machine after the whole log. Making it takes long with a large store, and the page asks again and again. */
@@ -61,7 +72,7 @@ export class Mail {
   /** Until when a linked peer may fork first, ms of the monotonic clock. */
   #rivalUntil: number | undefined
   /** `#progress` at the page's last question. Null once the page knows of a change. */
-  #told: number | null = null
+  #told: string | null = null
 
   constructor(parts: HostParts) {
     this.#parts = parts
@@ -69,7 +80,7 @@ export class Mail {
 
   /** True until the room has all taken letters. The page does not become ready meanwhile. */
   get isBusy(): boolean {
-    return this.#heads.length + this.#saving > 0 || this.#parts.pageSide.page.isCarrying
+    return this.#fresh.length + this.#saving > 0 || this.#parts.pageSide.page.isCarrying
   }
 
   answer(call: MailCall): MailAnswers[MailCall['type']] {
@@ -83,18 +94,31 @@ export class Mail {
     const { context, machine, options, histories, pageSide, turns } = this.#parts
     const { lineage, isBetweenHistories, ending } = histories.history
     const [{ lookout }, { page }, { merges }] = [context, pageSide, options]
-    if (this.#told !== this.#progress) this.#changed()
-    if (this.#heads.length === 0 || !lineage || isBetweenHistories || ending) return
+    if (this.#told && this.#told !== this.#progress) this.#changed()
+    if (this.#fresh.length === 0 || !lineage || isBetweenHistories || ending) return
     if (!page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
-    const stores = this.#heads
-      .splice(0)
-      .filter((head) => !sameLineage(head.lineage, lineage) && !contains(machine, head.machine))
-      .flatMap((head) => endedStoreOf(head.machine, head.lineage, head.ties) ?? [])
+    const [heads, letters] = [this.#heads.splice(0), this.#fresh.splice(0)]
     this.#logged = undefined
-    if (stores.length === 0 || !merges) return
+    if (!merges) return
+    const games = letters.flatMap((letter) => letter.games)
+    const stores = letters.flatMap((one) => {
+      const isOwn = sameLineage(one.lineage, lineage) || descends(machine, one.machine)
+      const store = !isOwn && endedStoreOf(one.machine, one.lineage, one.ties)
+      if (!store) return []
+      if (heads.includes(one) && !contains(machine, one.machine)) return store
+      // A receipt says nothing of games, which may be on the disk of an absent carrier. The last batch lists them.
+      const { left } = new Judge(store, machine, merges.current).batch(machine, Number.POSITIVE_INFINITY, () => null)
+      games.push(...left.filter(isGame))
+      return []
+    })
+    this.#changed()
+    if (stores.length + games.length === 0) return
     this.#saving += 1
     merges
-      .update(({ ended }) => ({ ended: [...ended, ...stores.filter(({ id }) => !ended.some((one) => one.id === id))] }))
+      .update(({ ended, unmerged }) => ({
+        ended: [...ended, ...stores.filter(({ id }) => !ended.some((one) => one.id === id))],
+        unmerged: newest(unmerged, games),
+      }))
       .then(
         () => turns.run(() => this.#saving--),
         (error) => merges.failed(error),
@@ -116,9 +140,11 @@ export class Mail {
       const letter = decode(bytes) as Letter
       const machine = decodeMachine(letter.data, context.abilities.canApply)
       if (!options.variables?.receive('', letter.variables)) return false
+      const taken = { ...letter, machine }
       this.#taken.set(id, machine)
+      this.#fresh.push(taken)
       if (this.#heads.some((head) => covers(head.machine, machine))) return true
-      this.#heads = [...this.#heads.filter((head) => !covers(machine, head.machine)), { ...letter, machine }]
+      this.#heads = [...this.#heads.filter((head) => !covers(machine, head.machine)), taken]
       this.#heads.sort((one, other) => outweighs(other.machine, one.machine))
       return true
     } catch {
@@ -171,18 +197,20 @@ export class Mail {
     if (!lineage || !replica || !machine.roomId || isBetweenHistories || ending) return null
     const { term, index } = machine.lastCommand
     const history = lineage.roomId + lineage.forkId
-    const isWhole = this.#isWhole
-    if (call.type === 'mail.mark') return isWhole ? { history, index, tips: [...replica.tips] } : null
+    const [isWhole, games] = [this.#isWhole, this.#games]
+    if (call.type === 'mail.mark')
+      return isWhole ? { history, index, tips: [...replica.tips], hasGames: games.length > 0 } : null
     const delta = deltaFor(replica, firstOutline(emptyReplica()))
     const letter: Letter = {
       lineage,
       data: encodeMachine(machine),
       ties: tiesToKeep([...(options.merges?.current.ties ?? []), ...log.stateMachine.ties]),
       variables: encodeMessage({ type: 'delta', delta }).slice(),
+      games,
     }
     return {
       letter: encode(letter),
-      stamp: [lastChange(machine.store.origins), term, index, delta.print].join(),
+      stamp: [lastChange(machine.store.origins), term, index, delta.print, games.map(({ id }) => id).sort()].join(),
       covered: [...this.#taken].flatMap(([id, taken]) => (this.#isCovered(id, taken) ? id : [])),
       isWhole,
       reached: call.marks.map(
@@ -195,21 +223,25 @@ export class Mail {
   }
 
   #isCovered(id: string, taken: MachineState | null): boolean {
-    if (taken && !covers(this.#parts.machine, taken)) return false
+    if (taken && (this.isBusy || !covers(this.#parts.machine, taken))) return false
     this.#taken.set(id, null)
     return true
   }
 
-  /** Whether the machine has each write that was acknowledged to the page, also by an earlier host. */
+  /** Whether the machine has each write that was acknowledged to the page, also by an earlier host, or a carry has listed it. */
   get #isWhole(): boolean {
     const { machine, options, log, pageSide } = this.#parts
-    if (this.#saving > 0 || options.merges?.current.ended.length) return false
-    return pageSide.page.isCurrent ? !this.isBusy : machine.appliedIndex >= log.raft.lastIndex
+    if (pageSide.page.isCurrent) return !this.isBusy
+    return this.#saving === 0 && !options.merges?.current.ended.length && machine.appliedIndex >= log.raft.lastIndex
   }
 
-  /** Changes with each command, and with `#isWhole`. */
-  get #progress(): number {
-    return 2 * this.#parts.machine.lastCommand.index + Number(this.#isWhole)
+  get #games(): UnmergedRecord[] {
+    return this.#parts.options.merges?.current.unmerged.filter(isGame) ?? []
+  }
+
+  /** Changes with each command, with `#isWhole`, and when a game is merged. */
+  get #progress(): string {
+    return [this.#parts.machine.lastCommand.index, this.#isWhole, this.#games.length].join()
   }
 
   readonly #changed = (): void => {

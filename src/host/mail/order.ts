@@ -1,4 +1,6 @@
 /** Compares two states of a room, of which at least one comes from a mailbox (X3). */
+import { barrier } from '../../machine/barrier/barrier.js'
+import { isRemembered } from '../../machine/barrier/values.js'
 import type { MachineState } from '../../machine/machine.js'
 import { lastChange, originsSince } from '../../machine/store/origins.js'
 import { clockCovers } from '../../shared/dots.js'
@@ -19,24 +21,45 @@ export function contains(one: MachineState, other: MachineState): boolean {
   return descends(one, other) || (last !== null && clockCovers(forgottenOf(one.store.origins), receiptOf(last)))
 }
 
-/** Whether `one` has the last command of `other`, such as a barrier's or a lock's, which the store does not show. */
-function hasCommands(one: MachineState, { roomId, branches, lastCommand }: MachineState): boolean {
-  const forks = branches.filter((branch) => branch.lastCommand.index < lastCommand.index).length
+/** Whether `one` has the commands of `other` up to that index, also those that the store does not show. */
+function hasCommands(
+  one: MachineState,
+  { roomId, branches, lastCommand }: MachineState,
+  index = lastCommand.index,
+): boolean {
+  const forks = branches.filter((branch) => branch.lastCommand.index < index).length
   const isOnWay = one.roomId === roomId && one.branches[forks - 1]?.forkId === branches[forks - 1]?.forkId
-  return isOnWay && (one.branches[forks] ?? one).lastCommand.index >= lastCommand.index
+  return isOnWay && (one.branches[forks] ?? one).lastCommand.index >= index
 }
 
-/** Whether `other` is needless beside `one`. Between equal stores the commands decide, and then the higher tokens. */
+/** Whether `other` is needless beside `one`. Between equal stores the commands decide, then votes, then tokens. */
 export function covers(one: MachineState, other: MachineState): boolean {
   if (!contains(one, other)) return false
-  if (!contains(other, one) || hasCommands(one, other)) return true
-  return !hasCommands(other, one) && one.tokenBase >= other.tokenBase
+  if (hasCommands(one, other)) return true
+  const lead = leadOf(one, other)
+  if (!contains(other, one)) return lead >= 0 || !descends(one, other)
+  return !hasCommands(other, one) && (lead || one.tokenBase - other.tokenBase) >= 0
 }
 
-/** Positive if more is lost by ending `one` than `other`. No carry takes a counter along, so counters weigh most. */
+/** Positive if more is lost by ending `one` than `other`. */
 export function outweighs(one: MachineState, other: MachineState): number {
   const lengthOf = ({ store }: MachineState): number => lastChange(store.origins)?.[1] ?? 0
-  return Number(hasCounted(one, other)) - Number(hasCounted(other, one)) || lengthOf(one) - lengthOf(other)
+  return leadOf(one, other) || lengthOf(one) - lengthOf(other)
+}
+
+/** Compares what no carry takes along: positive if only `one` has changed counters, or else if only it has voted. */
+function leadOf(one: MachineState, other: MachineState): number {
+  const by = (has: typeof hasVoted): number => Number(has(one, other)) - Number(has(other, one))
+  return by(hasCounted) || by(hasVoted)
+}
+
+/** Whether a barrier of `one` is in a later phase, or has an arrival that `other` never had. A mere place is no vote. */
+function hasVoted(one: MachineState, other: MachineState): boolean {
+  return [...barrier.in(one).values()].some((own) => {
+    const ahead = own.phase - (barrier.in(other).get(own.name)?.phase ?? 1)
+    if (ahead !== 0) return ahead > 0 && isRemembered(own)
+    return own.seats.some(({ arrival }) => arrival && !hasCommands(other, one, arrival.index))
+  })
 }
 
 /** Whether `one` has changed a counter since the two parted. */

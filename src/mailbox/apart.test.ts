@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest'
+import { replicate } from '../reducer/index.js'
+import { planTrip, TestStorage } from './test-trip.js'
+
+const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
+
+/** Ann and Ben have gone on from the same copy, and each has saved a move. */
+async function afterPlayingApart() {
+  const storage = new TestStorage()
+  const trip = await planTrip(storage)
+  const { visit, enter, done, network } = trip
+  await visit('ann', ({ room }) => done(replicate(room, 'chess', rules).dispatch('first')))
+  network.partition(['ann'])
+  const people = [await enter('ann'), await enter('ben')]
+  for (const [i, { room, saved }] of people.entries()) {
+    const game = replicate(room, 'chess', rules)
+    await done(game.dispatch(`move ${i}`))
+    await saved()
+    game.close()
+  }
+  expect(storage.copies.size).toBe(2)
+  const movesOf = (name: string) =>
+    visit(name, async ({ room }) => {
+      const game = replicate(room, 'chess', rules)
+      await network.settle()
+      expect(room.unmerged.current).toEqual([])
+      return [...game.current].sort()
+    })
+  return { ...trip, storage, people, movesOf }
+}
+
+describe('[X1][X3] histories that have parted', () => {
+  it.each(['a later visitor', 'their players'])(
+    'games stay whole if %s merged them without opening them',
+    async (who) => {
+      const { people, visit, network, storage, movesOf } = await afterPlayingApart()
+      if (who === 'their players') {
+        network.heal()
+        await network.advance(15_000)
+      }
+      for (const { page } of people) page.crash()
+      await network.advance(3_000)
+      await visit('cat', ({ set }) => set('cat', 1))
+      expect(storage.copies.size).toBe(1)
+      for (const name of ['dan', 'cat', 'ben']) expect(await movesOf(name)).toEqual(['first', 'move 0', 'move 1'])
+    },
+  )
+
+  it.each(['taken a place', 'written a key'])('a page that has %s and was killed undoes no vote', async (what) => {
+    const { visit, enter, done } = await planTrip()
+    const options = { parties: 1, count: 'users' } as const
+    const vote = (name: string) =>
+      visit(name, async ({ room }) => (await done(room.barrier('vote', options).wait({ value: 'yes' }))).phase)
+    await vote('ben')
+    const ann = await enter('ann')
+    if (what === 'written a key') await ann.set('ann', 1)
+    else await done(ann.room.barrier('vote', options).join())
+    await ann.crash()
+    expect([await vote('ben'), await vote('ann'), await vote('cat')]).toEqual([2, 3, 4])
+    expect(await visit('dan', ({ store }) => store())).toEqual(what === 'written a key' ? { ann: 1 } : {})
+  })
+
+  it('a carried write that waits for a lock keeps no later write unsaved', async () => {
+    const { visit, enter, done } = await planTrip()
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    const killed = await enter('ann')
+    await done(killed.room.locks.request('plan', (fence) => killed.room.store.set('plan', 1, { fence })))
+    await killed.crash()
+    const ben = await enter('ben')
+    await done(ben.room.counter('n').add(1))
+    await done(new Promise((held) => ben.room.locks.request('plan', () => new Promise(held)).catch(() => {})))
+    const ann = await enter('ann')
+    await ann.set('day', 'Monday')
+    expect(ann.room.unmerged.current).toMatchObject([{ key: 'plan', reason: 'pending' }])
+    await ann.saved()
+  })
+})
