@@ -1,4 +1,5 @@
 import { savedStateOf } from '../host/carry/ended-store.js'
+import type { MachineState } from '../machine/machine.js'
 import type { Lineage } from '../storage/storage.js'
 import { LogChecker } from './checkers/log.js'
 import type { LogMatchingChecker } from './checkers/log-matching.js'
@@ -24,6 +25,8 @@ export class CheckersByHistory {
   readonly main: HistoryCheckers
   readonly #byLineage = new Map<string, HistoryCheckers>()
   readonly #before = new Map<HostRecord, HistoryCheckers>()
+  /** The history of each state that a mailbox has had, by `placeOf`. */
+  readonly #mailed = new Map<string, string>()
   readonly #create: (log?: LogChecker) => HistoryCheckers
 
   constructor(world: World, matching: LogMatchingChecker, diskOf: (peerId: string) => SimDisk | null) {
@@ -51,9 +54,18 @@ export class CheckersByHistory {
     return [...new Set([this.main, ...this.#byLineage.values()])]
   }
 
-  #open(record: HostRecord, { foundation }: Lineage): HistoryCheckers {
+  /** A mailbox has got this state, so any browser may fork it (X3). */
+  mailed(lineage: Lineage, machine: MachineState): void {
+    this.#mailed.set(placeOf(machine, machine.appliedIndex, machine.appliedTerm), historyKey(lineage))
+  }
+
+  #open(record: HostRecord, { foundation, forkId }: Lineage): HistoryCheckers {
     if (this.#byLineage.size === 0) return this.main
     if (!foundation) return this.#create()
+    const place = placeOf(record.host.machine, foundation.index - 1, foundation.previousTerm, forkId)
+    const mailed = this.#byLineage.get(this.#mailed.get(place) ?? '')
+    if (mailed && record.host.status.firstIndex >= foundation.index)
+      return this.#create(mailed.log.split(foundation.index - 1, []))
     const saver = this.#saverOf(record, foundation.index - 1)
     if (saver) {
       const [{ host }, { log }] = saver
@@ -80,6 +92,11 @@ export class CheckersByHistory {
         (!saved || saved.forkId === other.lineage.forkId),
     )
   }
+}
+
+/** Names an entry among all histories. The machine may have applied the fork `next` after it. */
+function placeOf({ roomId, branches }: MachineState, index: number, term: number, next?: string): string {
+  return [roomId, branches.filter(({ forkId }) => forkId !== next).at(-1)?.forkId, index, term].join()
 }
 
 /**

@@ -44,6 +44,8 @@ npm run soak -- --nights --games --seeds 1000    every week has a game
 npm run soak -- --nights --guests --seeds 1000   every week has a game with guests
 npm run soak -- --nights --reopens --seeds 1000  pages have partition: 'reopen', and links stall in merges
 npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
+npm run soak -- --nights --mailbox --seeds 100   pages have a mailbox, and crash at the steps of its requests
+npm run soak -- --nights --turns --seeds 100     pages have a mailbox, come in turn, and leave once their work is saved
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -62,6 +64,8 @@ const { values } = readOptions({
     'all-primitives': { type: 'boolean', default: false },
     forgets: { type: 'boolean', default: false },
     reopens: { type: 'boolean', default: false },
+    mailbox: { type: 'boolean', default: false },
+    turns: { type: 'boolean', default: false },
     guests: { type: 'boolean', default: false },
     games: { type: 'boolean', default: false },
     keeper: { type: 'boolean', default: false },
@@ -85,6 +89,8 @@ const runOptions: RunOptions = {
 const nightsOptions = {
   ...(values.keeper && { keeper: true }),
   ...(values.reopens && { reopens: true }),
+  ...(values.mailbox && { mailbox: true }),
+  ...(values.turns && { mailbox: 'turns' as const }),
   ...(values.guests && { guests: true }),
   ...(values.games && { games: true }),
   ...(values.forgets && { forgets: true }),
@@ -96,6 +102,8 @@ const runFlags = [
   ...(values['all-primitives'] ? ['--all-primitives'] : []),
   ...(values.keeper ? ['--keeper'] : []),
   ...(values.reopens ? ['--reopens'] : []),
+  ...(values.mailbox ? ['--mailbox'] : []),
+  ...(values.turns ? ['--turns'] : []),
   ...(values.guests ? ['--guests'] : []),
   ...(values.forgets ? ['--forgets'] : []),
   ...(values.games ? ['--games'] : []),

@@ -26,6 +26,8 @@ import type { SimTab } from '../tab.js'
 import { NightGames, type OpenGame } from './night-games.js'
 import { type GuestEnds, NightGuests, type OpenVisit } from './night-guests.js'
 import { NightKeeper } from './night-keeper.js'
+import { NightMail } from './night-mail.js'
+import { comeInTurn } from './night-turns.js'
 import { NightVisits } from './night-visits.js'
 import { NightWrites } from './night-writes.js'
 
@@ -37,6 +39,8 @@ export interface NightsResult {
   readonly updates: number
   /** How many of those are actions of guests. */
   readonly guestActions: number
+  /** The number of notes that pages with a mailbox have shown as saved. */
+  readonly mailed: number
   /** The hash of all events, which is the same for two runs of one seed. */
   readonly hash: string
   readonly histories: number
@@ -82,6 +86,8 @@ export interface NightsOptions {
   readonly forgets?: boolean
   /** Some or all pages have `partition: 'reopen'`, and links stall during merges. Default: false. */
   readonly reopens?: boolean
+  /** All pages have a mailbox, in a week without a keeper or logouts. With `'turns'` people never meet. Default: false. */
+  readonly mailbox?: boolean | 'turns'
   /** Takes the place of `replicate`, for a planted bug. */
   readonly replicate?: OpenGame
   /** Takes the place of `visit`, for a planted bug. */
@@ -94,10 +100,10 @@ export interface NightsOptions {
 
 /** One run, which its seed decides. */
 export async function runNights(seed: string | number, options: NightsOptions = {}): Promise<NightsResult> {
-  const { keeper, guests, games = guests || undefined, forgets, print } = options
-  const hasKeeper = keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3)
-  const hasGames = !forgets && (games ?? new Prng(`games of ${seed}`).chance(1 / 2))
-  const hasLogouts = !hasGames && (forgets ?? new Prng(`forgets of ${seed}`).chance(2 / 3))
+  const { keeper, guests, games = guests || undefined, forgets, mailbox, print } = options
+  const hasKeeper = !mailbox && (keeper ?? new Prng(`keeper of ${seed}`).chance(1 / 3))
+  const hasGames = !forgets && mailbox !== 'turns' && (games ?? new Prng(`games of ${seed}`).chance(1 / 2))
+  const hasLogouts = !hasGames && !mailbox && (forgets ?? new Prng(`forgets of ${seed}`).chance(2 / 3))
   const open = hasGames ? (options.replicate ?? replicate) : null
   const hasGuests = hasGames && (guests ?? new Prng(`guests of ${seed}`).chance(1 / 2))
   const ends = hasGuests ? { visit: options.visit ?? visitOn, serve: options.serve ?? serveGuests } : null
@@ -106,16 +112,18 @@ export async function runNights(seed: string | number, options: NightsOptions = 
     hasKeeper,
     hasLogouts,
     options.reopens ?? false,
+    Boolean(mailbox),
     open,
     ends,
     new Trace(print ?? null),
   )
   const { world, checkers } = week.sim
-  const restoreCrypto = hasGuests ? seedCrypto(world.prng.fork('crypto')) : null
+  const restoreCrypto = hasGuests || mailbox ? seedCrypto(world.prng.fork('crypto')) : null
   let unmerged = 0
   try {
-    await week.live()
+    await (mailbox === 'turns' ? week.takeTurns() : week.live())
     unmerged = await week.meet()
+    if (mailbox === 'turns' && unmerged > 0) world.convict('out-of-turn', 'the last morning lists writes')
   } catch (error) {
     if (!(error instanceof Violation)) world.convict('harness', String((error as Error).stack))
   } finally {
@@ -127,6 +135,7 @@ export async function runNights(seed: string | number, options: NightsOptions = 
     virtualMs: world.now,
     updates: week.checker.acknowledged + (week.games?.checker.confirmed ?? 0),
     guestActions: week.games?.checker.confirmedOfGuests ?? 0,
+    mailed: week.mail?.saved ?? 0,
     hash: world.trace.hash,
     histories: checkers.all.length,
     unmerged,
@@ -137,6 +146,7 @@ class Week {
   readonly sim: Simulation
   readonly checker: LastingChecker
   readonly games: NightGames | null
+  readonly mail: NightMail | null
   readonly #guests: NightGuests | null
   readonly #prng: Prng
   /** Decides the logouts. Null in a week without them. */
@@ -153,6 +163,8 @@ class Week {
   #floods: number
   /** Pages that become ready write nothing. */
   #isQuiet = false
+  /** No fault disturbs a merge. */
+  #isInTurn = false
 
   /** `open` is null in a week without a game, and `ends` in one without guests. */
   constructor(
@@ -160,6 +172,7 @@ class Week {
     hasKeeper: boolean,
     hasLogouts: boolean,
     reopens: boolean,
+    hasMailbox: boolean,
     open: OpenGame | null,
     ends: GuestEnds | null,
     trace: Trace,
@@ -183,6 +196,7 @@ class Week {
     )
     this.sim = sim
     this.#visits = reopens ? new NightVisits(sim, new Prng(`visits of ${seed}`)) : null
+    this.mail = hasMailbox ? new NightMail(sim, new Prng(`mail of ${seed}`)) : null
     this.checker = new LastingChecker(sim)
     this.#writes = new NightWrites(sim.world, this.checker, prng, reopens || !open)
     this.games = open && new NightGames(sim.world, new Prng(`game of ${seed}`), open, ends !== null)
@@ -202,6 +216,7 @@ class Week {
     sim.onpage = (page, tab) => {
       this.#keeper?.loaded(page, tab.browser)
       if (tab.browser.isKeeper) return
+      this.mail?.loaded(page)
       this.games?.loaded(page, tab.browser.id)
       page.room.addEventListener('reset', () => this.#disturbMerge(tab))
       page.room.ready.then(
@@ -228,6 +243,7 @@ class Week {
       else if (prng.chance(0.5)) this.#setOnline(browser, this.#offline.has(browser))
       else this.#end(prng.pick(tabs))
       for (const { page } of this.#open) if (prng.chance(0.5)) void this.#writes.work(page)
+      this.mail?.step(this.#open)
       this.#guests?.step(this.#open.map((tab) => tab.browser.id))
       this.games?.step(this.#withGuests(this.#open.map(({ page }) => page)))
       if (prng.chance(0.15)) await this.#keeper?.change()
@@ -239,11 +255,19 @@ class Week {
     }
   }
 
+  /** Takes the place of `live` in a week with a mailbox. */
+  async takeTurns(): Promise<void> {
+    this.#isQuiet = this.#isInTurn = true
+    this.#addPerson()
+    if (this.mail) await comeInTurn(this.sim, this.#prng, this.mail, this.#people, (page) => this.#writes.work(page))
+  }
+
   /** All browsers open the room on one morning, some of them late. Resolves with the number of unmerged writes. */
   async meet(): Promise<number> {
     const { sim } = this
     const prng = this.#prng
     this.#writes.isOver = true
+    this.mail?.end()
     this.games?.end()
     this.#guests?.end()
     await this.#night()
@@ -269,6 +293,7 @@ class Week {
       return 0
     }
     await this.#checkGame(pages)
+    await this.mail?.untilSaved(pages)
     // A keeper shows only a part of its records at a time, so the pages dismiss until nothing follows.
     const listed: Unmerged[] = []
     for (let round = 0; round < dismissalsMax && lists.some(({ current }) => current.length > 0); round++) {
@@ -338,6 +363,7 @@ class Week {
       merge: 'keys',
       until: prng.pick(['ready', 'local']),
       ...(this.games && { user: browser.id }),
+      ...this.mail?.joinOptions,
     }
     this.#people.push(browser)
     return browser
@@ -480,7 +506,7 @@ class Week {
 
   #disturbMerge(tab: SimTab): void {
     this.#visits?.reset(tab, !this.#writes.isOver)
-    if (this.#writes.isOver || this.#prng.chance(0.7)) return
+    if (this.#writes.isOver || this.#isInTurn || this.#prng.chance(0.7)) return
     this.sim.world.after(this.#prng.between(0, 700), 'a merge is disturbed', () => {
       if (!tab.isOpen) return
       if (this.#prng.chance(0.5)) tab.reload()

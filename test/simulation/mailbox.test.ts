@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest'
+import { runNights } from '../../src/simulation/nights/nights.js'
+import { isThorough } from '../thorough.js'
+
+/** A seed takes one to three seconds of one core, and more with a game. */
+const seeds = isThorough ? Array.from({ length: 40 }, (_, i) => i + 1) : [3, 8]
+
+it.each(seeds)('[X1][X4] saved work is in the box and reaches each later visit in week %i', async (seed) => {
+  const { violation } = await runNights(seed, { mailbox: true })
+  expect(violation, `replay: npm run soak -- --nights --mailbox --seed ${seed} --trace`).toBeNull()
+})
+
+it('[X2][X3] people who come in turn share one room, and the seed repeats their week', async () => {
+  const { violation, mailed, hash } = await runNights(5, { mailbox: 'turns' })
+  expect(violation, 'replay: npm run soak -- --nights --turns --seed 5 --trace').toBeNull()
+  expect(mailed).toBeGreaterThan(0)
+  expect((await runNights(5, { mailbox: 'turns' })).hash).toBe(hash)
+})
