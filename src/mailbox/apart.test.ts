@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { peerOf } from '../client/entry-peer.js'
 import { replicate } from '../reducer/index.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
@@ -58,6 +59,31 @@ describe('[X1][X3] histories that have parted', () => {
     await ann.crash()
     expect([await vote('ben'), await vote('ann'), await vote('cat')]).toEqual([2, 3, 4])
     expect(await visit('dan', ({ store }) => store())).toEqual(what === 'written a key' ? { ann: 1 } : {})
+  })
+
+  it('an idle page that was offline gets the work of a visit that it has missed', async () => {
+    const { visit, enter, done, network } = await planTrip()
+    const ann = await enter('ann')
+    await done(ann.room.counter('n').add(1))
+    await ann.saved()
+    network.partition(['ann'])
+    await visit('ben', ({ room }) => done(room.counter('n').add(1)))
+    network.heal()
+    // A real page hears this from its new socket.
+    peerOf(ann.room).mailbox?.start.answered()
+    await network.settle()
+    expect([await done(ann.room.counter('n').add(1)), ann.room.unmerged.current]).toEqual([3, []])
+  })
+
+  it('tokens rise after a page was killed with a write that the box lacks', async () => {
+    const { visit, enter, done } = await planTrip()
+    const tokenOf = (name: string) => visit(name, ({ room }) => done(room.locks.request('plan', ({ token }) => token)))
+    await visit('ann', ({ set }) => set('city', 'Porto'))
+    const ann = await enter('ann')
+    await ann.set('ann', 1)
+    await ann.crash()
+    expect(await tokenOf('ben')).toBeLessThan(await tokenOf('ann'))
+    expect(await visit('cat', ({ store }) => store())).toEqual({ city: 'Porto', ann: 1 })
   })
 
   it('a carried write that waits for a lock keeps no later write unsaved', async () => {

@@ -68,6 +68,8 @@ export class PageMailbox implements OpenMailbox {
         this.#sender.changed()
       },
       answered: () => {
+        // The page may have been offline for another page's whole visit.
+        this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#sender.isChosen
         this.#retryAt = 0
         this.#wake()
       },
@@ -178,9 +180,10 @@ export class PageMailbox implements OpenMailbox {
     if (this.#now < this.#retryAt) return this.#retryAt
     if (visit.stage === 'begun' || visit.stage === 'listed' || reader.error || this.#wantsRead) {
       await reader.reading
-      if (reader.error || this.#wantsRead) await reader.read()
-      if (reader.error) throw reader.error
+      const isDue = reader.error || this.#wantsRead
       this.#wantsRead = false
+      if (isDue) await reader.read()
+      if (reader.error) throw reader.error
       await reader.take()
       return 0
     }

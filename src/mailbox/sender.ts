@@ -80,7 +80,12 @@ export class Sender {
 
   /** The same, or it lacks a change that this page has to send for the others. */
   get isSending(): boolean {
-    return this.hasWork || (this.#changes.made > this.#changes.saved && this.#company.sender === null)
+    return this.hasWork || (this.#changes.made > this.#changes.saved && this.isChosen)
+  }
+
+  /** True if this page sends for all that are online. */
+  get isChosen(): boolean {
+    return this.#company.sender === null
   }
 
   /** The room may have changed. */

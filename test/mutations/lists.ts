@@ -3,6 +3,7 @@ import { accessMutants } from './access-mutants.js'
 import { copyMutants } from './copy-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
 import { lastingMutants } from './lasting-mutants.js'
+import { mailboxMutants } from './mailbox-mutants.js'
 import { mutants } from './mutants.js'
 import { officeMutants } from './office-mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
@@ -21,5 +22,6 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   lasting: lastingMutants,
   office: officeMutants,
   copy: copyMutants,
+  mailbox: mailboxMutants,
   rule: ruleMutants,
 }

@@ -69,5 +69,8 @@ function hasCounted(one: MachineState, other: MachineState): boolean {
 
 /** Whether the room has to go on from `copy` and not from `own`. */
 export function isBehind(own: MachineState, copy: MachineState): boolean {
-  return !covers(own, copy) && (covers(copy, own) || outweighs(copy, own) >= 0)
+  if (!covers(own, copy)) return covers(copy, own) || outweighs(copy, own) >= 0
+  // The copy has granted higher tokens and written nothing, so the writes of `own` are carried without a conflict.
+  const hasGranted = own.roomId === copy.roomId && copy.tokenBase > own.tokenBase && !hasCommands(own, copy)
+  return hasGranted && descends(own, copy) && leadOf(own, copy) === 0
 }

@@ -1,4 +1,5 @@
 /** The steps and faults of a week in which each page has a mailbox (X1 to X4). */
+import type { JoinOptions } from '../../client/options.js'
 import { mailbox, observeMailbox } from '../../mailbox/index.js'
 import { MailboxChecker } from '../checkers/mailbox.js'
 import type { SimBrowser } from '../doubles/browser.js'
@@ -17,7 +18,7 @@ const faultWithin = [0, 30, 100, 400]
 const requestsMax = 3_000
 
 export class NightMail {
-  readonly joinOptions: SimBrowser['joinOptions'] = {
+  readonly joinOptions: Pick<JoinOptions, 'partition' | 'signaling' | 'mailbox'> = {
     partition: 'reopen',
     signaling: 'ws://localhost/signal',
     mailbox: mailbox('/signal'),
