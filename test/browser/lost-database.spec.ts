@@ -35,9 +35,10 @@ function fileWith(profile: Profile, text: string): string {
 }
 
 /** Opens the room and its document. `errors` are the messages of the room's `error` events. */
-async function visit(profile: Pick<Profile, 'open'>) {
+async function visit(profile: Pick<Profile, 'open'>, release?: '0.10.0') {
   const tab = await profile.open()
-  await tab.page.addScriptTag({ type: 'module', url: '/test/browser/pages/yjs.ts' })
+  if (release) await loadBuild(tab, release)
+  await tab.page.addScriptTag({ type: 'module', url: new URL('yjs.ts', tab.page.url()).href })
   const errors = await tab.page.evaluateHandle(async () => {
     const heard: string[] = []
     const joined = await window.kit.join('minutes', {})
@@ -208,6 +209,21 @@ test('a deleted Yjs document is a loss, unless a logout has also cleared localSt
     expect((await read(tab)).isLost).toBe(!isLogout)
   }
 })
+
+for (const isLogout of [true, false])
+  test(`a deleted Yjs document of 0.10.0 is ${isLogout ? 'no loss after a logout' : 'a loss'}`, async ({ context }) => {
+    const browser = { open: () => openTab(context) }
+    const { tab } = await visit(browser, '0.10.0')
+    await write(tab)
+    await tab.page.reload()
+    expect(await tab.page.evaluate(() => Object.keys(localStorage))).toContain('comity:documents')
+    if (isLogout) await tab.page.evaluate(() => localStorage.clear())
+    await deleteDatabases(tab, '"notes"')
+    const next = await visit(browser)
+    await write(next.tab)
+    await expect.poll(next.errors).toEqual(isLogout ? [] : [expect.stringContaining('the Yjs document "notes"')])
+    expect((await read(next.tab)).isLost).toBe(!isLogout)
+  })
 
 for (const release of ['0.8.0', '0.9.0'] as const)
   test(`the loss of variables that ${release} has stored is told`, async ({ context }) => {
