@@ -1,20 +1,20 @@
 /** Two ways to a team's app with today's sources. Both need a built `dist`. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import process from 'node:process'
 import { root } from '../../../scripts/tree.js'
 import { copyTree, removeTree } from '../../../src/command/trees.js'
 import { pack } from '../pack.js'
 import type { Project } from '../project.js'
+import { cacheSqlite, useCachedSqlite } from './sqlite-cache.js'
 
 /** Runs `comity create --team` from the installed package, with the app's packages from npm. Returns the app's folder. */
 export async function createApp(project: Project): Promise<string> {
   await project.install((await pack(project.folder)).tarball)
-  // If npm has to compile SQLite, optimizing it takes minutes.
-  process.env['CFLAGS'] ??= '-O0'
-  process.env['CXXFLAGS'] ??= '-O0'
+  useCachedSqlite()
   await project.run(project.own('comity'), 'create', 'team', '--team')
-  return join(project.folder, 'team')
+  const app = join(project.folder, 'team')
+  await cacheSqlite(app)
+  return app
 }
 
 /** Overwrites the sources and the copy of Comity in an app that is installed already. Returns `app`. */
