@@ -15,6 +15,10 @@ process.env['COMITY_TEST_BROWSER'] ??= chooseBrowser()
 const calls =
   /\/(web-locks[a-z-]*|locks[a-z-]*|store|semaphore|storage|versions|identity|demo|demo-pairing|demo-private|examples|sections|notes|game|founding|private|linearizability|contract|webkit|authors|ballot|board|channel|chunks|demo-reader|frameworks|inspector|lexical|logout|members|no-webrtc|reducer|rejoin|serving|worker-start)\.spec\.ts$/
 
+/** Failures in which no test measures a time or starts a development server, so each file may run beside any other. */
+const untimed =
+  /\/(cached-worker|early-dial|goodbyes|leftovers|lost-database|many-rooms|node|orderly-ends|photos|presence|redis|removal|resident|server-relay|shared-socket|signaling|transport|week|write-outcomes)\.spec\.ts$/
+
 const otherPart = filesOutside(chosenPart())
 const port = Number(process.env['COMITY_TEST_PORT'])
 const executablePath = process.env['COMITY_TEST_BROWSER']
@@ -29,11 +33,13 @@ function chooseBrowser(): string {
 export default defineConfig({
   testDir: 'test/browser',
   outputDir: 'test-results',
-  // One file of each project at a time: of what fails and is timed never two, since on two cores they would measure the machine.
+  // Two files of `failures` never run at once, since on two cores they would measure the machine.
   workers: 2,
   projects: [
-    { name: 'failures', testIgnore: [calls, ...otherPart], workers: 1 },
+    { name: 'failures', testIgnore: [calls, untimed, ...otherPart], workers: 1 },
     { name: 'calls', testMatch: calls, testIgnore: otherPart, workers: 1 },
+    // A worker goes on with these when its own project is done, which balances the two.
+    { name: 'untimed', testMatch: untimed, testIgnore: otherPart },
   ],
   retries: 0,
   ...(!isAll && { grepInvert: /@only-in-all/ }),

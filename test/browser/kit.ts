@@ -28,6 +28,7 @@ export type PageJoinOptions = Pick<
   | 'relayFirst'
   | 'iceServers'
   | 'secret'
+  | 'defaults'
 >
 export type PageLockOptions = Omit<LockOptions, 'signal' | 'attributes'> & { attributes?: string }
 

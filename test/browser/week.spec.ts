@@ -1,7 +1,7 @@
 /** People who are not online together, each with a browser profile on the disk. */
 import type { Waiting } from '../../src/index.js'
 import { blockOf } from '../recipes/blocks.js'
-import { expect, onlyInAll, type PageJoinOptions, type Tab, until } from './kit.js'
+import { expect, onlyInAll, type PageJoinOptions, type Tab, unless, until } from './kit.js'
 import { type Profile, test } from './profiles.js'
 import { loadBuild } from './released.js'
 
@@ -71,33 +71,45 @@ function nextSecond() {
   return until('the next second', async () => Date.now() / 1_000 >= second + 1)
 }
 
-for (const partition of ['pause', 'continue'] as const) {
-  test.describe(`partition: '${partition}'`, () => {
-    const chosen = partition === 'continue' ? { partition } : {}
+/** CI runs each story with one of these, and `npm run test:all` with the others too. */
+const settings = {
+  pause: {},
+  continue: { partition: 'continue' },
+  defaults: { defaults: '2027-01' },
+} as const
 
-    test('[N4] [N5] newcomers write while the founder is away', async ({ profile, server }) => {
-      const options = { ...chosen, signaling: server.url }
-      const [ann, bob, cat] = [profile(), profile(), profile()]
-      let a = await visit(ann, options)
-      await save(a, 'title', 'of Ann')
-      await save(a, 'p1', 'of Ann')
-      await Promise.all([ann.quit(), nextSecond()])
-      let c = await visit(cat, options)
-      await save(c, 'title', 'of Cat')
-      await save(c, 'p3', 'of Cat')
-      const b = await visit(bob, options)
-      await save(b, 'p2', 'of Bob')
-      a = await visit(ann, options)
-      await allHave([a, b, c], { title: 'of Ann', p1: 'of Ann', p2: 'of Bob', p3: 'of Cat' })
-      await cat.quit()
-      c = await visit(cat, options)
-      expect(await unmergedOf(c)).toMatchObject([{ kind: 'key', key: 'title', value: 'of Cat', reason: 'changed' }])
-      const second = await visit(cat, options)
-      await second.page.evaluate(() => window.kit.room.dismiss(window.kit.room.unmerged.current.map(({ id }) => id)))
-      await expect.poll(() => unmergedOf(c)).toEqual([])
-    })
+for (const setting of ['pause', 'continue', 'defaults'] as const) {
+  test.describe(`with ${setting}`, () => {
+    const chosen = settings[setting]
 
-    test('[N6] [R2] the first to leave returns alone', async ({ profile, server }) => {
+    test(
+      '[N4] [N5] newcomers write while the founder is away',
+      unless(setting === 'defaults'),
+      async ({ profile, server }) => {
+        const options = { ...chosen, signaling: server.url }
+        const [ann, bob, cat] = [profile(), profile(), profile()]
+        let a = await visit(ann, options)
+        await save(a, 'title', 'of Ann')
+        await save(a, 'p1', 'of Ann')
+        await Promise.all([ann.quit(), nextSecond()])
+        let c = await visit(cat, options)
+        await save(c, 'title', 'of Cat')
+        await save(c, 'p3', 'of Cat')
+        const b = await visit(bob, options)
+        await save(b, 'p2', 'of Bob')
+        a = await visit(ann, options)
+        await allHave([a, b, c], { title: 'of Ann', p1: 'of Ann', p2: 'of Bob', p3: 'of Cat' })
+        await cat.quit()
+        c = await visit(cat, options)
+        expect(await unmergedOf(c)).toMatchObject([{ kind: 'key', key: 'title', value: 'of Cat', reason: 'changed' }])
+        const second = await visit(cat, options)
+        expect(await unmergedOf(second)).toHaveLength(1)
+        await second.page.evaluate(() => window.kit.room.dismiss(window.kit.room.unmerged.current.map(({ id }) => id)))
+        await expect.poll(() => unmergedOf(c)).toEqual([])
+      },
+    )
+
+    test('[N6] [R2] the first to leave returns alone', unless(setting === 'defaults'), async ({ profile, server }) => {
       const options = { ...chosen, signaling: server.url }
       const [ann, bob] = [profile(), profile()]
       let a = await visit(ann, options)
@@ -113,15 +125,16 @@ for (const partition of ['pause', 'continue'] as const) {
       expect(await storeOf(b)).toEqual({ p2: 'of Bob' })
       await loadBuild(b, 'present')
       const saved = join(b, options).then(() => save(b, 'p2', 'of the morning'))
-      await hears(b, { reason: 'no-quorum', missing: [a.peerId] })
-      if (partition === 'continue') await saved
+      // With `defaults` the room can reopen before the wait is long enough to be reported.
+      if (setting !== 'defaults') await hears(b, { reason: 'no-quorum', missing: [a.peerId] })
+      if (setting !== 'pause') await saved
       a = await visit(ann, options)
       await saved
       await allHave([a, b], { p1: 'of Ann', p2: 'of the morning' })
       expect([await unmergedOf(a), await unmergedOf(b)]).toEqual([[], []])
     })
 
-    test('[N6] the leader of two ends without a goodbye', async ({ profile, server }) => {
+    test('[N6] the leader of two ends without a goodbye', unless(setting === 'pause'), async ({ profile, server }) => {
       const options = { ...chosen, signaling: server.url, timing: { lease: 3_000 } }
       const browsers = [profile(), profile()] as const
       const tabs = [await visit(browsers[0], options), await visit(browsers[1], options)] as const
@@ -133,38 +146,46 @@ for (const partition of ['pause', 'continue'] as const) {
       await browsers[leads].quit()
       const saved = save(left, 'p2', 'alone')
       await hears(left, { reason: 'no-quorum', missing: [tabs[leads].peerId] })
-      if (partition === 'continue') await saved
+      if (setting === 'continue') await saved
       const back = await visit(browsers[leads], options)
       await saved
       await allHave([back, left], { p1: 'together', p2: 'alone' })
     })
 
-    test('a browser that can go on alone joins while signaling is down', async ({ profile, server }) => {
-      const options = { ...chosen, signaling: server.url }
-      const ann = profile()
-      await save(await visit(ann, options), 'p1', 'of Ann')
-      await server.close()
-      const joinsWithError = async () => {
-        const tab = await visit(ann, options)
-        expect(await tab.get('p1')).toBe('of Ann')
-        await expect.poll(() => tab.page.evaluate(() => window.errors)).toEqual(['SignalingError'])
-        return tab
-      }
-      await joinsWithError()
-      await hasVoters(await joinsWithError(), 3)
-      await ann.quit()
-      await joinsWithError()
-      const newcomer = await join(await profile().open(), options)
-      expect(newcomer).toMatchObject(partition === 'continue' ? { ok: true } : { name: 'SignalingError' })
-    })
+    // The other stories are about the result of a `join` that waits for the room, which it does not with `defaults`.
+    if (setting === 'defaults') return
 
+    test(
+      'a browser that can go on alone joins while signaling is down',
+      unless(setting === 'pause'),
+      async ({ profile, server }) => {
+        const options = { ...chosen, signaling: server.url }
+        const ann = profile()
+        await save(await visit(ann, options), 'p1', 'of Ann')
+        await server.close()
+        const joinsWithError = async () => {
+          const tab = await visit(ann, options)
+          expect(await tab.get('p1')).toBe('of Ann')
+          await expect.poll(() => tab.page.evaluate(() => window.errors)).toEqual(['SignalingError'])
+          return tab
+        }
+        await joinsWithError()
+        await hasVoters(await joinsWithError(), 3)
+        await ann.quit()
+        await joinsWithError()
+        const newcomer = await join(await profile().open(), options)
+        expect(newcomer).toMatchObject(setting === 'continue' ? { ok: true } : { name: 'SignalingError' })
+      },
+    )
+
+    // CI runs both settings, since one refuses the page and the other merges its writes.
     test('[N1] a page asks for memory after it has left the room on its disk', async ({ profile }) => {
       const ann = profile()
       const tab = await visit(ann, chosen)
       await save(tab, 'title', 'on disk')
       await Promise.all([tab.page.evaluate(() => window.kit.room.leave()), nextSecond()])
       const joined = await join(tab, { ...chosen, storage: 'memory' })
-      if (partition === 'pause') {
+      if (setting === 'pause') {
         expect(joined).toMatchObject({ name: 'OptionsMismatchError', message: expect.stringContaining('on its disk') })
         await visit(ann, chosen)
         await tab.join(name, { storage: 'memory' })

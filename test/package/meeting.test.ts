@@ -9,6 +9,7 @@ import { chromiumArgs } from '../../scripts/chromium.js'
 import { freePort } from '../../scripts/port.js'
 import { testChromium } from '../chromium.js'
 import { blockOf } from '../recipes/blocks.js'
+import { isThorough } from '../thorough.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 
@@ -55,7 +56,10 @@ async function openDevice(user: string, profile: string, url: string) {
   return { user, page, ask, until, setOffline }
 }
 
-it('100 lines and 20 rounds of votes keep their places through outages of 2 and 16 s and a reload of all', async () => {
+/** CI runs each kind of round once, and a calm one that shows the state after the reload. */
+const rounds = isThorough ? Array.from({ length: 20 }, (_, i) => i + 1) : [3, 7, 12, 13]
+
+it('lines and rounds of votes keep their places through outages of 2 and 16 s and a reload of all', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'comity-meeting-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   const project = new Project()
@@ -76,7 +80,7 @@ it('100 lines and 20 rounds of votes keep their places through outages of 2 and 
   const write = async (device: typeof ann, line: string, code = `add('${line}')`) =>
     lines.set((await device.ask(code)) as number, line)
 
-  for (let round = 1; round <= 20; round++) {
+  for (const round of rounds) {
     const cast = (device: typeof ann) => device.ask(`cast('${device.user} ${round}')`)
     const votesOf = (...devices: (typeof ann)[]) => devices.map(({ user }) => `${user} ${round}`)
     for (const device of all) await device.until("usersThat('due')", ['ann', 'ben', 'cy'])
@@ -109,7 +113,7 @@ it('100 lines and 20 rounds of votes keep their places through outages of 2 and 
       for (const votes of await Promise.all([cast(ann), cast(ben), cysVote])) expect(votes).toEqual(votesOf(...all))
   }
 
-  expect(lines.size).toBe(100)
+  expect(lines.size).toBe(5 * rounds.length)
   const inOrder = [...lines].sort(([a], [b]) => a - b).map(([, line]) => `${line}\n`)
   for (const device of all) await device.until('text.current.value', inOrder.join(''))
 }, 600_000)

@@ -1,6 +1,6 @@
 /**
- * The recipes and examples of earlier releases, with their own tests, against today's sources. By itself this file
- * runs the recipes of the previous release that have changed since.
+ * The recipes and examples of earlier releases, with their own tests, against today's sources. CI leaves this file
+ * out. By itself it runs the recipes of the previous release.
  * For all of it: `COMITY_TEST=all npx vitest run test/released/programs.test.ts`.
  */
 import { execFile } from 'node:child_process'
@@ -12,7 +12,6 @@ import type { JsonTestResults } from 'vitest/reporters'
 import { root } from '../../scripts/tree.js'
 import { isThorough } from '../thorough.js'
 import { isBefore, isDue, isInHistory, previousRelease, type Release, releasesFrom } from './builds.js'
-import { changedRecipes } from './changed-recipes.js'
 import { excused } from './excused.js'
 import { mixTree } from './mixed-tree.js'
 import { makeFolder, removeFolder } from './types/declarations.js'
@@ -112,8 +111,7 @@ for (const release of releasesFrom('0.4.0').filter(isDue)) {
     }, timeout)
     afterAll(() => removeFolder(folder), timeout)
 
-    it('passes the tests of its recipes', () =>
-      expectToPass(release, tree, isThorough ? recipes : changedRecipes(tree, root)))
+    it('passes the tests of its recipes', () => expectToPass(release, tree, recipes))
 
     if (!isThorough) return
 

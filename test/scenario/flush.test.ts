@@ -6,7 +6,7 @@ import { defaultTiming } from '../../src/machine/settings.js'
 import { settled } from '../../src/simulation/doubles/macrotask.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { changed, cut } from '../damage.js'
-import { isThorough } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Editor, Keeper, keptRoom, newcomer, peerOf, textWhenSynced } from './editors.js'
 import { metricsOf, Story } from './story.js'
 
@@ -19,18 +19,21 @@ async function room(seed: string, browsers: number) {
 afterEach(() => void vi.restoreAllMocks())
 
 describe('flush() among pages', () => {
-  it.each([1, 2, 3, 5])('reaches the last of %i browsers right after a join, as synced does', async (count) => {
-    const { story, tabs } = await room(`early ${count}`, count)
-    const ann = new Editor(tabs.at(-1) as SimTab)
-    ann.text.insert(0, 'ann')
-    await story.pass(3_000)
-    const script = new Editor(await newcomer(story))
-    script.text.insert(0, 'x')
-    expect(await story.settle(script.provider.flush(), 2_000)).toEqual({ pages: [ann.peerId], keepers: [] })
-    expect(ann.text.length).toBe(4)
-    await story.settle(script.tab.page.room.leave())
-    expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe(ann.text.toString())
-  })
+  it.each(everyNth([1, 2, 3, 5], 2))(
+    'reaches the last of %i browsers right after a join, as synced does',
+    async (count) => {
+      const { story, tabs } = await room(`early ${count}`, count)
+      const ann = new Editor(tabs.at(-1) as SimTab)
+      ann.text.insert(0, 'ann')
+      await story.pass(3_000)
+      const script = new Editor(await newcomer(story))
+      script.text.insert(0, 'x')
+      expect(await story.settle(script.provider.flush(), 2_000)).toEqual({ pages: [ann.peerId], keepers: [] })
+      expect(ann.text.length).toBe(4)
+      await story.settle(script.tab.page.room.leave())
+      expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe(ann.text.toString())
+    },
+  )
 
   it("gives a lock's next holder the last holder's edits, on a slow line too", async () => {
     const { story, tabs } = await room('turns', 3)
@@ -70,7 +73,7 @@ describe('flush() among pages', () => {
     expect([bob.text.toString(), eve.text.toString()]).toEqual(['bcde', 'bcde'])
   })
 
-  it.each([0, 20, 60, 150, 400])('goes on over a link that breaks after %i ms', async (after) => {
+  it.each(everyNth([0, 20, 60, 150, 400], 2))('goes on over a link that breaks after %i ms', async (after) => {
     const { story, tabs } = await room(`break ${after}`, 2)
     const [ann, bob] = [new Editor(tabs[0]), new Editor(tabs[1])]
     await story.pass(3_000)
@@ -235,7 +238,7 @@ describe('a keeper', () => {
     expect(await textWhenSynced(story, new Editor(await newcomer(story)))).toBe('one two')
   })
 
-  it.each([0, 10, 20, 30, 45, 60, 80, 100, 130, 160, 200])(
+  it.each(everyNth([0, 10, 20, 30, 45, 60, 80, 100, 130, 160, 200], 2))(
     'that crashes %i ms into a flush has the edit when it resolves',
     async (after) => {
       const { story, keeper, tabs } = await keptRoom(`crash ${after}`, 1)

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { everyNth } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 describe('founding', () => {
@@ -11,7 +12,7 @@ describe('founding', () => {
     expect(new Set(story.sim.hosts.map(({ host }) => host.lineage?.roomId)).size).toBe(1)
   })
 
-  it.each([1, 2, 3, 4, 5])('[N1] browsers that open at once found one room (%i)', async (run) => {
+  it.each(everyNth([1, 2, 3, 4, 5], 3))('[N1] browsers that open at once found one room (%i)', async (run) => {
     const story = new Story(`three browsers ${run}`, { ...withLease(5_000), registrar: true })
     const tabs = [1, 2, 3].map(() => story.sim.openTab(story.sim.createBrowser()))
     await story.until(() => tabs.every((tab) => tab.page.room.status === 'ready'), 10_000, 'three tabs ready')

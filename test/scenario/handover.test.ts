@@ -77,7 +77,7 @@ describe('[M1] a leader names its successor in its goodbye', () => {
     [[2, 2, 1], 3_000],
   ])('no write is lost when the successor has died too, in %j', async (shape, within) => {
     const all: Handover[] = []
-    for (let run = 0; run < runs; run++)
+    for (let run = 0; run < (isThorough ? runs : 1); run++)
       all.push(
         await leave(`dead heir ${shape} ${run}`, shape, {
           also: (story, others) => others.find((tab) => story.peerOf(tab) === story.sim.leader?.host.heir)?.crash(),

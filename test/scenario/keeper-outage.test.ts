@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../../src/client/page/waiting/waiting.js'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { Story, type Watched, withLease } from './story.js'
 
 const lease = 3_000
@@ -88,31 +89,34 @@ describe('[M7] a room whose keeper is down', () => {
   })
 
   describe.each(['stops', 'crashes'] as const)('since it %s', (how) => {
-    it.each([0, 10, 20, 40, 80, 640])('%i ms after a booking began, gives the seat once', async (after) => {
-      const story = new Outage(`${how} ${after}`)
-      const ann = await story.founder()
-      const bookings = [story.book(ann)]
-      await story.pass(after)
-      await story.stopKeeper(how)
-      await story.pass(after)
-      ann.close()
-      story.sim.registrar?.forget()
-      // Newcomers arrive all through the outage, and around its end.
-      for (const pause of [3_000, after, 0]) {
+    it.each(everyNth([0, 10, 20, 40, 80, 640], 2))(
+      '%i ms after a booking began, gives the seat once',
+      async (after) => {
+        const story = new Outage(`${how} ${after}`)
+        const ann = await story.founder()
+        const bookings = [story.book(ann)]
+        await story.pass(after)
+        await story.stopKeeper(how)
+        await story.pass(after)
+        ann.close()
+        story.sim.registrar?.forget()
+        // Newcomers arrive all through the outage, and around its end.
+        for (const pause of [3_000, after, 0]) {
+          bookings.push(story.book(story.visit()))
+          await story.pass(pause)
+        }
+        story.keeper.reload()
+        await story.pass(after)
         bookings.push(story.book(story.visit()))
-        await story.pass(pause)
-      }
-      story.keeper.reload()
-      await story.pass(after)
-      bookings.push(story.book(story.visit()))
-      // The room may need Ann's vote.
-      await story.pass(lease)
-      ann.reload()
-      await story.until(() => bookings.slice(1).every(({ at }) => at !== null), 30_000, 'all answers')
-      expect(bookings.slice(1).map(({ error }) => error)).toEqual(Array(4).fill(undefined))
-      const winners = bookings.filter(({ value }) => value)
-      expect(winners.length).toBeLessThanOrEqual(1)
-      expect(await story.settle(ann.page.room.store.get('seat'))).toBeTruthy()
-    })
+        // The room may need Ann's vote.
+        await story.pass(lease)
+        ann.reload()
+        await story.until(() => bookings.slice(1).every(({ at }) => at !== null), 30_000, 'all answers')
+        expect(bookings.slice(1).map(({ error }) => error)).toEqual(Array(4).fill(undefined))
+        const winners = bookings.filter(({ value }) => value)
+        expect(winners.length).toBeLessThanOrEqual(1)
+        expect(await story.settle(ann.page.room.store.get('seat'))).toBeTruthy()
+      },
+    )
   })
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SimBrowser } from '../../src/simulation/doubles/browser.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { Story, withLease } from './story.js'
 
 const lease = 3_000
@@ -63,7 +63,7 @@ describe('[M7] a keeper', () => {
     await story.until(() => story.keeper.page.connection.status?.role === 'leader', 3_000, 'the keeper as leader')
   })
 
-  describe.each([1, 2, 3, 5])('with %i browsers', (count) => {
+  describe.each(isThorough ? [1, 2, 3, 5] : [1, 2, 3])('with %i browsers', (count) => {
     it.each([
       ['leave', 500, (tab: SimTab) => tab.close()],
       ['fall silent', lease + 1_500, (tab: SimTab) => tab.freeze(3_600_000)],
@@ -86,7 +86,7 @@ describe('[M7] a keeper', () => {
     })
   })
 
-  it.each([0, 40, 400])(
+  it.each(everyNth([0, 40, 400], 2))(
     'goes on if the last browser closes as soon as its members no longer list the other, with disks that stall %i ms',
     async (stallMs) => {
       const story = new KeptRoom(`listed ${stallMs}`)
@@ -159,7 +159,7 @@ describe('[M7] a keeper', () => {
     })
   })
 
-  it.each([1, 2, 3])('says goodbye: %i browsers go on, and it catches up later', async (count) => {
+  it.each(everyNth([1, 2, 3], 2))('says goodbye: %i browsers go on, and it catches up later', async (count) => {
     const story = new KeptRoom(`goodbye ${count}`)
     const tabs = await story.gather(count)
     await story.settle(story.keeper.page.release())
@@ -169,7 +169,7 @@ describe('[M7] a keeper', () => {
     expect(await story.keysOf(story.keeper)).toEqual(['meanwhile'])
   })
 
-  it.each([2, 3, 4])('crashes: %i browsers go on', async (count) => {
+  it.each(everyNth([2, 3, 4], 2))('crashes: %i browsers go on', async (count) => {
     const story = new KeptRoom(`crash ${count}`)
     const [ann] = await story.gather(count)
     story.keeper.crash()

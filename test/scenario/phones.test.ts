@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Waiting } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { createNetwork } from '../../src/testing/index.js'
-import { everyNth } from '../thorough.js'
+import { everyNth, isThorough } from '../thorough.js'
 import { allInOne, lineageOf, lineagesOf, ready, set, storeOf, visit } from './apart.js'
 import { Story } from './story.js'
 
@@ -76,19 +76,22 @@ describe.each(events)('[N6] continueAfter: %s', (name, size, asleep) => {
     },
   )
 
-  it('are killed, and restart together: the others go on with no call waiting, and their fork stays', async () => {
-    const { story, tabs } = await party(`${name} killed`, size)
-    const { sleepers, awake } = split(tabs, asleep)
-    await story.pass(20_000)
-    for (const tab of sleepers) tab.crash()
-    await story.pass(goesOnWithin)
-    expect(awake.map((tab) => [tab.page.room.status, lineageOf(tab)?.epoch])).toEqual(awake.map(() => ['ready', 1]))
-    const fork = lineagesOf(awake)
-    await story.pass(away)
-    for (const tab of sleepers) tab.reload()
-    await story.settle(Promise.all(sleepers.map((tab) => insist(tab, tab.name))), 3_000)
-    expect(lineagesOf(tabs)).toEqual(fork)
-  })
+  it.runIf(isThorough || turn % 2 === 0)(
+    'are killed, and restart together: the others go on with no call waiting, and their fork stays',
+    async () => {
+      const { story, tabs } = await party(`${name} killed`, size)
+      const { sleepers, awake } = split(tabs, asleep)
+      await story.pass(20_000)
+      for (const tab of sleepers) tab.crash()
+      await story.pass(goesOnWithin)
+      expect(awake.map((tab) => [tab.page.room.status, lineageOf(tab)?.epoch])).toEqual(awake.map(() => ['ready', 1]))
+      const fork = lineagesOf(awake)
+      await story.pass(away)
+      for (const tab of sleepers) tab.reload()
+      await story.settle(Promise.all(sleepers.map((tab) => insist(tab, tab.name))), 3_000)
+      expect(lineagesOf(tabs)).toEqual(fork)
+    },
+  )
 })
 
 function write(tab: SimTab): Promise<unknown> {
@@ -99,7 +102,7 @@ describe('[N6] continueAfter', () => {
   it.each(
     everyNth(
       Array.from({ length: 16 }, (_, i) => i * 200),
-      5,
+      10,
     ),
   )('lets a newcomer in that comes %i ms after the stop', async (delay) => {
     const { story, tabs } = await party(`newcomer ${delay}`, 5)
@@ -114,7 +117,7 @@ describe('[N6] continueAfter', () => {
   it.each(
     everyNth(
       Array.from({ length: 16 }, (_, i) => 1_000 + i * 150),
-      3,
+      6,
       1,
     ),
   )('loses no write if the sleep ends after %i ms', async (ms) => {
@@ -221,15 +224,18 @@ describe('[N6] a hidden page that has run without a network', () => {
 })
 
 describe('[N6] a page that has woken up', () => {
-  it.each([0, 1])('hardly waits in a room that has its majority, though a member is still away (%i)', async (which) => {
-    const { story, tabs } = await party(`one sleeper ${which}`, 5)
-    const [sleeper, absent] = [tabs[which], tabs[4]] as [SimTab, SimTab]
-    absent.freeze(3 * away)
-    sleeper.freeze(away)
-    await story.pass(away)
-    await story.settle(insist(sleeper, 'late'), 2_000)
-    expect(lineageOf(sleeper)?.epoch).toBe(0)
-  })
+  it.each(everyNth([0, 1], 2))(
+    'hardly waits in a room that has its majority, though a member is still away (%i)',
+    async (which) => {
+      const { story, tabs } = await party(`one sleeper ${which}`, 5)
+      const [sleeper, absent] = [tabs[which], tabs[4]] as [SimTab, SimTab]
+      absent.freeze(3 * away)
+      sleeper.freeze(away)
+      await story.pass(away)
+      await story.settle(insist(sleeper, 'late'), 2_000)
+      expect(lineageOf(sleeper)?.epoch).toBe(0)
+    },
+  )
 
   it('goes on with the old majority at once if all have slept', async () => {
     const { story, tabs } = await party('all asleep', 5)

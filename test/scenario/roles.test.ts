@@ -120,19 +120,22 @@ describe('[M4] setRole', () => {
     expect(tabs[0]?.page.room.members.current.find(({ self }) => self)?.role).toBe('learner')
   })
 
-  it.each([2, 3, 5])('leaves one voter if all %i ask, and leadership stays with it', async (count) => {
-    const { story, tabs } = await room(`all ask ${count}`, count)
-    const roles = await setRoles(story, tabs, 'learner')
-    const last = tabs.filter((_, i) => roles[i] === 'voter')
-    expect(last).toHaveLength(1)
-    const term = story.sim.leader?.host.status.term
-    await story.pass(60_000)
-    expect([votersOf(story), story.sim.leader?.host.status.term]).toEqual([idsOf(last), term])
+  it.each(isThorough ? [2, 3, 5] : [2, 3])(
+    'leaves one voter if all %i ask, and leadership stays with it',
+    async (count) => {
+      const { story, tabs } = await room(`all ask ${count}`, count)
+      const roles = await setRoles(story, tabs, 'learner')
+      const last = tabs.filter((_, i) => roles[i] === 'voter')
+      expect(last).toHaveLength(1)
+      const term = story.sim.leader?.host.status.term
+      await story.pass(60_000)
+      expect([votersOf(story), story.sim.leader?.host.status.term]).toEqual([idsOf(last), term])
 
-    const seated = tabs.filter((tab) => !last.includes(tab)).slice(0, 1)
-    expect(await setRoles(story, seated, 'voter')).toEqual(['voter'])
-    await story.until(() => votersOf(story).join() === idsOf(seated).join())
-  })
+      const seated = tabs.filter((tab) => !last.includes(tab)).slice(0, 1)
+      expect(await setRoles(story, seated, 'voter')).toEqual(['voter'])
+      await story.until(() => votersOf(story).join() === idsOf(seated).join())
+    },
+  )
 
   it('tells a fourth browser after 10 s that it is not chosen, and it votes when a seat is free', async () => {
     const { story, tabs } = await room('not chosen', 4)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SimTab } from '../../src/simulation/tab.js'
+import { everyNth } from '../thorough.js'
 import { abroad, accepted, allInOne, get, lineageOf, lineagesOf, resetsOf, set } from './apart.js'
 import { Story } from './story.js'
 
@@ -10,7 +11,7 @@ describe('[N3] three histories of one room meet at once', () => {
    * agree on nothing more. Compared in pairs, each of the three histories would end for another
    * one.
    */
-  it.each([1, 2, 3])('one of them continues, and all lost writes are reported (%i)', async (seed) => {
+  it.each(everyNth([1, 2, 3], 3))('one of them continues, and all lost writes are reported (%i)', async (seed) => {
     const story = new Story(`three at once ${seed}`, abroad)
     const tabs = (await story.open(1, 1, 1, 1, 1)) as [SimTab, SimTab, SimTab, SimTab, SimTab]
     const votersOf = () => story.sim.leader?.host.status.configuration.voters.length

@@ -9,7 +9,7 @@ import { isThorough } from '../thorough.js'
 import { branches, faults } from './coverage.js'
 
 /** A seed takes about two seconds of one core. 300 are enough to meet every fault and branch. */
-const seeds = Array.from({ length: isThorough ? 300 : 10 }, (_, i) => i + 1)
+const seeds = Array.from({ length: isThorough ? 300 : 6 }, (_, i) => i + 1)
 
 async function passes(seed: number): Promise<ReadonlyMap<string, number>> {
   const { violation, tail, coverage } = await runSeed(seed)
@@ -45,7 +45,7 @@ describe('a run', () => {
     expect.fail('no seed has a voter to spare')
   })
 
-  it('differs from that of another seed', async () => {
+  it.runIf(isThorough)('differs from that of another seed', async () => {
     const [first, second] = [await runSeed(3, length), await runSeed(5, length)]
     expect(first.hash).not.toBe(second.hash)
   })

@@ -78,7 +78,7 @@ describe('a function that joins all versions', () => {
     for (const list of lists) expect(list.current).toEqual(lists[0]?.current)
   }
 
-  it.each(Array.from({ length: isThorough ? 100 : 12 }, (_, seed) => seed))(
+  it.each(Array.from({ length: isThorough ? 100 : 6 }, (_, seed) => seed))(
     'has each of three texts once: seed %i',
     async (seed) => {
       const devices = await offline(`three ${seed}`, 3, joining)
@@ -116,7 +116,7 @@ describe('a function that joins all versions', () => {
   })
 })
 
-describe.each(Array.from({ length: isThorough ? 200 : 12 }, (_, seed) => seed))('seed %i', (seed) => {
+describe.each(Array.from({ length: isThorough ? 200 : 6 }, (_, seed) => seed))('seed %i', (seed) => {
   const open = (strategy: ConflictStrategy<Items>) => offline(`strategies ${seed}`, 3 + (seed % 3), strategy)
 
   it.each<[string, ConflictStrategy<Items>]>([

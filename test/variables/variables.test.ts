@@ -12,7 +12,7 @@ async function passes(seed: number): Promise<void> {
 }
 
 describe('variables of tabs and browsers that come and go, crash and lose their links and disks, become equal and lose nothing', () => {
-  it.each(seeds(isThorough ? 400 : 16))('seed %i', (seed) => passes(seed))
+  it.each(seeds(isThorough ? 400 : 8))('seed %i', (seed) => passes(seed))
 })
 
 /** Some peers with a link to everyone, and others that have links to those alone. */
