@@ -51,8 +51,8 @@ export async function post(
   const send = (keepalive: boolean): Promise<Response> => fetch(url, { ...init, body: body as BodyInit, keepalive })
   keptAlive += kept
   try {
-    // The app's own beacons may have used up the quota. A `put` can be repeated.
-    const response = await (kept > 0 ? send(true).catch(() => send(false)) : send(false))
+    // The server may just have closed an idle socket, or the app's own beacons may have used up the quota.
+    const response = await send(kept > 0).catch(() => send(false))
     onBytes()
     if (!response.headers.get('content-type')?.startsWith(mailboxContentType))
       throw strangerError(name, response.status)

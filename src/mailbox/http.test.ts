@@ -28,14 +28,23 @@ beforeEach(() => {
 })
 afterEach(() => void vi.useRealTimers().unstubAllGlobals())
 
-test('X5: a path is resolved against the page, and a request has no header that would need a preflight', async () => {
+test('[X5] a path is resolved against the page, and a request has no header that would need a preflight', async () => {
   vi.stubGlobal('document', { baseURI: 'https://localhost/app/' })
   await open({ url: '/signal?team=7#top', token: () => 'token' }).list(box)
   expect(fetch.mock.lastCall?.[0]).toBe('https://localhost/signal?team=7&comity-mailbox=1')
   expect(fetch.mock.lastCall?.[1].headers).toBeUndefined()
 })
 
-describe('X5: a put', () => {
+test('[X5] a request that meets a closed socket is repeated once', async () => {
+  const closed = new TypeError('fetch failed')
+  fetch.mockRejectedValueOnce(closed)
+  expect(await open().list(box)).toEqual([])
+  fetch.mockRejectedValue(closed)
+  await expect(open().list(box)).rejects.toMatchObject({ reason: 'unreachable', cause: closed })
+  expect(fetch).toHaveBeenCalledTimes(4)
+})
+
+describe('[X5] a put', () => {
   test('calls fetch at once, with keepalive while the quota of the page lasts', async () => {
     const storage = open({ token: async () => 't'.repeat(2_000) })
     await storage.list(box)
@@ -59,7 +68,7 @@ describe('X5: a put', () => {
   })
 })
 
-describe('X5: the token', () => {
+describe('[X5] the token', () => {
   test('is asked for once, and once more for each refusal', async () => {
     let tokens = 0
     const storage = open({ token: () => `t${++tokens}` })
@@ -94,14 +103,14 @@ test.each<[string, string, () => Response]>([
   ['a download that is cut short', 'unreachable', () => answer({ bytes: 5 }, 'four')],
   ['a download that is too long', 'unreachable', () => answer({ bytes: 3 }, 'four')],
   ['an answer without a head', 'unreachable', () => new Response('null\n', { headers })],
-])('X5: %s is %s', async (_, reason, respond) => {
+])('[X5] %s is %s', async (_, reason, respond) => {
   fetch.mockResolvedValue(respond())
   const message = expect.not.stringContaining('sesame')
   await expect(open().get(box, id)).rejects.toMatchObject({ name: 'MailboxError', reason, message })
   expect(vi.getTimerCount()).toBe(0)
 })
 
-test('X5: a download reports its progress, and fails only after 15 s without a byte', async () => {
+test('[X5] a download reports its progress, and fails only after 15 s without a byte', async () => {
   fetch.mockImplementation(async (_, { signal }) => {
     const start = (stream: ReadableStreamDefaultController): void => {
       for (const [index, piece] of ['{"bytes"', ':9}\nab', 'cd'].entries())

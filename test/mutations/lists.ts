@@ -4,6 +4,7 @@ import { copyMutants } from './copy-mutants.js'
 import { guestGameMutants } from './guest-game-mutants.js'
 import { lastingMutants } from './lasting-mutants.js'
 import { mailboxMutants } from './mailbox-mutants.js'
+import { mailboxServerMutants } from './mailbox-server-mutants.js'
 import { mutants } from './mutants.js'
 import { officeMutants } from './office-mutants.js'
 import { reducerMutants } from './reducer-mutants.js'
@@ -20,6 +21,7 @@ export const lists: Readonly<Record<string, readonly RoomMutant[]>> = {
   view: viewMutants,
   access: accessMutants,
   lasting: lastingMutants,
+  'mailbox-server': mailboxServerMutants,
   office: officeMutants,
   copy: copyMutants,
   mailbox: mailboxMutants,

@@ -53,7 +53,7 @@ class FailingDisk {
   }
 }
 
-describe.each(['an error', 'a kill', 'a loss of power'])('X5: %s at each step of a put', (fault) => {
+describe.each(['an error', 'a kill', 'a loss of power'])('[X5] %s at each step of a put', (fault) => {
   test.each<[string, Copy | null]>([
     ['a new box', null],
     ['a box with an older copy', old],
@@ -88,7 +88,7 @@ describe.each(['an error', 'a kill', 'a loss of power'])('X5: %s at each step of
   )
 })
 
-test('X5: no listing reads a folder while a put changes it', async () => {
+test('[X5] no listing reads a folder while a put changes it', async () => {
   let isChanging = false
   let listing: Promise<string[]> | undefined
   const store: DirectoryStore = await open(newFolder(), {
@@ -106,7 +106,7 @@ test('X5: no listing reads a folder while a put changes it', async () => {
   expect(await listing).toEqual([next.id])
 })
 
-test('X5: a sweep ends unused boxes and old temporary files, and counts the rest', async () => {
+test('[X5] a sweep ends unused boxes and old temporary files, and counts the rest', async () => {
   const folder = newFolder()
   const store = await open(folder)
   await Promise.all([put(store, next), store.put(otherBox, old.id, old.bytes, [])])

@@ -66,7 +66,7 @@ function inPieces(body: Uint8Array, pieceBytes: number = body.length, pauseMs = 
 
 const [a, b, c] = [copyOf('a', 100), copyOf('b\n', 100), copyOf('c', 101)]
 
-describe('X5: for any requests', () => {
+describe('[X5] for any requests', () => {
   const rooms = ['trip', '../trip', '\ud800', '\ufffd']
   const copies = fc.constantFrom(a, b, c, copyOf('\n'))
   const pieceBytes = fc.integer({ min: 1, max: 500 })
@@ -147,7 +147,7 @@ describe('X5: for any requests', () => {
   })
 })
 
-describe('X5: limits', () => {
+describe('[X5] limits', () => {
   test.each([
     ['copies', 1],
     ['bytes', 100],

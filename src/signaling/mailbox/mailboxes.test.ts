@@ -35,7 +35,7 @@ function sendHead({ url }: SignalingServer, head: RequestHead, times = 1): Socke
   return socket
 }
 
-describe('X5: a directory', () => {
+describe('[X5] a directory', () => {
   test('has its copies after a restart, without those that were replaced', async () => {
     const mailbox = { directory: join(newFolder(), 'not', 'yet') }
     const server = await start({ mailbox })
@@ -88,7 +88,7 @@ describe('X5: a directory', () => {
   })
 })
 
-describe('X5: access', () => {
+describe('[X5] access', () => {
   async function expectDenied(client: MailboxStorage, text: string): Promise<void> {
     for (const call of [() => client.list(box), () => client.get(box, first.id), () => put(client, second, first)])
       await expect(call()).rejects.toMatchObject(failure('denied', text))
@@ -168,7 +168,7 @@ describe('X5: access', () => {
   })
 })
 
-describe('X5: sockets', () => {
+describe('[X5] sockets', () => {
   test("an app's own server gets all other requests, also in a listener that it adds later", async () => {
     const http = createServer()
     const origin = await listen(http)
@@ -224,7 +224,7 @@ describe('X5: sockets', () => {
   })
 })
 
-describe("X5: an app's own storage", () => {
+describe("[X5] an app's own storage", () => {
   test('is shared by two servers, which repeat a listing that looks empty', async () => {
     const storage = new MemoryStore()
     const [one, two] = [
@@ -260,6 +260,6 @@ test.each<[object, string]>([
   [{ mailbox: { directory: 'boxes' }, redis: { url: 'redis://127.0.0.1:1' } }, 'no directory beside redis'],
   [{ mailbox: { storage: {} } }, 'list, get and put'],
   [{ mailbox: { storage: new MemoryStore(), limits: { bytes: 1 } } }, 'its own quota'],
-])('X5: the options %j are refused', async (options, message) => {
+])('[X5] the options %j are refused', async (options, message) => {
   await expect(start(options)).rejects.toThrow(message)
 })
