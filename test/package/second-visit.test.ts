@@ -183,7 +183,7 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await ann.sees('You speak')
   })
 
-  it.runIf(hosting === 'npm run dev')("README's quiz opens for a lone player, and goes on by one click", async () => {
+  it.runIf(hosting === 'npm run dev')("README's quiz opens for a lone player, and goes on by a reload", async () => {
     app.write('quiz.ts', blockOf('README.md', 'buzzer').text)
     app.write('quiz.html', '<body><script type="module" src="/quiz.ts"></script></body>')
     const [ann, bob] = [new Visitor(maker.folder), new Visitor(maker.folder)]
@@ -199,7 +199,8 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
       }
     }
     await ann.closeLid()
-    await bob.press('Waiting for the others')
+    await bob.sees('Waiting for the others')
+    await bob.page.reload()
     await buzz(bob)
   })
 

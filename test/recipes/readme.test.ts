@@ -46,14 +46,15 @@ it('a question that is typed offline outlives a reload, and reaches the other br
   await story.until(() => other.input.value === 'Why?', 30_000)
 })
 
-it('a player whose only partner has vanished is told so, and goes on with one click', async () => {
+it('a player whose only partner has vanished is told so, and goes on after a reload', async () => {
   const story = new RecipeStory('readme, alone', { registrar: true })
   const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
-  const { button } = await open(story, b)
+  const waiting = (await open(story, b)).button
   story.cutOff(a, [b])
   await story.pass(15_000)
-  expect(button.textContent).toContain('Waiting for the others')
-  button.click()
+  expect([waiting.textContent, waiting.disabled]).toEqual(['Waiting for the others', true])
+  b.reload()
+  const { button } = await open(story, b)
   await story.until(() => button.textContent === 'Buzz')
   button.click()
   await story.until(() => button.textContent === 'Your answer!')
