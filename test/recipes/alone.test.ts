@@ -14,7 +14,12 @@ import {
   uncaughtErrors,
 } from './harness.js'
 
-const manual = ['docs/guide/offline.md', 'docs/guide/backups.md', 'docs/reference/alone.md']
+const manual = [
+  'docs/guide/offline.md',
+  'docs/guide/backups.md',
+  'docs/reference/alone.md',
+  'docs/reference/service-worker.md',
+]
 
 /** Two browsers have worked together, and `b` has left first. */
 async function yesterday(seed: string) {

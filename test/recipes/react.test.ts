@@ -73,6 +73,20 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
   for (const { until } of [mine, theirs]) await until('Likes: 2Finish item 2')
 })
 
+it('the agenda tells a person who enters after the first click that she joins the next round', async () => {
+  const agenda = React.createElement(await component('Agenda'))
+  const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]
+  const [first, second] = [renderIn(own, agenda), renderIn(other, agenda)]
+  for (const view of [first, second]) await eventually(() => expect(finishOf(view)?.disabled).toBe(false))
+  finishOf(first)?.click()
+  await eventually(() => expect(finishOf(first)?.disabled).toBe(true))
+  const late = renderIn(await network.page().join('r', guideOptions), agenda)
+  await late.until(/item 1You join the next round$/)
+  finishOf(second)?.click()
+  await late.until(/item 2$/)
+  expect(finishOf(late)?.disabled).toBe(false)
+})
+
 it("a guest's board follows the title, and says when it is not live or has ended", async () => {
   const room = await network.page().join('board', { secret: await comity.createSecret('board') })
   const serve = () => {

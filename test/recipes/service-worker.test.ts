@@ -5,7 +5,8 @@ import { runInNewContext } from 'node:vm'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../scripts/tree.js'
 
-const [, options] = /generateSW(\(.*?^\}\))/ms.exec(readFileSync(join(root, 'docs/guide/offline.md'), 'utf8')) ?? []
+const [, options] =
+  /generateSW(\(.*?^\}\))/ms.exec(readFileSync(join(root, 'docs/reference/service-worker.md'), 'utf8')) ?? []
 const [, teamBody] =
   /function openPage.*?\n(.*?)^\}/ms.exec(readFileSync(join(root, 'starter/team/vite.config.ts'), 'utf8')) ?? []
 const handlers = {

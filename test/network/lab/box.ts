@@ -24,7 +24,7 @@ export async function installExample(folder: string, example: string): Promise<P
   )
   app.write('vite.config.js', `export default { define: { SIGNALING_URL: '"/signal"' } }`)
   await app.run(ours('vite'), 'build')
-  const [, script] = /```js\n(.*?)```/s.exec(readFileSync(join(root, 'docs/guide/offline.md'), 'utf8')) ?? []
+  const [, script] = /```js\n(.*?)```/s.exec(readFileSync(join(root, 'docs/reference/service-worker.md'), 'utf8')) ?? []
   if (!script) throw new Error('the offline guide has no script for the service worker')
   app.write('make-service-worker.mjs', script)
   await app.run(process.execPath, 'make-service-worker.mjs')
