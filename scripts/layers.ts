@@ -1,5 +1,5 @@
 /**
- * The layer table of docs/internals/architecture.md as a rule for imports. It knows sources only as text, so that a test can
+ * The layer tables of src/README.md as a rule for imports. It knows sources only as text, so that a test can
  * hand it trees that must fail. Tests (`*.test.ts`) and their helpers (`test-*.ts`) may import anything, and nothing else may
  * import them: the build leaves them out.
  *

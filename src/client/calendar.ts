@@ -57,6 +57,8 @@ export interface FreeQuery extends TimeRange {
 /**
  * Bookings of one resource, which never overlap beyond its capacity. A calendar reads no clock, so
  * past bookings stay until they are cancelled. Wrong times reject with `TypeError` or `RangeError`.
+ *
+ * Groups that work apart (see the option `partition`) can each book one slot. Their merge lists one booking.
  */
 export interface Calendar<A = Value> {
   readonly prefix: string

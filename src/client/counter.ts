@@ -6,6 +6,8 @@ import type { Scope } from './scope.js'
 /**
  * An integer that the peers of a room share. It is linearizable, begins at 0 and never expires. A
  * room can have 1,024 counters that are not at 0 (`LimitExceededError`).
+ *
+ * Groups that work apart (see the option `partition`) each count alone, and a merge does not add their counts.
  */
 export interface Counter {
   readonly name: string

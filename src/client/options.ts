@@ -132,7 +132,8 @@ export interface JoinOptions<P = DeclaredState> {
    * - `reopen`: it goes on only at the start of a visit, about 3 s after signaling has answered, if
    *   its browser has the room and no keeper is a member. Later it waits, so a split alone gives a
    *   lock no second holder. A page that opens, reloads or wakes while it cannot find the holder may
-   *   become one. When they meet, either may lose the lock.
+   *   become one. When they meet, either may lose the lock. Without a mailbox or a keeper, people who
+   *   come in turn work apart too. `defaults` sets this value.
    */
   partition?: 'pause' | 'continue' | 'reopen'
   /**
@@ -160,7 +161,7 @@ export interface JoinOptions<P = DeclaredState> {
    * 1,000.
    */
   linger?: number
-  /** True: the browser asks before the page unloads while `room.unsaved` is above 0. Default: false. */
+  /** True: the browser asks before the page unloads while `room.unsaved` is above 0. Unreliable on phones. Default: false. */
   warnOfUnsaved?: boolean
   /**
    * Creates the worker yourself, for a strict Content Security Policy: `() => new Worker(new

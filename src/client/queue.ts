@@ -59,7 +59,7 @@ export interface WorkOptions<T = Value> extends Pick<TakeOptions, 'lease' | 'tri
   onError?: (error: unknown, task: Task<T>) => void
 }
 
-/** A task that this page works on. No other page gets it until it is released or lost. */
+/** A task that this page works on. No other page of its history gets it until it is released or lost. */
 export interface Task<T = Value> extends HoldEvents, AsyncDisposable {
   /** The key of the task in the store. */
   readonly key: string

@@ -187,7 +187,7 @@ it('shows stored keys first after a reload, goes on after a failing view, and sh
   await story.settle(Promise.all([store.set('title', 'Minutes'), store.set('doc/2', '')]))
   b.reload()
   const [showTitle, showList, errors] = [vi.fn(), vi.fn(failing(1)), uncaughtErrors()]
-  await story.run(b, block('observeAll'), { showTitle, showList })
+  await story.run(b, block('showList'), { showTitle, showList })
   await story.settle(b.page.room.ready)
   await story.settle(store.set('doc/1', ''))
   await story.pass(500)

@@ -16,7 +16,7 @@ import { type Loss, Request, type RequestListener, type RequestOptions } from '.
 /**
  * Whether this page still has what it was granted.
  *
- * - `held`: no other page can have it.
+ * - `held`: no other page can have it, except in a group that works apart (see the option `partition`).
  * - `unsure`: the lease may have ended without word from the room.
  * - `lost`: the room has taken it away.
  * - `released`: this page gave it back.

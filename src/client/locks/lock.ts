@@ -24,7 +24,7 @@ export interface Lock extends HoldEvents, AsyncDisposable {
   readonly mode: LockMode
   /**
    * The fencing token. Grows with each exclusive grant of the name, upgrades included. Tokens of
-   * different rooms cannot be compared.
+   * different rooms cannot be compared, nor those of groups that work apart (see the option `partition`).
    *
    * While a lock stays shared without a break, a `fence` accepts the token of any of its holders.
    *
@@ -39,7 +39,7 @@ export interface Lock extends HoldEvents, AsyncDisposable {
    * Whether this page still has the lock. Computed at each read, so it is right even in the first
    * line after a freeze. Each change is a `statechange` event.
    *
-   * - `held`: no other page can have the lock.
+   * - `held`: no other page can have the lock, except in a group that works apart (see the option `partition`).
    * - `unsure`: the lease may have ended without word from the room.
    * - `lost`: the room has taken the lock away.
    * - `released`: this page gave it back.
