@@ -62,8 +62,8 @@ export interface Visit {
 
 let built: Promise<unknown> | undefined
 
-/** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. */
-export async function openApp(folder: string, name: string): Promise<App> {
+/** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. `packages` has the folders of further imports. */
+export async function openApp(folder: string, name: string, packages: Record<string, string> = {}): Promise<App> {
   built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: root })
   await built
   const project = join(folder, `app-${name}`)
@@ -74,6 +74,9 @@ export async function openApp(folder: string, name: string): Promise<App> {
   const alias = {
     'comity/reducer': join(root, 'dist/reducer/index.js'),
     'comity/guests': join(root, 'dist/guests/index.js'),
+    'comity/mailbox': join(root, 'dist/mailbox/index.js'),
+    'comity/yjs': join(root, 'dist/yjs/index.js'),
+    ...packages,
     comity: join(root, 'dist/index.js'),
   }
   await build({ root: project, configFile: false, logLevel: 'error', resolve: { alias } })

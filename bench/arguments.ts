@@ -44,6 +44,8 @@ const coreNames = [
   'download',
   'cold-start',
   'reload',
+  'mailbox',
+  'mailbox-cost',
   'guests',
   'returning',
   'guest-game',

@@ -30,6 +30,8 @@ import { benchJoining } from './joining.js'
 import { benchKeeper } from './keeper.js'
 import { benchKeptDocuments } from './kept-documents.js'
 import { benchLargeStore } from './large-store.js'
+import { benchMailbox } from './mailbox.js'
+import { benchMailboxCost } from './mailbox-cost.js'
 import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
 import { benchOwnWrites } from './own-writes.js'
@@ -74,6 +76,7 @@ async function main(args: BenchArguments): Promise<void> {
       'download',
       'cold-start',
       'reload',
+      'mailbox',
       'guests',
       'returning',
       'guest-game',
@@ -114,6 +117,8 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
+    if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args.rounds))
+    if (args.cores.includes('mailbox-cost')) add(await benchMailboxCost(folder, args.seconds))
     if (args.cores.includes('guests')) {
       add(await benchGuestStart(folder, args.rounds))
       add(await benchAudience(folder, args.rounds, args.seconds))

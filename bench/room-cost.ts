@@ -110,7 +110,7 @@ async function measureReaders({ side, server, costs }: Run, seconds: number): Pr
 }
 
 /** The authors take turns, so that their keys do not reach the server together. Each key moves a cursor, as in an editor. */
-async function type(authors: readonly Member[], seconds: number): Promise<void> {
+export async function type(authors: readonly Member[], seconds: number): Promise<void> {
   let dueAt = performance.now()
   for (let key = 0; key < seconds * keysPerSecond; key++)
     for (const { doc, awareness } of authors) {
@@ -132,7 +132,7 @@ async function watch(server: KeeperProcess, seconds: number): Promise<{ cpu: num
   return { cpu: (after.cpu - before.cpu) / roomSeconds, written: written / roomSeconds }
 }
 
-async function whenEqual(author: Member, other: Member): Promise<void> {
+export async function whenEqual(author: Member, other: Member): Promise<void> {
   const giveUpAt = performance.now() + arrivesWithin
   while (other.doc.getText().length !== author.doc.getText().length) {
     if (performance.now() > giveUpAt) throw new Error("a member has not got the other member's text")

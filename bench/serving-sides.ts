@@ -100,9 +100,14 @@ export function comitySide(folder: string, voters: 'all' | 'keepers' = 'all', re
   }
 }
 
+/** Where a run with this folder installs Hocuspocus. */
+export function hocuspocusFolder(folder: string): string {
+  return process.env['COMITY_BENCH_HOCUSPOCUS'] ?? joinPath(folder, 'hocuspocus')
+}
+
 /** `folder` takes the packages, and `data` the database. */
 export async function hocuspocusSide(folder: string, data: string): Promise<Side> {
-  const packages = process.env['COMITY_BENCH_HOCUSPOCUS'] ?? joinPath(folder, 'hocuspocus')
+  const packages = hocuspocusFolder(folder)
   const path = joinPath(data, 'hocuspocus.sqlite')
   installHocuspocus(packages)
   const { HocuspocusProvider, Database } = await loadHocuspocus(packages)
