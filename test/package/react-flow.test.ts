@@ -1,15 +1,22 @@
 /** The recipe of docs/reference/react-flow.md in a new React starter, in two Chromiums that are 80 ms apart. */
 import { join } from 'node:path'
+import process from 'node:process'
 import type { Page } from '@playwright/test'
-import { afterAll, beforeAll, it } from 'vitest'
+import { afterAll, beforeAll, it, onTestFinished } from 'vitest'
 import { rerouteWebRtc } from '../../bench/rtc-line.js'
 import { SlowLine } from '../../bench/slow-line.js'
 import { freePort } from '../../scripts/port.js'
 import { root } from '../../scripts/tree.js'
+import type { Room } from '../../src/index.js'
 import { blockOf, blocksOf } from '../recipes/blocks.js'
+import { everyNth } from '../thorough.js'
 import { atDesk, expect } from '../tools/desk.js'
 import { Project } from '../tools/project.js'
 import { copyReactStarter } from './offline-starter.js'
+import { Visitor } from './visitors.js'
+
+/** The page's own, which the test's copy of the app makes global. */
+declare const room: Room
 
 const [types = '', diagram = ''] = blocksOf('docs/reference/react-flow.md').map(({ text }) => text)
 const box = (page: Page) => page.locator('.react-flow__node').first()
@@ -42,6 +49,10 @@ beforeAll(async () => {
   app.write('src/diagram.tsx', diagram)
   const page = app.read('src/app.tsx').replace('<Note />', '<Diagram /><Note />')
   app.write('src/app.tsx', `import { Diagram } from './diagram.tsx'\n${page}`)
+  app.write(
+    'src/main.tsx',
+    app.read('src/main.tsx').replace(/.*await joinRoom.*\n/, '$&Object.assign(window, { room })\n'),
+  )
 })
 afterAll(() => app.remove())
 
@@ -128,4 +139,103 @@ it('no drop snaps back, no letter is lost, and one of two people gets a box', { 
     await b.reload()
     await expect(b.locator('input[value="ship the order"], input[value="send the invoice"]')).toHaveCount(2)
   }),
+)
+
+const sentence = 'Do not, whatever he says, send the invoice'
+const boxOf = ({ page }: Visitor, id: string) => page.locator(`.react-flow__node[data-id="${id}"]`)
+const fieldOf = (one: Visitor, id: string) => boxOf(one, id).getByRole('textbox')
+
+/** The stored labels, sorted. */
+function labelsOf({ page }: Visitor): Promise<string[]> {
+  return page.evaluate(async () =>
+    (await room.store.entries<{ label: string }>('box/')).map(({ value }) => value.label).sort(),
+  )
+}
+
+async function deleteDuringDrag(ann: Visitor, ben: Visitor): Promise<void> {
+  const move = await grab(ann.page, boxOf(ann, 'old'))
+  await move(20)
+  await expect(boxOf(ben, 'old')).toContainText('is editing')
+  const deleted = ben.page.evaluate(() => room.store.delete('box/old'))
+  for (let right = 21; await boxOf(ann, 'old').count(); right++) {
+    expect(right).toBeLessThan(200)
+    await move(right)
+  }
+  await deleted
+  await move(0, 20)
+  await ann.page.mouse.up()
+  expect(await labelsOf(ann)).toEqual(['ann', 'ben'])
+  await expect.poll(() => ben.page.evaluate(async () => (await room.locks.query()).held)).toEqual([])
+}
+
+async function typeThrough(fault: string, ann: Visitor, ben: Visitor): Promise<void> {
+  const type = (from: number, to?: number) => ann.page.keyboard.type(sentence.slice(from, to), { delay: 200 })
+  await fieldOf(ann, 'ann').fill(sentence.slice(0, 3))
+  await expect(fieldOf(ben, 'ann')).toHaveValue('Do ')
+  await ann.loseNetwork()
+  await type(3, 18)
+  // Her lease has ended.
+  await expect(fieldOf(ben, 'ann')).toBeEditable()
+  if (fault === 'a merge') {
+    await ben.page.evaluate(() => room.store.set('another key', 1))
+    await ann.page.evaluate(() => room.recover({ acceptDataLoss: true }))
+  }
+  await type(18, 22)
+  ann.mend()
+  await type(22)
+  for (const one of [ben, ann]) await expect(fieldOf(one, 'ann')).toHaveValue(sentence)
+  await fieldOf(ann, 'ann').blur()
+  for (const one of [ben, ann]) await expect(boxOf(one, 'ann')).toContainText('Drag here')
+}
+
+async function editOnTwoDays(ann: Visitor, ben: Visitor): Promise<void> {
+  const link = ben.page.url()
+  for (const one of [ann, ben]) await one.close()
+  await ann.open(link)
+  await fieldOf(ann, 'ann').fill('Monday')
+  await ann.close()
+  await ben.open(link)
+  await fieldOf(ben, 'ben').fill('Tuesday')
+  await ben.press('Add a box')
+  await ben.page.locator('.react-flow__node input[value=""]').fill('new on Tuesday')
+  await ben.close()
+  await ann.open(link)
+  expect(await ann.sees('Only this page is here').then(() => labelsOf(ann))).toEqual(['Monday', 'ben'])
+  await ben.open(link)
+  for (const one of [ben, ann]) {
+    await one.sees('2 pages are here')
+    await expect.poll(() => labelsOf(one)).toEqual(['Monday', 'Tuesday', 'new on Tuesday'])
+    await expect(fieldOf(one, 'ben')).toHaveValue('Tuesday')
+    expect(await one.page.evaluate(() => room.unmerged.current)).toEqual([])
+  }
+}
+
+it.skipIf(process.platform === 'win32')(
+  "with the starter's `defaults`, a deleted box stays away, and edits outlast an outage and days apart",
+  { timeout: 600_000 },
+  async () => {
+    const port = String(await freePort())
+    const url = await app.start(
+      process.execPath,
+      ['dev.js', '--host', '127.0.0.1', '--port', port],
+      `http://127.0.0.1:${port}/`,
+    )
+    // Outside the app, whose server watches its folder.
+    const profiles = new Project()
+    onTestFinished(() => profiles.remove())
+    const [ann, ben] = [new Visitor(profiles.folder), new Visitor(profiles.folder)]
+    await ben.open(url)
+    await ben.sees('Only this page is here')
+    await ben.page.evaluate(async () => {
+      const places = { ann: { x: 300, y: 50 }, ben: { x: 300, y: 170 }, old: { x: 50, y: 170 } }
+      for (const [label, position] of Object.entries(places)) await room.store.set(`box/${label}`, { label, position })
+    })
+    await ann.open(ben.page.url())
+    await expect(fieldOf(ann, 'old')).toHaveValue('old')
+
+    await deleteDuringDrag(ann, ben)
+    for (const fault of everyNth(['an outage', 'a merge'], 2)) await typeThrough(fault, ann, ben)
+    await editOnTwoDays(ann, ben)
+    await ben.page.screenshot({ path: join(root, 'test-results/react-flow-merged.png') })
+  },
 )

@@ -42,7 +42,7 @@ it('pages that add to the score at once lose no point, and each shows the sum', 
   expect(button.textContent).toBe('Score: 4')
 })
 
-it('one of two pages edits the title, and the other keeps its draft and edits later', async () => {
+it('one of two pages edits the title, and the other keeps its draft and can type once the holder has left', async () => {
   const { story, a, b } = await threeTabs('title')
   const open = async (tab: typeof a) => {
     const input = { value: '', readOnly: false, onfocus() {}, oninput() {}, onblur() {} }

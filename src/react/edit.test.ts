@@ -1,0 +1,125 @@
+// @vitest-environment jsdom
+/** What becomes of the letters in a `useEdit` field, in rooms with `defaults`. */
+import { createElement as h } from 'react'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createNetwork } from '../testing/index.js'
+import { type EditView, RoomProvider, useEdit } from './index.js'
+import { render } from './test-render.js'
+
+const sentence = 'Do not, whatever he says, send the invoice'
+const options = { defaults: '2027-01', onWaiting() {} } as const
+
+/** Ann has the field. Ben and a third browser keep the majority without her. */
+async function open(idle?: number) {
+  const network = createNetwork({ latency: 20 })
+  onTestFinished(network.close)
+  const enter = async (user: string) => {
+    const page = network.page(user)
+    const room = await page.join('r', { ...options, user })
+    await network.advance(4_000)
+    return { page, room }
+  }
+  const { room: ben } = await enter('Ben')
+  await enter('Cy')
+  const { room, page } = await enter('Ann')
+  const field = {} as EditView<string>
+  const holders = new Set<unknown>()
+  const Field = () => void holders.add(Object.assign(field, useEdit<string>('k', { initial: '', idle })).holder)
+  const view = render(h(RoomProvider, { room }, h(Field)))
+  const run = async <T>(call: Promise<T>) => (await Promise.all([call, network.advance(1_000)]))[0]
+  const type = async (text: string, pause = 400) => {
+    for (const letter of text) {
+      if (!field.holder) field.set(field.value + letter)
+      await network.advance(pause)
+    }
+  }
+  await network.advance(500)
+  const stored = async () => (await run(ben.store.get('k')))?.value
+  return { network, page, room, ben, field, holders, view, run, type, stored }
+}
+
+describe.each(['an outage', 'a merge', 'an outage before the first letter'])('[S18] typing through %s', (fault) => {
+  async function typeThrough(ofBen?: string, idle?: number) {
+    const desk = await open(idle)
+    const { network, room, ben, type, run } = desk
+    if (fault.includes('before')) network.partition(['Ann'])
+    await type(sentence.slice(0, 3))
+    network.partition(['Ann'])
+    await type(sentence.slice(3, 18), 1_000)
+    if (fault === 'a merge') void room.recover({ acceptDataLoss: true })
+    await run(ofBen ? ben.store.set('k', ofBen) : ben.store.set('another key', 1))
+    await type(sentence.slice(18, 26))
+    network.heal()
+    await type(sentence.slice(26))
+    return desk
+  }
+
+  it.each([undefined, 700])('keeps each letter, with idle: %s', async (idle) => {
+    const { field, holders, run, stored } = await typeThrough(undefined, idle)
+    expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, sentence, undefined])
+    expect([...holders]).toEqual([null])
+  })
+
+  it.each([undefined, 700])("leaves another page's text, and keeps the draft, with idle: %s", async (idle) => {
+    const { field, room, run, type, stored } = await typeThrough('of Ben', idle)
+    expect([await run(field.finish()), await stored(), field.value]).toEqual([false, 'of Ben', 'of Ben'])
+    expect(field.draft ?? room.unmerged.current[0]?.value).toContain(sentence.slice(0, 26))
+    await type('!')
+    expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'of Ben!', undefined])
+  })
+})
+
+it('takes keys again after a pause, and a draft outlasts `idle`', async () => {
+  const { network, ben, field, run, type, stored } = await open(1_000)
+  await type('a')
+  network.partition(['Ann'])
+  await type('b', 15_000)
+  await run(ben.store.set('k', 'of Ben'))
+  network.heal()
+  await network.advance(6_000)
+  await type('!', 2_000)
+  expect([await stored(), field.state, field.draft]).toEqual(['of Ben!', 'finished', 'ab'])
+  await run(field.finish())
+  expect(field.draft).toBeUndefined()
+})
+
+it.each(['a sleep', 'a sleep and a change', 'a revocation'])('a saved text is no draft after %s', async (fault) => {
+  const { network, page, ben, field, run, type, stored } = await open()
+  await type('saved')
+  if (fault === 'a revocation') void ben.locks.revoke('k', { grace: 100 })
+  else page.freeze(15_000)
+  await network.advance(13_000)
+  const text = fault.includes('change') ? 'of Ben' : 'saved'
+  await run(ben.store.set('k', text))
+  await network.advance(8_000)
+  expect(field).toMatchObject({ value: text, draft: undefined, state: fault === 'a sleep' ? 'held' : 'lost' })
+  await type('!')
+  expect([await run(field.finish()), await stored()]).toEqual([true, `${text}!`])
+})
+
+it('does not bring a deleted key back before `finish`', async () => {
+  const { ben, field, run, type, stored } = await open()
+  await type('box')
+  await run(ben.store.delete('k'))
+  await type('es', 3_000)
+  expect([field.state, await run(field.finish()), await stored()]).toEqual(['lost', false, undefined])
+  await type('new')
+  expect(await stored()).toBe('new')
+})
+
+it('frees the lock `idle` ms after the last key, and begins again at the next', async () => {
+  const { network, ben, field, run, type, stored } = await open(5_000)
+  await type('lunch', 2_000)
+  expect(field.state).toBe('held')
+  await network.advance(3_500)
+  expect([field.state, (await run(ben.locks.query())).held]).toEqual(['finished', []])
+  await type('!')
+  expect([field.state, await stored()]).toEqual(['held', 'lunch!'])
+})
+
+it.each([
+  ['5s', /^TypeError: options.idle/],
+  [0, /^RangeError: options.idle/],
+])('names a wrong `idle` of %s', async (idle, message) => {
+  expect((await open(idle as number)).view.element.textContent).toMatch(message)
+})

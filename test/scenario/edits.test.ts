@@ -1,0 +1,155 @@
+/** Edits in rooms with `defaults`, with a fault at each instant of a round trip (S18). */
+import { describe, expect, it } from 'vitest'
+import { editKey } from '../../src/index.js'
+import { everyNth } from '../thorough.js'
+import { abroad, accepted, get, lease, night, ready, set, visit } from './apart.js'
+import { Story } from './story.js'
+
+const defaults = { defaults: '2027-01' } as const
+const resume = { resume: true }
+/** Times after a change, ms. Ann's round trip takes 80. */
+const instants = everyNth([50, 0, 10, 20, 30, 40, 60, 70, 80, 90, 100, 130], 6)
+
+/** Ben leads, and keeps the majority with Cy. */
+async function meet(seed: string) {
+  const story = new Story(seed, abroad)
+  const enter = () => ready(story, visit(story, defaults))
+  const [ben, cy, ann] = [await enter(), await enter(), await enter()]
+  story.sim.ether.slowDown(story.peerOf(ben), story.peerOf(ann), 40)
+  await set(story, ben, 'k', '>')
+  const { room } = ann.page
+  const shown: unknown[] = []
+  room.store.observe('k', { optimistic: true }).subscribe((found) => {
+    if (found?.value !== shown.at(-1)) shown.push(found?.value)
+  })
+  await story.pass(2_000)
+  return { story, ann, ben, cy, room, shown }
+}
+
+const faults = ['an outage', 'a replaced worker', 'a merge', 'a merge within the lease', 'a merge between two keys']
+
+describe.each(faults)('[S18] an edit with `resume`, through %s', (fault) => {
+  async function typeThrough(instant: number, keyOfBen: string) {
+    const { story, ann, ben, cy, room, shown } = await meet(`${fault} ${instant}`)
+    const edit = editKey<string>(room.store, 'k', resume)
+    const typed = ['>']
+    const type = async (keys: number, pause: number) => {
+      for (let key = 0; key < keys && edit.state !== 'lost'; key++) {
+        const digit = typed.length % 10
+        typed.push(`${typed.at(-1)}${digit}`)
+        edit.update((text) => `${text}${digit}`)
+        await story.pass(pause)
+      }
+    }
+    await type(3, 200)
+    await type(1, instant)
+    story.cutOff(ann, [ben, cy])
+    if (fault.includes('worker')) ann.putAside()
+    await type(5, fault.includes('within') ? 400 : 0.3 * lease)
+    if (fault.includes('merge')) await story.settle(room.recover(accepted), 30_000)
+    await set(story, ben, keyOfBen, 'of Ben')
+    await type(3, 200)
+    story.heal()
+    if (ann.isAside) ann.comeBack()
+    if (fault.includes('between')) await story.pass(5_000)
+    await type(60, 10 + instant)
+    const isSaved = await story.settle(edit.finish(), 30_000)
+    await story.pass(lease)
+    expect((await story.settle(room.locks.query())).held).toEqual([])
+    return { isSaved, typed, shown, edit, listed: room.unmerged.current, stored: await get(story, ben, 'k') }
+  }
+
+  it.each(instants)('shows and stores each key once: %i ms', async (instant) => {
+    const { isSaved, typed, shown, stored, listed } = await typeThrough(instant, 'another key')
+    expect([isSaved, stored, listed]).toEqual([true, typed.at(-1), []])
+    expect(shown).toEqual(typed)
+  })
+
+  it.each(instants)("is lost to another page's change, and keeps the text: %i ms", async (instant) => {
+    const { isSaved, typed, stored, edit, listed } = await typeThrough(instant, 'k')
+    expect([isSaved, edit.state, stored]).toEqual([false, 'lost', 'of Ben'])
+    expect(edit.draft ?? listed[0]?.value).toBe(typed.at(-1))
+  })
+})
+
+describe('[S18] an edit', () => {
+  it("keeps its place before the page's later edit and write while it resumes", async () => {
+    const { story, ann, ben, cy, room } = await meet('order')
+    const first = editKey<string>(room.store, 'k', resume)
+    await story.until(() => first.state === 'held')
+    story.cutOff(ann, [ben, cy])
+    const calls = [first, editKey<string>(room.store, 'k', resume)].map((edit, i) => {
+      edit.update((text) => `${text}${i}`)
+      return edit.finish()
+    })
+    calls.push(room.store.compareAndSet('k', { value: '>01' }, 'last'))
+    await story.pass(1.5 * lease)
+    story.heal()
+    expect(await story.settle(Promise.all(calls), 20_000)).toEqual([true, true, true])
+  })
+
+  it('does not wait for a page that has taken its lock in an outage', async () => {
+    const { story, ann, ben, cy, room } = await meet('taken')
+    const edit = editKey<string>(room.store, 'k', resume)
+    await story.until(() => edit.state === 'held')
+    story.cutOff(ann, [ben, cy])
+    edit.update(() => 'of Ann')
+    await story.settle(ben.page.room.locks.acquire('k'), 2 * lease)
+    story.heal()
+    expect(await story.settle(edit.finish(), 5_000)).toBe(false)
+    expect(edit).toMatchObject({ state: 'lost', draft: 'of Ann', error: { name: 'LockLostError' } })
+  })
+
+  describe.each([{}, resume])('with %o', (options) => {
+    it.each([...instants, 1_000])('is lost if its key is deleted %i ms after a move', async (instant) => {
+      const { story, ben, room, shown } = await meet(`deleted ${instant}`)
+      const edit = editKey<string>(room.store, 'k', options)
+      const move = () => edit.update((box = 'blank') => `${box}.`)
+      await story.until(() => edit.state === 'held')
+      move()
+      await story.pass(instant)
+      void ben.page.room.store.delete('k')
+      for (let frame = 0; frame < 30; frame++) {
+        if (instant < 1_000) move()
+        await story.pass(16)
+      }
+      expect([edit.state, await get(story, ben, 'k'), shown.at(-1)]).toEqual(['lost', undefined, undefined])
+      expect(String(edit.error)).toContain('"k" was deleted')
+      expect(shown.join()).not.toContain('blank')
+      await story.acquire(ben, 'k')
+    })
+
+    it.each(instants)('has a draft only if it is not saved, after a theft at %i ms', async (instant) => {
+      const { story, ben, room } = await meet(`stolen ${instant}`)
+      const edit = editKey<string>(room.store, 'k', options)
+      await story.until(() => edit.state === 'held')
+      edit.update(() => 'of Ann')
+      await story.pass(instant)
+      await story.settle(ben.page.room.locks.request('k', { steal: true }, () => {}))
+      await story.pass(500)
+      const isSaved = (await get(story, ben, 'k')) === 'of Ann'
+      expect([edit.state, edit.draft]).toEqual(['lost', isSaved ? undefined : 'of Ann'])
+    })
+  })
+})
+
+describe("[S15] a write in a visit's first seconds outlasts `leave()`", () => {
+  const cases = everyNth([0, 500, 1_000, 2_000, 2_900, 3_100], 3).flatMap((at) => [0, 4_000].map((late) => [at, late]))
+  it.each(cases)('after %i ms, if signaling answers %i ms later', async (at, late) => {
+    const { story, ann, ben, cy } = await meet(`tick ${at}`)
+    await night(story, ann, cy, ben)
+    if (late) story.sim.registrar?.goDown()
+    const { room } = visit(story, defaults, ann).page
+    await story.pass(at)
+    const edit = editKey<string>(room.store, 'k', resume)
+    edit.update((text) => `${text}!`)
+    const calls = story.watch(Promise.all([room.store.update('ticked', () => true), room.store.set('seen', true)]))
+    const left = room.leave()
+    await story.pass(late)
+    if (late) story.sim.registrar?.comeUp(false)
+    await story.settle(left, 30_000)
+    expect([calls.error, edit.state]).toEqual([undefined, 'finished'])
+    const next = await ready(story, visit(story, defaults, ann))
+    expect([await get(story, next, 'ticked'), await get(story, next, 'k')]).toEqual([true, '>!'])
+  })
+})
