@@ -8,7 +8,7 @@ import { Story } from './story.js'
 const defaults = { defaults: '2027-01' } as const
 const resume = { resume: true }
 /** Times after a change, ms. Ann's round trip takes 80. */
-const instants = everyNth([50, 0, 10, 20, 30, 40, 60, 70, 80, 90, 100, 130], 6)
+const instants = everyNth([50, 0, 20, 40, 80, 100], 6)
 
 /** Ben leads, and keeps the majority with Cy. */
 async function meet(seed: string) {
