@@ -75,6 +75,8 @@ export interface HostOptions {
   /** As in `BeginRequest`. */
   readonly partition?: 'continue' | 'reopen' | undefined
   readonly hasMailbox?: boolean | undefined
+  /** True while another log of this browser may have writes that the room has yet to carry (N4). */
+  readonly awaitsLogs?: (() => boolean) | undefined
   /** The page's option `continueAfter`, ms (N6). */
   readonly continueAfter?: number | undefined
   /** Whether the page has `'reopen'`. Unlike `partition`, its residents get this too (N12). */

@@ -299,6 +299,7 @@ export class HostParts {
       merges: options.merges ?? null,
       lineage: () => this.histories.history.lineage,
       partition: options.partition,
+      awaitsLogs: options.awaitsLogs,
       opening: (to) => this.members.departures.orderly.tellEarlier(to, options.self),
       wrote: () => this.log.writeQueue.storeCommitSoon(),
       heir: () => this.leadership.heir,

@@ -26,7 +26,7 @@ export interface Remains {
 export interface CleanupStore {
   /** Without those that are archived. `lastUsed`: when it was claimed last, ms of wall time. */
   list(): Promise<readonly { readonly peerId: PeerId; readonly lastUsed: number }[]>
-  /** Only under its identity lock. */
+  /** Only reads. Without the identity's lock the result may be outdated at once. */
   remains(peerId: PeerId): Promise<Remains>
   /** Deletes the identity and its database. Only under both of its locks (L2). */
   remove(peerId: PeerId): Promise<void>

@@ -14,7 +14,7 @@ import type { Self } from '../host/wire/peers.js'
 import type { PeerId } from '../raft/entry.js'
 import type { Failure } from '../shared/failure.js'
 import type { Timer } from '../shared/instant.js'
-import { memoryRoomLockName } from '../shared/life.js'
+import { identityLockName, memoryRoomLockName } from '../shared/life.js'
 import { isTakenOver, isWriteLost, StorageFault, storageFailure } from '../shared/storage-fault.js'
 import { isQuorumGone, lookEvery, Residents } from './adopt.js'
 import { showAwake } from './awake.js'
@@ -58,6 +58,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #cleanup: Cleanup | null = null
   #merges: BrowserMerges | null = null
   #strays: StrayLogs | null = null
+  /** Set while the page's calls wait for the browser's other logs (N4). That wait begins with the first leader. */
+  #otherLogs: 'due' | 'awaited' | null = null
   /** The timer of the next look, while that is not urgent. */
   #rest: Timer | null = null
   #leaderlessSince: number | null = null
@@ -102,6 +104,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       const hadRoom = storage !== 'memory' && roomId !== null
       const isNewcomer = merges?.isNewcomer
       this.#hadRoom = hadRoom
+      this.#otherLogs = hasOtherLogs && this.#tab.cleanupStore ? 'due' : null
       this.#isNewcomer = Boolean(isNewcomer)
       return {
         peerId,
@@ -145,6 +148,8 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       const hasFounded = settled.stored.lineage && settled.stored.lineage !== lineage
       if (hasFounded) this.#markNewcomer(false)
       const tokenFloor = Math.max(request.tokenFloor, await tab.identities.tokenFloor())
+      // A lone tab has claimed the log that was used last.
+      if (!request.partition || (this.#otherLogs && lineage && (await this.#isOnlyTab()))) this.#otherLogs = null
       this.#start(tab, request, settled, tokenFloor)
       return null
     })
@@ -169,6 +174,20 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
 
   noticeVariables(notice: VariablesNotice): void {
     this.#variables?.notice(notice)
+  }
+
+  async #isOnlyTab(): Promise<boolean> {
+    const prefix = identityLockName(this.#room, '')
+    return (await this.#platform.locks.heldNames()).filter((name) => name.startsWith(prefix)).length < 2
+  }
+
+  /** Another tab may have saved the store of such a log, so the records are read again. */
+  async #awaitOtherLogs(host: Host): Promise<void> {
+    this.#otherLogs = 'awaited'
+    await this.#strays?.merged(host)
+    await this.#merges?.load().catch(() => {})
+    this.#otherLogs = null
+    this.#host?.mergesChanged()
   }
 
   #contextOf({ identities }: TabStorage): TabContext {
@@ -282,6 +301,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
       create: request.create,
       partition: request.partition,
       hasMailbox: request.hasMailbox,
+      awaitsLogs: () => this.#otherLogs !== null,
       continueAfter: request.continueAfter,
       largeStore: request.largeStore,
       ...(this.#merges && { merges: this.#merges }),
@@ -362,6 +382,7 @@ export class TabPeer implements Omit<WorkerApi, 'forget'> {
   #hearStatus({ raftLeader, phase }: HostStatus, tab: TabStorage): void {
     this.#leaderlessSince = raftLeader === null ? (this.#leaderlessSince ?? this.#platform.clock.now().monotonic) : null
     this.#isReady = phase === 'ready'
+    if (raftLeader && this.#host && this.#otherLogs === 'due') void this.#awaitOtherLogs(this.#host)
     const roomId = phase === 'ready' && !this.#hasCopy && this.#host?.lineage?.roomId
     if (!roomId) return
     this.#hasCopy = true

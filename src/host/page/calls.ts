@@ -62,6 +62,7 @@ export interface PageSideOptions {
   readonly merges: MergeRecords | null
   readonly lineage: () => Lineage | null
   readonly partition: HostOptions['partition']
+  readonly awaitsLogs: HostOptions['awaitsLogs']
   /** A write of the page was answered. */
   readonly wrote: () => void
   /** The peer that should lead if this one leaves, or null. */
@@ -117,7 +118,7 @@ export class PageSide {
     })
     const { merges, lineage } = options
     this.#carrier = merges && new LateCarrier(options.late, context, this.#session, merges, lineage)
-    this.#deferred = merges?.current.ended.length ? [] : null
+    this.#deferred = merges?.current.ended.length || options.awaitsLogs?.() ? [] : null
     this.#saved = (merges && savedStateOf(merges.current)?.state?.data) ?? null
     this.#requests = new PageRequests(context, this.#session, () => this.#watches.takeForGrant())
     this.#endedSessions.follow(context.machine)
@@ -355,7 +356,7 @@ export class PageSide {
   /** Called within a turn, after each batch of entries: answers what waited for them. */
   serve(): void {
     this.#carrier?.serve()
-    if (this.#deferred && this.#carrier?.isDone) this.#resume()
+    if (this.#deferred && this.#carrier?.isDone && !this.#options.awaitsLogs?.()) this.#resume()
     this.#reads.serve()
     this.#lease.deliver()
     this.#watches.follow(this.#status.isReady)
@@ -456,7 +457,7 @@ export class PageSide {
   }
 
   #resume(): void {
-    this.#options.log.note('history', 'the writes of the ended history are carried over, or listed in room.unmerged')
+    this.#options.log.note('history', 'the writes of any ended history are carried over, or listed in room.unmerged')
     const deferred = this.#deferred ?? []
     this.#deferred = this.#saved = null
     this.#watches.showAgain()
