@@ -28,6 +28,8 @@ export abstract class Lookout {
   abstract readonly reopens: boolean
   /** When the last look began, ms of the monotonic clock. `Infinity` if there was none. */
   lookedAt: number = Number.POSITIVE_INFINITY
+  /** True once the page has been ready since then. */
+  hasBeenReady = false
   protected readonly context: HostContext
   protected look: Look | null = null
   /** Until when an election is expected, ms of the monotonic clock. */
@@ -79,6 +81,7 @@ export abstract class Lookout {
     const { now, peers, send } = this.context
     const stale = peers.all().map(({ peerId }) => peerId)
     this.lookedAt = now.monotonic
+    this.hasBeenReady = false
     this.look = { since: now, stale, strangers: peers.strangers().map(({ peerId }) => peerId), met: new Set() }
     for (const peerId of stale) send(peerId, { type: 'ping', time: now.monotonic })
   }

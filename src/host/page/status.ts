@@ -169,6 +169,7 @@ export class RoomStatus {
     const certain = this.#isCertain() && (this.#wasReady || !(lookout?.expectsMerge || mail?.isBusy))
     if (raft.hasQuorum && !lookout?.isLooking) {
       if (certain) this.#wasReady = true
+      if (certain && lookout) lookout.hasBeenReady = true
       return certain || this.#wasReady ? 'ready' : 'joining'
     }
     const member = raft.configuration.voters.length > 0
