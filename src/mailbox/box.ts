@@ -37,8 +37,8 @@ export class Box {
   #name = ''
   /** The copy with the highest generation that this browser has seen in the box. */
   #last: Copy | undefined
-  /** Counts reads and puts, so that a slow read does not undo a later step. */
-  #steps = { begun: 0, shown: 0 }
+  /** Counts reads and puts, so that a slow read does not undo a later step. One that a `put` overtakes is repeated. */
+  #steps = { begun: 0, shown: 0, put: 0 }
 
   constructor(ground: MailboxGround, keys: Promise<BoxKeys>, clock: Clock, onListed: () => void) {
     this.#ground = ground
@@ -83,6 +83,7 @@ export class Box {
         const copies = await Promise.all(ids.map(async (id) => [id, await this.#load(id)] as const))
         // The damage may have happened on the way, and a member would replace a sound copy.
         if (tries < triesMax && copies.some(([id, copy]) => copy === 'damaged' && !this.copies.has(id))) continue
+        if (tries < triesMax && step < this.#steps.put) continue
         return this.#show(step, new Map(copies), before)
       } catch (error) {
         const isSilent = !hasList && this.#clock.now().monotonic > since + listAgainWithin
@@ -104,7 +105,7 @@ export class Box {
   async put(copy: Copy, needless: readonly string[]): Promise<string[]> {
     const replaces = needless.slice(0, replacesMax)
     await this.#ground.storage.put(this.#name, copy.id, copy.bytes, replaces)
-    this.#steps.shown = ++this.#steps.begun
+    this.#steps.shown = this.#steps.put = ++this.#steps.begun
     for (const id of replaces) this.copies.delete(id)
     this.copies.set(copy.id, copy)
     this.lost = undefined
