@@ -17,19 +17,32 @@ export type Feed<T> = (value: LoadableValue<T>) => () => void
  * after the last subscriber. A read without a subscriber keeps it, or begins it again.
  */
 export class Observation<T> extends LoadableValue<T> {
-  /** What `current` is before the first load. React shows it also while a watch that has ended loads again. */
-  readonly placeholder: T
+  readonly #initial: T
   readonly #scope: Scope
   readonly #feed: Feed<T>
   #stops: (() => void)[] | null = null
   #timer: Timer | undefined
+  #isAwaited = false
 
   constructor(scope: Scope, initial: T, feed: Feed<T>) {
     super(initial)
-    this.placeholder = initial
+    this.#initial = initial
     this.#scope = scope
     this.#feed = feed
     this.#keep()
+  }
+
+  /**
+   * What React shows while a watch loads. An old value would not fit the views beside it. But `loaded` stays resolved,
+   * so an app that relies on it would take the initial value for the room's.
+   */
+  get placeholder(): T {
+    return this.#isAwaited ? super.current : this.#initial
+  }
+
+  override get loaded(): Promise<void> {
+    this.#isAwaited = true
+    return super.loaded
   }
 
   override get current(): T {

@@ -70,14 +70,15 @@ it.each<[string, () => string | Promise<string>]>([
 
 /** The token is constant. `login` stands for a cookie, and the server refuses `eve`. */
 async function startCookieApp(more: NodeJoinOptions = {}) {
-  const cookie = { login: 'ann', takes: 0 }
+  const cookie = { login: 'ann', takes: 0, isDown: false }
   const { admission = 'server' } = more
   const server = await createSignalingServer({
     port: 0,
     host: '127.0.0.1',
     settleMs: 0,
     stateFile: `${temporaryPath()}/state.json`,
-    authorize: () => pass(cookie.takes).then(() => cookie.login !== 'eve'),
+    authorize: () =>
+      pass(cookie.takes).then(() => (cookie.isDown ? Promise.reject(new Error('down')) : cookie.login !== 'eve')),
     ...(admission === 'server' && { userOf: () => cookie.login }),
   })
   onTestFinished(() => server.close())
@@ -115,6 +116,20 @@ it.each(['server', 'any'] as const)(
     expect(await Promise.all(joins)).toEqual(['RoomAuthError', 'RoomAuthError'])
   },
 )
+
+it('[W5] an authorize that throws keeps the peer, and its later refusal counts', async () => {
+  const { cookie, join } = await startCookieApp({ admission: 'any' })
+  const first = await join()
+  await first.leave()
+  cookie.isDown = true
+  const second = await join()
+  expect(peerOf(second) === peerOf(first)).toBe(true)
+  await second.store.set('title', 'while the database is down')
+  await second.leave()
+  Object.assign(cookie, { isDown: false, login: 'eve' })
+  const third = await join().catch(() => null)
+  expect(third && peerOf(third)).not.toBe(peerOf(first))
+})
 
 it.each([true, false])('[W5] the next login keeps the peer, and can be removed: webrtc %s', async (webrtc) => {
   const { server, cookie, join, openPage } = await startCookieApp({ webrtc })

@@ -24,8 +24,14 @@ interface UseDeclaredChannel {
   ): Channel<Declared<'channels'>[K]>['send']
 }
 
+/** The type of `useVariable`. It is an interface, so that the declarations of a library can name it. */
+export interface UseVariable extends IfDeclared<'variables', UseDeclaredVariable, typeof useAnyVariable> {}
+
+/** The same for `useChannel`. */
+export interface UseChannel extends IfDeclared<'channels', UseDeclaredChannel, typeof useAnyChannel> {}
+
 /** A variable of the provider's room, used like `useState`: `[value, set, isLoaded]`. Throws `MissingProviderError`. */
-export const useVariable: IfDeclared<'variables', UseDeclaredVariable, typeof useAnyVariable> = useAnyVariable
+export const useVariable: UseVariable = useAnyVariable
 
 /** Returns `send` of a channel, and listens while the component is mounted. Throws `MissingProviderError`. */
-export const useChannel: IfDeclared<'channels', UseDeclaredChannel, typeof useAnyChannel> = useAnyChannel
+export const useChannel: UseChannel = useAnyChannel

@@ -3,7 +3,7 @@
 /** A provider and hooks for React 18 and 19. See docs/guide/react.md. */
 export { type Turn, useBarrier } from './barrier.js'
 export { MissingProviderError, type Register, useRoom } from './context.js'
-export { useChannel, useVariable } from './declared.js'
+export { type UseChannel, type UseVariable, useChannel, useVariable } from './declared.js'
 export { type EditView, type UseEditOptions, useEdit } from './edit.js'
 export { type GuestGameView, useGuestGame } from './guest-game.js'
 export { type Held, useHold, useLock } from './hold.js'

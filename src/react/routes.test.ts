@@ -160,6 +160,25 @@ describe('no render has half a transaction after 6 s', () => {
   })
 })
 
+it('a view whose load the app has awaited does not look empty when its route returns after 6 s', async () => {
+  await run(own.store.set('card/1', 'My text'))
+  const cards = own.store.observeAll<string>('card/')
+  await run(cards.loaded)
+  const board = (): ReactNode => {
+    const shown = useObservable(cards)
+    useEffect(() => void cards.loaded.then(async () => shown.size === 0 && own.store.set('card/1', 'Welcome')), [shown])
+    return shown.get('card/1')?.value
+  }
+  const view = render(route(board))
+  await view.until('My text')
+  view.show('another route')
+  await view.until('another route')
+  await network.advance(6_000)
+  view.show(route(board))
+  await view.until(/My text|Welcome/)
+  expect(await run(own.store.get('card/1'))).toMatchObject({ value: 'My text' })
+})
+
 it.each([false, true])('the next view finds the lock of useLock available (a cleanup saves: %s)', async (saves) => {
   const editor = (): ReactNode => {
     const { hold, state } = useLock('card', { want: true })

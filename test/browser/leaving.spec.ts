@@ -311,3 +311,23 @@ test("with warnOfUnsaved, the browser asks for an update in the app's own before
   await expect.poll(() => tab.get('draft')).toBe('saved')
   expect(await returnValues.jsonValue(), 'Chrome before 119 asks only with this').toEqual(['true'])
 })
+
+test("with warnOfUnsaved, a variable that is set in the app's beforeunload survives without a question", async ({
+  context,
+}) => {
+  const tab = await openTab(context)
+  const { page } = tab
+  const options = { linger: 0, warnOfUnsaved: true }
+  await tab.join('scroll', options)
+  await page.evaluate(async () => {
+    const place = window.kit.room.variable('place')
+    await place.loaded
+    addEventListener('beforeunload', () => void place.set(120))
+  })
+  await page.mouse.click(1, 1)
+  const asked: string[] = []
+  page.on('dialog', (dialog) => asked.push(dialog.type()) && dialog.accept())
+  await tab.reload('scroll', options)
+  await expect.poll(() => page.evaluate(() => window.kit.room.variable('place').current)).toBe(120)
+  expect(asked).toEqual([])
+})

@@ -17,7 +17,7 @@ import { shareLock } from '../tools/main-job.js'
 import { pack } from '../tools/pack.js'
 import { ours, Project } from '../tools/project.js'
 import { tools } from '../tools/table.js'
-import { compileDeclared, compilePage, compileServer, resolutions } from '../tools/types.js'
+import { compileDeclared, compileLibrary, compilePage, compileServer, resolutions } from '../tools/types.js'
 import { createOffline } from './offline-starter.js'
 import { followTutorial } from './tutorial.js'
 
@@ -350,6 +350,8 @@ describe('in TypeScript', () => {
   })
 
   it('checks the calls of an app that declares its types', () => compileDeclared(consumer, ours('tsc')))
+
+  it('compiles a library that exports the entries and the hooks again', () => compileLibrary(consumer, ours('tsc')))
 
   it('compiles a signaling server', () => compileServer(consumer, ours('tsc')))
 })

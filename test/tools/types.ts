@@ -51,6 +51,30 @@ export async function compileDeclared(project: Project, tsc: string): Promise<vo
   })
 }
 
+const library = `import { join, type Store } from 'comity'
+import { useChannel, useVariable } from 'comity/react'
+
+export * from 'comity'
+export * from 'comity/react'
+export type { Register } from 'comity/react'
+export const useShared = useVariable
+export const useMessages = useChannel
+export const viewsOf = (store: Store, keys: string[]) => [keys.map(store.observe, store), keys.map(store.observeAll, store)]
+
+// This is why the two entries cannot share one Register: that of the hooks leaves other rooms untyped.
+declare module 'comity/react' {
+  interface Register { presence: { x: number } }
+}
+export const lobby = async () => void (await join('lobby')).presence.declare({ isReady: true })
+`
+
+/** Compiles a library that passes Comity on, with its declarations. Throws with what the compiler says. */
+export async function compileLibrary(project: Project, tsc: string): Promise<void> {
+  const paths = { react: [join(root, 'node_modules/@types/react')] }
+  const own = { ...resolutions.bundler, lib: ['ES2022', 'DOM'], types: [], paths, declaration: true }
+  await compile(project, tsc, 'library.ts', library, own)
+}
+
 /** Compiles a signaling server, with the types of Node. Throws with what the compiler says. */
 export async function compileServer(project: Project, tsc: string): Promise<void> {
   const typeRoots = [join(root, 'node_modules/@types')]

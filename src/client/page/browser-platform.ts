@@ -142,7 +142,8 @@ export const browserPlatform: PagePlatform = {
       if (count > 0 && peer.joining.warnOfUnsaved) {
         addEventListener('beforeunload', warn)
         // The app writes in its own listener, and an event does not reach a listener that is added meanwhile.
-        if (globalThis.event?.type === 'beforeunload') warn(globalThis.event)
+        if (globalThis.event?.type === 'beforeunload' && (peer.connection.unsaved.needsPage || !peer.hasDatabases))
+          warn(globalThis.event)
       } else removeEventListener('beforeunload', warn)
     })
     peers.add(peer)

@@ -88,6 +88,7 @@ const refused = {
   replaced: 'replaced',
   quota: 'relay-quota',
   full: 'room-full',
+  fault: 'server-error',
 } as const satisfies Record<string, Refusal>
 
 type State = 'idle' | 'dialing' | 'up' | 'waiting' | 'stopped'
@@ -275,7 +276,7 @@ export class Channel {
 
   /**
    * Enters again with this token and the page's present cookies. Resolves with true if the server refuses that.
-   * A server that is down is not asked.
+   * A server that is down is not asked, and one whose check fails has not refused.
    */
   async authorizeAgain(token: string): Promise<boolean> {
     if (!this.up && !this.stopped && this.#lastRefusal === null && this.#authorizing.length === 0) return false
@@ -509,7 +510,7 @@ export class Channel {
     if (this.up && this.#platform.now() - this.#upSince >= stableMs) this.#failures = 0
     this.#lastFailure = reason
     this.#lastRefusal = refusal
-    this.#endAuthorizing(refusal !== null)
+    this.#endAuthorizing(refusal !== null && refusal !== refused.fault)
     const lostPeers = this.#drop('waiting')
     const jitteredMs = backOffMs(this.#failures, this.#platform.random())
     this.#failures += 1
