@@ -15,6 +15,8 @@ export class MailedDocuments {
   readonly #open = new Map<MailedDocument, Uint8Array[]>()
   /** The open documents that have more than `#known`. */
   readonly #ahead = new Set<MailedDocument>()
+  /** The open documents that may have brought more than `#known`. Finding out takes long, so the app shows them first. */
+  readonly #unchecked = new Set<MailedDocument>()
   readonly #changed: (name: string, isOwn: boolean) => void
   /** This entry loads no Yjs. Until a provider brings it, a document is the list of all its distinct updates. */
   #join: MailedDocument['join'] | undefined
@@ -30,7 +32,7 @@ export class MailedDocuments {
     this.#join = document.join
     this.#open.set(document, [])
     this.#give(document, this.#known.get(name) ?? [])
-    if (this.#add(name, [document.state()])) this.#note(name, true)
+    this.#unchecked.add(document)
     return {
       changed: (isOwn) => {
         if (this.#isReceiving && !isOwn) return
@@ -50,13 +52,35 @@ export class MailedDocuments {
 
   /** Takes updates from the box, or with `isOwn` from this browser's disk or an import. */
   take(name: string, updates: Updates, isOwn: boolean): void {
-    if (!this.#add(name, updates)) return
-    for (const document of this.named(name)) this.#give(document, updates)
+    const [known = [], open] = [this.#known.get(name), this.named(name)]
+    const more = updates.filter((update) => !known.some((one) => isSameBytes(one, update)))
+    if (more.length === 0) return
+    // An open document joins the updates itself.
+    const joined = open.length === 0 && (isOwn || known.length > 0) ? this.#joined(known, more) : [...known, ...more]
+    if (!joined) return
+    this.#known.set(name, joined)
+    for (const document of open) {
+      this.#give(document, more)
+      if (joined.length > 1) this.#ahead.add(document)
+    }
     if (isOwn) this.#note(name, true)
   }
 
+  /** Counts it as this page's work if a document was opened with more than the box has. */
+  check(documents: Iterable<MailedDocument> = this.#unchecked): void {
+    for (const document of documents) {
+      if (!this.#unchecked.delete(document) || !document.exceeds(this.#known.get(document.name) ?? [])) continue
+      this.#ahead.add(document)
+      this.#note(document.name, true)
+    }
+  }
+
+  get isChecked(): boolean {
+    return this.#unchecked.size === 0
+  }
+
   all(): Content['documents'] {
-    for (const document of this.#ahead) this.#collect(document)
+    for (const document of this.#open.keys()) this.#collect(document)
     return [...this.#known]
   }
 
@@ -73,22 +97,19 @@ export class MailedDocuments {
 
   /** An open document has all that is known of it, and providers of one name keep each other equal. */
   #collect(document: MailedDocument): void {
+    this.check([document])
     if (this.#ahead.delete(document))
       this.#known.set(document.name, [document.state(), ...(this.#open.get(document) ?? [])])
   }
 
-  /** Returns false if the updates are known to add nothing. */
-  #add(name: string, updates: Updates): boolean {
-    const known = this.#known.get(name) ?? []
-    const more = updates.filter((update) => !known.some((one) => isSameBytes(one, update)))
-    if (more.length === 0) return false
-    let joined: Uint8Array | null | undefined
+  /** Null if `more` is known to add nothing. */
+  #joined(known: Updates, more: Updates): Updates | null {
     try {
-      joined = this.#join?.(known, more)
+      const joined = this.#join?.(known, more)
+      if (joined !== undefined) return joined && [joined]
     } catch {
       // A damaged update stays beside the sound ones, and a provider that gets it reports it.
     }
-    if (joined !== null) this.#known.set(name, joined ? [joined] : [...known, ...more])
-    return joined !== null
+    return [...known, ...more]
   }
 }

@@ -114,8 +114,10 @@ export class PageMailbox implements OpenMailbox {
   openDocument(document: MailedDocument): MailedDocumentHandle {
     // A page that has come and gone during this visit may have edited it.
     this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#now > this.#reader.readAt + freshFor
+    const handle = this.#documents.open(document)
     this.#wake()
-    return this.#documents.open(document)
+    this.#show()
+    return handle
   }
 
   #listen(): void {
@@ -195,6 +197,7 @@ export class PageMailbox implements OpenMailbox {
       await this.#addStored()
       return 0
     }
+    this.#documents.check()
     const at = await this.#sender.step()
     if (!this.#sender.error) this.#failures = 0
     return at
@@ -248,7 +251,7 @@ export class PageMailbox implements OpenMailbox {
     if (next.state !== current.state || error?.message !== current.error?.message) this.status.set(next)
     this.#count()
     const isOver = peer.connection.ended || this.#error || this.#isUnused || peer.connection.keepsCalls
-    if (isOver || !this.#sender.isSending) for (const end of this.#flushes) end()
+    if (isOver || (!this.#sender.isSending && this.#documents.isChecked)) for (const end of this.#flushes) end()
   }
 
   #describe(): MailboxStatus {
@@ -258,7 +261,11 @@ export class PageMailbox implements OpenMailbox {
     const error = refusal ?? this.#error ?? (hasOnlyDamage ? loss : undefined)
     if (error) return { state: (error as MailboxError).reason === 'unreachable' ? 'unreachable' : 'refused', error }
     const isRead = visit.stage === 'applied' || (visit.stage === 'taken' && !this.#isJoining)
-    const state = !isRead ? 'reading' : this.#sender.isSending || !this.#hasStored ? 'sending' : 'current'
+    const state = !isRead
+      ? 'reading'
+      : this.#sender.isSending || !this.#hasStored || !this.#documents.isChecked
+        ? 'sending'
+        : 'current'
     return { state, ...(loss && { error: loss }) }
   }
 

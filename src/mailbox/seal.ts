@@ -60,6 +60,8 @@ export async function idOf(bytes: Uint8Array): Promise<string> {
 
 /** Null if the content has more than `contentBytesMax`, since no page would open it. */
 export async function seal(content: Content, key: CryptoKey): Promise<Uint8Array | null> {
+  // The caller has just encoded its documents.
+  await nextTask()
   const plain = encode(content)
   const packed = plain.length <= contentBytesMax && (await through(new CompressionStream('deflate'), plain))
   if (!packed) return null
@@ -100,15 +102,16 @@ async function through(stream: GenericTransformStream, bytes: Uint8Array): Promi
 
 async function feed(writer: WritableStreamDefaultWriter, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length; at += sliceBytes) {
-    // Jest's jsdom has no such channel.
-    if (at > 0 && typeof MessageChannel === 'function') await nextTask()
+    if (at > 0) await nextTask()
     await writer.write(bytes.subarray(at, at + sliceBytes))
   }
   await writer.close()
 }
 
 /** A hidden page's timers fire once a second, and its messages at once. */
-function nextTask(): Promise<void> {
+async function nextTask(): Promise<void> {
+  // Jest's jsdom has no such channel.
+  if (typeof MessageChannel !== 'function') return
   const { port1, port2 } = new MessageChannel()
   return new Promise((resolve) => {
     port1.onmessage = () => resolve(port1.close())

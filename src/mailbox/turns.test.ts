@@ -119,6 +119,23 @@ describe('[X2, X3] people who come in turn', () => {
     expect(await done(ann.room.counter('n').add(1))).toBe(3)
   })
 
+  it('a document from an earlier page of the browser is sent only if it adds to the copy', async () => {
+    const storage = new TestStorage()
+    const { open, network } = await planTrip(storage)
+    const doc = new Doc()
+    const puts: number[] = []
+    for (const edit of [() => doc.getText().insert(0, 'Boots'), () => {}, () => doc.getText().delete(0, 1), () => {}]) {
+      edit()
+      const { room, crash } = await open('ann')
+      const [provider, { put }] = [new ComityProvider(room, 'notes', doc), storage.calls]
+      await network.settle()
+      puts.push(storage.calls.put - put)
+      await crash()
+      provider.destroy()
+    }
+    expect(puts).toEqual([1, 0, 1, 0])
+  })
+
   it('a lone learner opens an invitation', async () => {
     const { visit, enter } = await planTrip()
     await visit('ann', ({ set }) => set('city', 'Porto'))

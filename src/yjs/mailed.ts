@@ -15,6 +15,14 @@ export function mailedOf(name: string, doc: Doc, origin: unknown, connection: Co
     join,
     state: () => encodeStateAsUpdate(doc),
     flush: async () => (await connection.flush()).pages,
+    exceeds([known = noUpdate]) {
+      try {
+        const vector = encodeStateVectorFromUpdate(known)
+        return !isSameBytes(yjs.diffUpdate(known, vector), encodeStateAsUpdate(doc, vector))
+      } catch {
+        return true
+      }
+    },
     receive(update) {
       let isSound = true
       try {

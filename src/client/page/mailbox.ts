@@ -20,6 +20,8 @@ export interface MailedDocument {
   readonly name: string
   /** The whole document. */
   state(): Uint8Array
+  /** False if the document is known to have nothing beyond these updates, which it has received. */
+  exceeds(updates: Updates): boolean
   /** Returns false if Yjs cannot read the update. */
   receive(update: Uint8Array): boolean
   /** Resolves with the peers that have all that the document has now. */
