@@ -254,7 +254,7 @@ export class RoomQueue<T = Value> implements WorkQueue<T> {
     const isDrained = ({ waiting, taken }: QueueView) => waiting + taken.length === 0
     return whileInRoom(scope, bounds.signal, (stop) => {
       const fail = (error: unknown) => stop.abort(error)
-      const ends = [boundWait(scope.connection, bounds, () => new Error(), fail)]
+      const ends = [boundWait(scope.connection, bounds, fail)]
       const drained = new Promise<Pick<QueueView, 'resting'>>((resolve) => {
         // This peer's copy may lack the latest tasks, so a quorum confirms what it shows.
         const confirm = async () => {
@@ -321,7 +321,7 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
     // The page needs no answer, so the command has a handle that no request has.
     const notice = { type: 'about', handle: -this.#handle, of: this.#handle, command } as const
     if (this.state === 'held' || this.state === 'unsure')
-      this.scope.beforeRelease([this.key], () => this.scope.connection.notify(notice))
+      this.scope.connection.calls.release(this.scope, { names: [this.key] }, () => this.scope.connection.notify(notice))
     await super.release()
   }
 
@@ -333,7 +333,7 @@ class HeldTask<T> extends Hold<TaskLostError> implements Task<T> {
     const { scope, key } = this
     const remove = (): Promise<boolean> => new RoomStore(scope.writing).delete(key, { fence: this, whenNoQuorum })
     this.#deleted ??= scope.writeInSteps(
-      () => new Promise((resolve) => scope.beforeRelease([key], () => resolve(remove()))),
+      () => new Promise((resolve) => scope.connection.calls.release(scope, { names: [key] }, () => resolve(remove()))),
     )
     // The room takes a deleted task from its holder, which must not abort `signal` here. The release
     // follows the deletion in the log, so it frees the task only if the deletion has failed.

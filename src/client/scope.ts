@@ -2,15 +2,15 @@
  * One handle on a room. It has the defaults for calls, and ends everything that was asked for
  * through it when the page leaves.
  */
-import type { AboutCommand, Answers, Call, CallType } from '../contract/messages.js'
+import type { Answers, Call, CallType } from '../contract/messages.js'
 import type { AnswerTo } from '../machine/answers.js'
 import type { Command, Timing } from '../machine/command.js'
 import { checkSignal, checkWhenNoQuorum } from './arguments.js'
 import { RoomLeftError } from './errors.js'
 import type { Loadable } from './observable.js'
 import { type Feed, Observation } from './observation.js'
-import { mayBeKept, type RoomConnection } from './page/connection/connection.js'
-import { ask, boundWait, type WaitBounds, type WhenNoQuorum } from './wait.js'
+import type { RoomConnection } from './page/connection/connection.js'
+import type { WaitBounds, WhenNoQuorum } from './wait.js'
 
 export interface Defaults {
   readonly whenNoQuorum: WhenNoQuorum
@@ -18,31 +18,36 @@ export interface Defaults {
   readonly timing: () => Timing
 }
 
+/** A handle has one scope of each kind. */
+type ScopeKind =
+  /** The app's own calls, which `room.unsaved` counts. It ends at `leave()`. */
+  | 'app'
+  /** The commands of begun writes. It outlasts `leave()` (S15), and skips the calls that wait for those writes (S16). */
+  | 'steps'
+  /** The calls of an edit or of another entry. They keep the page's order, and the scope ends with `steps`. */
+  | 'lasting'
+
 export class Scope {
+  readonly kind: ScopeKind
   readonly connection: RoomConnection
   readonly defaults: Defaults
   readonly #open = new Set<() => void>()
   readonly #kept = new Map<string, unknown>()
   #isLeft = false
-  /**
-   * The scope in which this handle's writes take their steps. It outlasts `leave()` (S15). Its calls skip the page's
-   * line, since that line waits for them (S16).
-   */
+  /** The handle's scope of the kind `steps`. */
   readonly writing: Scope
-  /** True for the scope of the app's own calls, which `room.unsaved` counts. */
-  readonly #isOfApp: boolean
 
-  constructor(connection: RoomConnection, defaults: Defaults, writing?: Scope | 'itself') {
-    this.writing = writing === 'itself' ? this : (writing ?? new Scope(connection, defaults, 'itself'))
-    this.#isOfApp = !writing
+  constructor(connection: RoomConnection, defaults: Defaults, kind: ScopeKind = 'app', writing?: Scope) {
+    this.kind = kind
+    this.writing = kind === 'steps' ? this : (writing ?? new Scope(connection, defaults, 'steps'))
     this.connection = connection
     this.defaults = defaults
   }
 
-  /** A scope that ends with `writing`, and whose calls wait in the page's line. */
+  /** The handle's scope of the kind `lasting`. */
   get lasting(): Scope {
     return this.once('lasting', () => {
-      const scope = new Scope(this.connection, this.defaults, this.writing)
+      const scope = new Scope(this.connection, this.defaults, 'lasting', this.writing)
       this.writing.whenLeft(() => scope.leave())
       return scope
     })
@@ -65,7 +70,7 @@ export class Scope {
     whenNoQuorum?: WhenNoQuorum,
   ): Promise<AnswerTo<K>> {
     const answer = this.ask({ type: 'write', command: command as Command }, whenNoQuorum)
-    const settled = this.#isOfApp ? this.connection.unsaved.add({ scope: this }) : null
+    const settled = this.kind === 'app' ? this.connection.unsaved.add({ scope: this }) : null
     try {
       return (await answer) as AnswerTo<K>
     } finally {
@@ -87,74 +92,12 @@ export class Scope {
 
   /** As `writeInSteps`, for a write of one key. It begins in the order of the calls, and later calls on the key follow it. */
   writeKey<T>(key: string, bounds: WaitBounds, steps: () => Promise<T>, fence?: string): Promise<T> {
-    const begin = (): Promise<T> => this.connection.order.occupy(key, steps())
-    return this.writeInSteps(() => this.#inOrder(bounds, (go) => this.follow(go), begin), fence)
-  }
-
-  /** Calls `run` when it is next in the page's line. See `CallOrder.follow`. */
-  follow(run: () => void, command?: Command | AboutCommand): (() => void) | undefined {
-    return this.writing === this ? void run() : this.connection.order.follow(run, command)
-  }
-
-  /** Calls `run` within the call of `go`, unless `bounds` end the wait first. `wait` returns what withdraws it. */
-  #inOrder<T>(
-    bounds: WaitBounds,
-    wait: (go: () => void) => (() => void) | undefined,
-    run: () => Promise<T>,
-  ): Promise<T> {
-    return new Promise((resolve, reject) => {
-      bounds.signal?.throwIfAborted()
-      let isOver = false
-      let stop: (() => void) | undefined
-      const withdraw = wait(() => {
-        stop?.()
-        if (!isOver) resolve(run())
-        isOver = true
-      })
-      const giveUp = (error: unknown): void => {
-        isOver = true
-        stop?.()
-        // Later, since the same cause may end the calls behind this one.
-        if (withdraw) queueMicrotask(withdraw)
-        reject(error)
-      }
-      // These calls have no `timeout`, so the error of one is never made.
-      if (!isOver) stop = boundWait(this.connection, bounds, () => new Error(), giveUp)
-    })
+    return this.writeInSteps(() => this.connection.calls.begin(this, key, bounds, steps), fence)
   }
 
   /** Calls `run` when this handle's writes have settled, or `leave()` may wait no longer for them. */
   afterWrites(run: () => void): void {
     this.connection.unsaved.after(({ scope }) => scope === this, run, true)
-  }
-
-  /**
-   * Calls `release` after the calls in the page's line, and the updates that these names fence.
-   * Once the handle is left, it follows all of its writes, and those that have not ended send nothing more.
-   */
-  beforeRelease(names: readonly string[], release: () => void, owner?: unknown): void {
-    const { unsaved } = this.connection
-    const isLeft = this.#isLeft
-    const delayed = { names, owner, followers: [] as (() => void)[] }
-    let waits = 2
-    const endWait = (): void => {
-      if (--waits > 0) return
-      unsaved.releases.delete(delayed)
-      release()
-      for (const follow of delayed.followers) follow()
-    }
-    this.follow(() => {
-      unsaved.releases.add(delayed)
-      endWait()
-    })
-    unsaved.after(
-      ({ scope, hasSteps, fence }) => (isLeft && hasSteps && scope === this) || names.includes(fence as string),
-      () => {
-        if (isLeft && !this.writing.isLeft) this.writing.leave()
-        endWait()
-      },
-      isLeft,
-    )
   }
 
   /** Reads one named item of a primitive. `R` is the type that the primitive's `view` returns. */
@@ -173,25 +116,7 @@ export class Scope {
     whenNoQuorum: WhenNoQuorum = this.defaults.whenNoQuorum,
   ): Promise<Answers[T]> {
     this.check()
-    const { connection } = this
-    const { order } = connection
-    const given: Call = call
-    const send = (more?: object): Promise<Answers[T]> => ask<T>(connection, whenNoQuorum, { ...call, ...more })
-    if (order.isFree || this.writing === this || !mayBeKept(given)) return send()
-    if (given.type === 'write') {
-      const losses = connection.lossesFromNow()
-      return this.#inOrder(
-        { whenNoQuorum },
-        (go) => order.follow(go, given.command),
-        () => send({ losses: losses() }),
-      )
-    }
-    const afterUpdates = (go: () => void): void => {
-      const earlier = order.begun((key) => readsKey(given, key))
-      if (earlier.length > 0) void Promise.allSettled(earlier).then(go)
-      else go()
-    }
-    return this.#inOrder({ whenNoQuorum }, (go) => order.follow(() => afterUpdates(go)), send)
+    return this.connection.calls.ask<T>(this, call, whenNoQuorum)
   }
 
   /** Checks `signal` and `whenNoQuorum` among the options of a call that may have to wait. */
@@ -241,9 +166,4 @@ export class Scope {
     for (const end of [...this.#open]) end()
     this.#open.clear()
   }
-}
-
-function readsKey(call: Call, key: string): boolean {
-  if (call.type === 'store.entries') return key.startsWith(call.prefix)
-  return call.type === 'view' ? call.primitive === 'store' && call.name === key : call.type === 'export'
 }

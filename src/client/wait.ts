@@ -2,7 +2,7 @@ import type { Answers, Call, CallType } from '../contract/messages.js'
 import { whenAborted } from './aborted.js'
 import { NoQuorumError, OutcomeUnknownError } from './errors.js'
 import type { WaitOptions } from './locks/options.js'
-import type { RoomConnection } from './page/connection/connection.js'
+import type { Holds, RoomConnection } from './page/connection/connection.js'
 
 /** What a call does while the room has no quorum. */
 export type WhenNoQuorum = 'wait' | 'reject'
@@ -20,12 +20,12 @@ export interface WaitBounds extends WaitOptions {
 export function boundWait(
   connection: RoomConnection,
   { signal, timeout, whenNoQuorum }: WaitBounds,
-  late: (timeout: number) => Error,
   giveUp: (error: unknown) => void,
+  late?: (timeout: number) => Error,
 ): () => void {
   const stops: (() => void)[] = []
   if (signal) stops.push(whenAborted(signal, () => giveUp(signal.reason)))
-  if (timeout !== undefined) {
+  if (late && timeout !== undefined) {
     // The page's own timer, so that the wait also ends without a leader (S9).
     const timer = connection.clock.after(timeout, () => giveUp(late(timeout)))
     stops.push(() => timer.cancel())
@@ -114,6 +114,7 @@ export async function ask<T extends CallType>(
   connection: RoomConnection,
   whenNoQuorum: WhenNoQuorum,
   call: Extract<Call, { type: T }>,
+  holds?: Holds,
 ): Promise<Answers[T]> {
   const joining = untilJoined(connection, whenNoQuorum)
   if (joining) await joining
@@ -121,7 +122,7 @@ export async function ask<T extends CallType>(
     const stop = needQuorum(connection, whenNoQuorum, (error) =>
       reject(call.type === 'write' ? unknownOutcome(error) : error),
     )
-    connection.call<T>(call).then(resolve, reject).finally(stop)
+    connection.call<T>(call, holds).then(resolve, reject).finally(stop)
   })
 }
 

@@ -59,6 +59,8 @@ export type Call =
       readonly trace?: WriteTrace
       /** How many `lost` events of this host the page had heard when it made the write. */
       readonly losses?: number
+      /** The page made the write under a hold of an earlier host. No hold outlives its host. */
+      readonly hasLostHold?: boolean
     }
   /**
    * The state of a primitive under a name. With `local` it is answered at once, from this peer's

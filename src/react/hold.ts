@@ -126,13 +126,8 @@ function ask<H extends AnyHold>(
 /** The effects of this commit run before the queued release. Their requests for the same name follow it (S15). */
 function announceRelease(hold: AnyHold): void {
   // The hold of an app's mock has no scope.
-  const releases = (hold as { readonly scope?: Scope }).scope?.connection?.unsaved.releases
-  const delayed = { names: [hold.name], followers: [] as (() => void)[] }
-  releases?.add(delayed)
-  queueMicrotask(() => {
-    releases?.delete(delayed)
-    for (const follow of delayed.followers) follow()
-  })
+  const sent = (hold as { readonly scope?: Scope }).scope?.connection?.calls.announce({ names: [hold.name] })
+  if (sent) queueMicrotask(sent)
 }
 
 function watch(hold: AnyHold | null, tell: () => void): () => void {

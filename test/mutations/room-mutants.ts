@@ -858,27 +858,27 @@ const secrets: readonly RoomMutant[] = [
 
 const updates: readonly RoomMutant[] = [
   {
-    file: 'client/holds/request.ts',
+    file: 'client/page/connection/calls.ts',
     tests: { files: ['test/scenario/call-order.test.ts'], title: 'no deadlock' },
     name: "own writes: a request overtakes its owner's release",
-    find: '!mayDeadlock && ',
+    find: 'mayDeadlock || ',
     replace: '',
     cites: ['S15'],
   },
   {
-    file: 'client/scope.ts',
+    file: 'client/page/connection/calls.ts',
     tests: { files: ['test/scenario/call-order.test.ts'], title: 'as if the update had been awaited' },
     name: 'own writes: a call overtakes an update of its key',
-    find: 'order.isFree ||',
-    replace: 'Boolean(order) ||',
+    find: 'if (!mayWait)',
+    replace: 'if (mayWait || connection)',
     cites: ['S16'],
   },
   {
-    file: 'client/scope.ts',
+    file: 'client/page/connection/calls.ts',
     tests: { files: ['test/scenario/call-order.test.ts'], title: 'does not replace the next' },
     name: 'own writes: a write that has waited counts as made when it is sent',
-    find: 'send({ losses: losses() })',
-    replace: 'send()',
+    find: 'call, holds)',
+    replace: 'call)',
     cites: ['S16'],
   },
   {
@@ -906,10 +906,10 @@ const updates: readonly RoomMutant[] = [
     cites: ['S18'],
   },
   {
-    file: 'client/scope.ts',
+    file: 'client/page/connection/calls.ts',
     tests: { files: ['src/testing/leaving.test.ts'], title: 'are given up' },
     name: 'the updates of a left handle go on behind its release',
-    find: 'if (isLeft && !this.writing.isLeft) this.writing.leave()',
+    find: 'if (isLeft && !writing.isLeft) writing.leave()',
     replace: '',
     cites: ['S15'],
   },

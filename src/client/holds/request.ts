@@ -77,7 +77,7 @@ export class Request<K extends Command['type']> {
   /** What other pages asked back before the grant was delivered. */
   #recalls: Recall[] = []
   #isSent = false
-  /** It waits in the page's line (S16), behind a release that is not sent yet (S15), or for a visit's first `ready` (N12). */
+  /** It is among the page's `WaitingCalls`. */
   #isDeferred = true
   #isCounted = false
   /** What it asks for or holds. A task has its name from the grant on. */
@@ -93,8 +93,8 @@ export class Request<K extends Command['type']> {
     const command: Command | AboutCommand = options.command
     this.#names = 'names' in command ? command.names : 'name' in command ? [command.name as string] : []
     this.#handle = scope.connection.register(this)
-    scope.follow(() => this.#resume(), command)
     const { connection } = scope
+    connection.calls.follow(scope, () => this.#resume(), command)
     // S12: a vote that waits has to count for the phase that is open now.
     if (this.#isDeferred && command.type === 'barrier.wait' && connection.attached && !connection.keepsCalls) {
       this.#isSent = true
@@ -105,7 +105,7 @@ export class Request<K extends Command['type']> {
       listener.count?.('timeouts')
       return options.late?.(timeout) ?? new ComityError('lock-timeout', `no answer came within ${timeout} ms`)
     }
-    this.#endWait = boundWait(scope.connection, options.bounds, late, (error) => this.#giveUp(error))
+    this.#endWait = boundWait(scope.connection, options.bounds, (error) => this.#giveUp(error), late)
   }
 
   /** The number by which the host knows the request. */
@@ -120,7 +120,7 @@ export class Request<K extends Command['type']> {
 
   /** True if it holds what keeps other pages out. A party and the turn of an update do not. */
   get isExcluding(): boolean {
-    return this.isHolding && this.#options.command.type !== 'barrier.join' && this.scope.writing !== this.scope
+    return this.isHolding && this.#options.command.type !== 'barrier.join' && this.scope.kind !== 'steps'
   }
 
   /**
@@ -137,7 +137,8 @@ export class Request<K extends Command['type']> {
         const call = { type: 'release', handle: this.#handle, ...(name !== undefined && { name }) } as const
         const send = (): unknown => connection.call(call).then(resolve, reject)
         // The release of the last name frees all others too, so it has to follow their updates.
-        if (isHeld) this.scope.beforeRelease(name === undefined ? this.#names : [name], send, this.#owner)
+        const names = name === undefined ? this.#names : [name]
+        if (isHeld) connection.calls.release(this.scope, { names, owner: this.#owner }, send)
         else send()
       })
     } catch (error) {
@@ -238,17 +239,9 @@ export class Request<K extends Command['type']> {
   #send(): void {
     const { command, of } = this.#options
     const [handle, { connection }] = [this.#handle, this.scope]
-    const resume = (): void => this.#resume()
-    this.#isDeferred ||= connection.keep(resume)
+    const claim = { names: of === undefined ? this.#names : [], owner: this.#owner }
+    this.#isDeferred ||= connection.calls.defers(command, claim, () => this.#resume())
     if (!connection.attached || this.#isDeferred) return
-    for (const { names, owner, followers } of connection.unsaved.releases) {
-      // The room would take the owner for a holder that waits, and might find a deadlock. An upgrade names no owner.
-      const mayDeadlock = owner && (owner === this.#owner || command.type === 'lock.upgrade')
-      if (!mayDeadlock && (of !== undefined || !names.some((name) => this.#names.includes(name)))) continue
-      this.#isDeferred = true
-      followers.push(resume)
-      return
-    }
     this.#isSent = true
     if (of === undefined) connection.notify({ type: 'request', handle, command: command as Command })
     else connection.notify({ type: 'about', handle, of, command: command as AboutCommand })

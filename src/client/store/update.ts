@@ -142,18 +142,12 @@ class Line {
         }
       const call: Call = { ...update, scope, calledAt, resolve: end(resolve), reject: end(reject) }
       this.#calls.add(call)
-      // An update has no `timeout`, so the error of one is never made.
-      const stop = boundWait(
-        connection,
-        bounds,
-        () => new Error(),
-        (error) => {
-          // A write reports a lost quorum by itself, since it knows whether it was sent.
-          if (call.isWriting && !bounds.signal?.aborted) return
-          const message = 'the update was aborted while its write was under way: it may or may not take effect'
-          call.reject(call.isWriting ? new OutcomeUnknownError(message) : error)
-        },
-      )
+      const stop = boundWait(connection, bounds, (error) => {
+        // A write reports a lost quorum by itself, since it knows whether it was sent.
+        if (call.isWriting && !bounds.signal?.aborted) return
+        const message = 'the update was aborted while its write was under way: it may or may not take effect'
+        call.reject(call.isWriting ? new OutcomeUnknownError(message) : error)
+      })
     })
   }
 
@@ -198,7 +192,7 @@ class Line {
   /** Runs the functions of the first call and of its batch, each on the result before it. */
   #compute(first: Call): Result[] {
     // S16: all calls of the page wait for these updates, so they take one round trip.
-    const isAwaited = first.scope.connection.order.isAwaited(this.#key)
+    const isAwaited = first.scope.connection.calls.has('order', this.#key)
     const termsOf = ({ batch, fence, ephemeral, rule, bounds, retry }: Call): unknown => [
       batch || isAwaited,
       fence,

@@ -66,12 +66,13 @@ export class PageWrites {
     this.#parts = parts
   }
 
-  submit({ id = 0, command, trace, losses = 0 }: Extract<Call, { type: 'write' }>, reply: Write['reply']): void {
+  submit(call: Extract<Call, { type: 'write' }>, reply: Write['reply']): void {
+    const { id = 0, command, trace, losses = 0 } = call
     const { session, requests } = this.#parts
     const madeIn = session.id
     const isUnguarded = overwrites(command) && !isFenced(command)
     // The worker may know of a loss that the page had not heard of when it made the write.
-    const hasExpired = (): boolean => isUnguarded && losses < requests.lossesToHear
+    const hasExpired = (): boolean => isUnguarded && (call.hasLostHold || losses < requests.lossesToHear)
     const needsHold = isFenced(command) || (isUnguarded && requests.isExcluding) || hasExpired()
     const hasLostHold = (): boolean => hasExpired() || (needsHold && madeIn !== null && madeIn !== session.id)
     const write: Write = {

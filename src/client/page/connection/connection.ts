@@ -33,8 +33,8 @@ import { LockMeter, type MeasuredPermit, type Timelines } from '../../holds/metr
 import type { Request } from '../../holds/request.js'
 import { together } from '../../observable.js'
 import { Declarations } from '../../presence/declarations.js'
+import { WaitingCalls } from './calls.js'
 import { LeaseClock } from './lease-clock.js'
-import { CallOrder } from './order.js'
 import { Predictions } from './predictions.js'
 import { Unsaved } from './unsaved.js'
 import { HostWatches, type Watched, type WatchTarget } from './watches.js'
@@ -64,6 +64,12 @@ type AnyRequest = Pick<
   'isHolding' | 'isExcluding' | 'amend' | 'handleEvent' | 'lose' | 'ended' | 'restarted' | 'detached'
 >
 
+/** What a page held at one moment. It has lost some of that if it has another host now, or more losses (S16). */
+export interface Holds {
+  readonly port: HostPort | null
+  readonly losses: number
+}
+
 interface Waiting {
   readonly command: Command | undefined
   readonly reject: (error: ComityError) => void
@@ -83,10 +89,6 @@ export class RoomConnection {
   /** Grants whose session is not certain yet. */
   #certainty: { readonly lease: number; readonly run: () => void }[] = []
   #port: HostPort | null = null
-  /** Calls that wait for the next host. */
-  #attached: (() => void)[] = []
-  /** The calls and requests that wait for the visit's first `ready`, in their order. Null after it (N12). */
-  #kept: (() => void)[] | null = null
   #status: HostStatus | null = null
   #lastHandle = 0
   #lastCall = 0
@@ -111,7 +113,7 @@ export class RoomConnection {
   readonly watches = new HostWatches((notice) => this.notify(notice))
 
   readonly unsaved: Unsaved = new Unsaved(this)
-  readonly order: CallOrder = new CallOrder()
+  readonly calls: WaitingCalls = new WaitingCalls(this)
   readonly predictions: Predictions = new Predictions()
 
   /** Until when this page is certain of what it holds. */
@@ -157,36 +159,18 @@ export class RoomConnection {
 
   /** True if the page needs the room: for a call, a request, or to be certain of what it holds. */
   get isWaiting(): boolean {
-    const unsent = this.#attached.length + (this.#kept?.length ?? 0)
-    return this.isWanted || this.#waiting.size + unsent + this.#requests.size > 0
+    const hasUnsent = this.calls.has('visit') || this.calls.has('host')
+    return this.isWanted || hasUnsent || this.#waiting.size + this.#requests.size > 0
   }
 
   /** True from `keepCalls` until the room is ready. */
   get keepsCalls(): boolean {
-    return this.#kept !== null
+    return this.calls.isKeeping
   }
 
   /** Until the room is ready, what needs a majority stays in this page, where no `reset` makes it uncertain. */
   keepCalls(): void {
-    if (!this.#ended) this.#kept ??= []
-  }
-
-  /**
-   * Returns true if `send` is kept for later. A holder's calls go to the host at once, since they must not outlive
-   * what it holds (S2).
-   */
-  keep(send: () => void): boolean {
-    return this.#mustKeep && Boolean(this.#kept?.push(send))
-  }
-
-  get #mustKeep(): boolean {
-    return this.#kept !== null && (this.#kept.length > 0 || !this.isHolding)
-  }
-
-  #sendKept(): void {
-    const kept = this.#kept ?? []
-    this.#kept = null
-    for (const send of kept) send()
+    this.calls.isKeeping = !this.#ended
   }
 
   /** False while the page is hidden. */
@@ -219,9 +203,7 @@ export class RoomConnection {
     if (this.#condition) port.notice({ type: 'condition', condition: this.#condition })
     this.declarations.attach(port)
     this.watches.restart()
-    const attached = this.#attached
-    this.#attached = []
-    for (const go of attached) go()
+    this.calls.resume('host')
     // After those calls, so that the host can name the repeated writes that its first views contain (S17).
     this.watches.showSoon()
     for (const request of [...this.#requests.values()]) request.restarted()
@@ -273,17 +255,18 @@ export class RoomConnection {
     this.#waiting.clear()
     this.channels.detach()
     this.#certainty = []
-    for (const go of this.#attached) go()
-    this.#attached = []
-    this.#sendKept()
+    this.calls.resume('host')
+    this.calls.resume('visit')
     this.watches.expire()
     for (const listener of [...this.#listeners]) listener.ended?.(error)
   }
 
-  /** Makes a call. Waits for the next host if there is none. Rejects with a `ComityError`. */
-  async call<T extends CallType>(call: Extract<Call, { type: T }>): Promise<Answers[T]> {
-    if (this.#mustKeep && mayBeKept(call)) return new Promise((resolve) => this.keep(() => resolve(this.call<T>(call))))
-    while (!this.#port && !this.#ended) await new Promise<void>((resolve) => this.#attached.push(resolve))
+  /** Makes a call. `holds`: those at the call of a write that has waited since. Rejects with a `ComityError`. */
+  call<T extends CallType>(call: Extract<Call, { type: T }>, holds?: Holds): Promise<Answers[T]> {
+    return this.calls.send(call, () => this.#post<T>(call, holds))
+  }
+
+  #post<T extends CallType>(call: Extract<Call, { type: T }>, holds?: Holds): Promise<Answers[T]> {
     const port = this.#port
     const write = (call as Call).type === 'write' ? (call as Extract<Call, { type: 'write' }>) : null
     if (!port) {
@@ -298,7 +281,7 @@ export class RoomConnection {
         trace: write?.trace,
         reject: (error) => reject(write && waiting.trace?.sent !== null ? withUnknownOutcome(error) : error),
         detached: (failure) => {
-          if (waiting.trace) resolve(this.call<T>({ ...call, trace: waiting.trace }))
+          if (waiting.trace) resolve(this.call<T>({ ...call, trace: waiting.trace }, holds))
           else if (changesNothing(call)) resolve(this.call<T>(call))
           else reject(errorOf(failure))
         },
@@ -309,20 +292,17 @@ export class RoomConnection {
         if (reply.ok) resolve(reply.value)
         else reject(errorOf(reply.failure))
       }
+      const made = holds && holds.port !== port ? { hasLostHold: true } : { losses: holds?.losses ?? this.#losses }
       port
-        .call<T>(write ? { ...call, id, losses: Math.min(write.losses ?? Infinity, this.#losses) } : call)
+        .call<T>(write ? { ...call, id, ...made } : call)
         .then(settle, (error: unknown) => settle({ ok: false, failure: broken(error) }))
     })
   }
 
-  /**
-   * For a write that is sent after its call (S16). The result gives its `losses` at that time, with which the host
-   * refuses it if the page has lost what it holds now. No hold outlives a host, so a later host gets -1.
-   */
-  lossesFromNow(): () => number {
-    const [port, losses] = [this.#port, this.#losses]
+  /** Undefined if the page holds nothing that keeps other pages out. */
+  get holds(): Holds | undefined {
     const isExcluding = [...this.#requests.values()].some((request) => request.isExcluding)
-    return () => (!isExcluding ? Infinity : port === this.#port ? losses : -1)
+    return isExcluding ? { port: this.#port, losses: this.#losses } : undefined
   }
 
   /**
@@ -459,7 +439,7 @@ export class RoomConnection {
       case 'status':
         if (event.status.phase === 'ready' && this.#status?.phase !== 'ready') this.channels.search()
         this.#status = event.status
-        if (event.status.phase === 'ready') this.#sendKept()
+        if (event.status.phase === 'ready') this.calls.resume('visit')
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
@@ -547,12 +527,6 @@ export class RoomConnection {
     for (const listener of this.#listeners) listener.failed?.(failure)
     this.end(errorOf(failure))
   }
-}
-
-/** True for a call that needs a majority, and that no earlier host has had. */
-export function mayBeKept(call: Call): boolean {
-  if ('consistency' in call) return call.consistency !== 'local'
-  return call.type === 'write' ? !call.trace : !['metrics', 'recover', 'leave', 'dismiss'].includes(call.type)
 }
 
 /** Calls that change nothing can be sent again to the next host. */

@@ -1,0 +1,239 @@
+/**
+ * The calls of a page that are not sent yet. Each waits here for one `Reason` at a time.
+ *
+ * `leave()` withdraws a handle's waiting requests, and refuses its new calls. Its writes keep their places, and its
+ * releases follow them (S15). When the connection ends, each call that still waits rejects.
+ */
+import type { AboutCommand, Answers, Call, CallType } from '../../../contract/messages.js'
+import type { Command } from '../../../machine/command.js'
+import type { Scope } from '../../scope.js'
+import { ask, boundWait, type WaitBounds, type WhenNoQuorum } from '../../wait.js'
+import type { RoomConnection } from './connection.js'
+
+/** Why a call waits. A call passes the reasons in this order. */
+type Reason =
+  /** S16: a write would overtake the begun writes of its keys. All later calls wait behind it. */
+  | 'order'
+  /** S16: a read would miss the begun writes of its keys. It holds up no call. */
+  | 'writes'
+  /** N12: the room was not ready yet in this visit. In the page, no `reset` makes the call uncertain. */
+  | 'visit'
+  /** S15: a request would overtake a release that waits for writes. */
+  | 'release'
+  /** L3: the page is between two hosts. */
+  | 'host'
+
+/** What a request asks for, or what a release gives back. */
+interface Claim {
+  readonly names: readonly string[]
+  readonly owner?: unknown
+}
+
+/** Calls `go` when the wait is over. Returns a function that withdraws the call. */
+type Wait = (go: () => void) => (() => void) | undefined
+
+interface WaitingCall {
+  readonly run: () => void
+  /** The keys or the release that it waits for. */
+  readonly awaited: readonly unknown[]
+}
+
+export class WaitingCalls {
+  /** True from the start of a visit until the room is ready. */
+  isKeeping = false
+  readonly #connection: RoomConnection
+  readonly #waiting: Record<Reason, Set<WaitingCall>> = {
+    order: new Set(),
+    writes: new Set(),
+    visit: new Set(),
+    release: new Set(),
+    host: new Set(),
+  }
+  /** The writes of several commands that have begun and not settled, by key: updates, edits and bookings. */
+  readonly #begun = new Map<string, Set<Promise<unknown>>>()
+  readonly #releases = new Set<Claim>()
+
+  constructor(connection: RoomConnection) {
+    this.#connection = connection
+  }
+
+  /** True if a call waits for this reason, and for this key if one is given. */
+  has(reason: Reason, key?: string): boolean {
+    for (const { awaited } of this.#waiting[reason]) if (key === undefined || awaited.includes(key)) return true
+    return false
+  }
+
+  /** The reason has ended, for all calls or for those behind one release. They go on in their order. */
+  resume(reason: Reason, release?: Claim): void {
+    const calls = this.#waiting[reason]
+    if (reason === 'visit') this.isKeeping = false
+    for (const call of [...calls]) if ((!release || call.awaited.includes(release)) && calls.delete(call)) call.run()
+  }
+
+  /** Makes a read or a write of one command, after `order` and `writes`. */
+  ask<T extends CallType>(
+    scope: Scope,
+    call: Extract<Call, { type: T }>,
+    whenNoQuorum: WhenNoQuorum,
+  ): Promise<Answers[T]> {
+    const connection = this.#connection
+    const given: Call = call
+    const mayWait = this.#begun.size + this.#waiting.order.size > 0 && scope.kind !== 'steps' && needsMajority(given)
+    if (!mayWait) return ask<T>(connection, whenNoQuorum, call)
+    const { holds } = connection
+    const wait: Wait = (go) =>
+      given.type === 'write' ? this.follow(scope, go, given.command) : this.follow(scope, () => this.#read(given, go))
+    return this.#bounded({ whenNoQuorum }, wait, () => ask<T>(connection, whenNoQuorum, call, holds))
+  }
+
+  /** Begins a write of several commands, after `order`. Later calls on its key wait until it has settled. */
+  begin<T>(scope: Scope, key: string, bounds: WaitBounds, steps: () => Promise<T>): Promise<T> {
+    const run = (): Promise<T> => {
+      const written = steps()
+      const writes = this.#begun.get(key) ?? new Set()
+      this.#begun.set(key, writes.add(written))
+      const end = (): void => {
+        writes.delete(written)
+        if (writes.size === 0) this.#begun.delete(key)
+        this.#serve()
+      }
+      written.then(end, end)
+      return written
+    }
+    return this.#bounded(bounds, (go) => this.follow(scope, go), run)
+  }
+
+  /** Calls `run` after `order`, which may be at once. Returns a function that withdraws the call. */
+  follow(scope: Scope, run: () => void, command?: Command | AboutCommand): (() => void) | undefined {
+    if (scope.kind === 'steps') return void run()
+    const withdraw = this.#wait('order', run, command && keysOf(command))
+    if (this.#waiting.order.size === 1) this.#serve()
+    return () => withdraw() && this.#serve()
+  }
+
+  /** Calls `post` after `visit` and `host`, or when the connection has ended. */
+  async send<T>(call: Call, post: () => Promise<T>): Promise<T> {
+    const connection = this.#connection
+    if (this.#mustKeep && needsMajority(call))
+      return new Promise((resolve) => this.#wait('visit', () => resolve(this.send(call, post))))
+    while (!connection.attached && !connection.ended) await new Promise<void>((resolve) => this.#wait('host', resolve))
+    return post()
+  }
+
+  /** True if a request has to wait for `visit` or `release`. It asks again in `retry`. */
+  defers(command: Command | AboutCommand, claim: Claim, retry: () => void): boolean {
+    if (this.#mustKeep) return Boolean(this.#wait('visit', retry))
+    const release = [...this.#releases].find(({ names, owner }) => {
+      // The room would take the owner for a holder that waits, and might find a deadlock. An upgrade names no owner.
+      const mayDeadlock = owner && (owner === claim.owner || command.type === 'lock.upgrade')
+      return mayDeadlock || names.some((name) => claim.names.includes(name))
+    })
+    return Boolean(release && this.#wait('release', retry, [release]))
+  }
+
+  /**
+   * Calls `send` after `order`, and after the writes that the claim's names fence. Once the handle is left, the release
+   * follows all its writes of several commands, and those that have not ended in time send nothing more.
+   */
+  release(scope: Scope, claim: Claim, send: () => void): void {
+    const { isLeft, writing } = scope
+    let waits = 2
+    let sent: () => void
+    const endWait = (): void => {
+      if (--waits > 0) return
+      send()
+      sent()
+    }
+    this.follow(scope, () => {
+      sent = this.announce(claim)
+      endWait()
+    })
+    this.#connection.unsaved.after(
+      (write) => (isLeft && write.hasSteps && write.scope === scope) || claim.names.includes(write.fence as string),
+      () => {
+        if (isLeft && !writing.isLeft) writing.leave()
+        endWait()
+      },
+      isLeft,
+    )
+  }
+
+  /** A release is coming. Requests for its names or of its owner wait until the result is called. */
+  announce(release: Claim): () => void {
+    this.#releases.add(release)
+    return () => {
+      this.#releases.delete(release)
+      this.resume('release', release)
+    }
+  }
+
+  /** A holder's calls go to the host at once, since they must not outlive what it holds (S2). */
+  get #mustKeep(): boolean {
+    return this.isKeeping && (this.has('visit') || !this.#connection.isHolding)
+  }
+
+  /** Returns a function that withdraws the call, and says whether it was still waiting. */
+  #wait(reason: Reason, run: () => void, awaited: readonly unknown[] = []): () => boolean {
+    const call = { run, awaited }
+    this.#waiting[reason].add(call)
+    return () => this.#waiting[reason].delete(call)
+  }
+
+  #serve(): void {
+    for (const call of this.#waiting.order) {
+      if (call.awaited.some((key) => this.#begun.has(key as string))) return
+      this.#waiting.order.delete(call)
+      call.run()
+    }
+  }
+
+  #read(call: Call, run: () => void): void {
+    const keys = [...this.#begun.keys()].filter((key) => readsKey(call, key))
+    const earlier = keys.flatMap((key) => [...(this.#begun.get(key) ?? [])])
+    if (earlier.length === 0) run()
+    else {
+      const withdraw = this.#wait('writes', run, keys)
+      void Promise.allSettled(earlier).then(() => withdraw() && run())
+    }
+  }
+
+  /** Calls `run` within the call of `go`, unless `bounds` end the wait first. */
+  #bounded<T>(bounds: WaitBounds, wait: Wait, run: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      bounds.signal?.throwIfAborted()
+      let isOver = false
+      let stop: (() => void) | undefined
+      const withdraw = wait(() => {
+        stop?.()
+        if (!isOver) resolve(run())
+        isOver = true
+      })
+      const giveUp = (error: unknown): void => {
+        isOver = true
+        stop?.()
+        // Later, since the same cause may end the calls behind this one.
+        if (withdraw) queueMicrotask(withdraw)
+        reject(error)
+      }
+      if (!isOver) stop = boundWait(this.#connection, bounds, giveUp)
+    })
+  }
+}
+
+/** True for a call that needs a majority, and that no earlier host has had. */
+function needsMajority(call: Call): boolean {
+  if ('consistency' in call) return call.consistency !== 'local'
+  return call.type === 'write' ? !call.trace : !['metrics', 'recover', 'leave', 'dismiss'].includes(call.type)
+}
+
+/** The keys of the store that a command reads or writes. */
+function keysOf(command: Command | AboutCommand): string[] {
+  const parts =
+    command.type === 'store.transact' ? [...command.compare, ...command.success, ...command.failure] : [command]
+  return parts.flatMap((part) => ('key' in part ? (part.key as string) : []))
+}
+
+function readsKey(call: Call, key: string): boolean {
+  if (call.type === 'store.entries') return key.startsWith(call.prefix)
+  return call.type === 'view' ? call.primitive === 'store' && call.name === key : call.type === 'export'
+}
