@@ -27,9 +27,11 @@ export async function splitWorker(options: BuildOptions): Promise<{ first: Scrip
     write: false,
     metafile: true,
   })
-  const names = metafile.outputs['dist/shared.js']?.exports.join(', ')
-  if (names === undefined) throw new Error("the worker's scripts share no code")
   const chunks = new Map(outputFiles.map(({ path, text }) => [basename(path), text]))
+  // Only what the second script imports, so that the first one may inline the rest.
+  const imported = chunks.get('worker-late.js')?.match(/^import \{([^}]+)\} from "\.\/shared\.js"/m)?.[1]
+  const names = imported?.replace(/ as [\w$]+/g, '')
+  if (names === undefined) throw new Error("the worker's scripts share no code")
   const [first, late] = await Promise.all([
     link(`import { ${names} } from 'shared.js'\nimport 'worker.js'\nself.comityShared = [${names}]`, chunks, options),
     link(
