@@ -76,6 +76,7 @@ export async function openApp(folder: string, name: string, packages: Record<str
     'comity/guests': join(root, 'dist/guests/index.js'),
     'comity/mailbox': join(root, 'dist/mailbox/index.js'),
     'comity/yjs': join(root, 'dist/yjs/index.js'),
+    'comity/react': join(root, 'dist/react/index.js'),
     ...packages,
     comity: join(root, 'dist/index.js'),
   }

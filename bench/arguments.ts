@@ -53,6 +53,7 @@ const coreNames = [
   'hidden-member',
   'large-store',
   'own-writes',
+  'waiting-writes',
   'crowd',
   'crowd-simulated',
 ] as const

@@ -60,6 +60,7 @@ import { benchTransfer } from './transfer.js'
 import { benchUpdates } from './updates.js'
 import { benchVariables } from './variables.js'
 import { reasonOf } from './waiting.js'
+import { benchWaitingWrites } from './waiting-writes.js'
 
 const titles: Record<PlaceName, string> = {
   'one-browser': 'three tabs of one browser: BroadcastChannel, one profile on disk',
@@ -84,6 +85,7 @@ async function main(args: BenchArguments): Promise<void> {
       'hidden-member',
       'large-store',
       'own-writes',
+      'waiting-writes',
     ].includes(name),
   )
   const browser = args.places.length > 0 || loadsApps ? ensureChromium() : null
@@ -126,6 +128,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('returning')) add(await benchReturning(folder, args.rounds))
     if (args.cores.includes('guest-game')) add(await benchGuestGame(folder))
     if (args.cores.includes('own-writes')) add(await benchOwnWrites(folder, args.rounds))
+    if (args.cores.includes('waiting-writes')) add(await benchWaitingWrites(folder, args.rounds))
     if (args.cores.includes('large-store')) add(await benchLargeStore(folder, args.rounds))
     if (args.cores.includes('guest-views')) add(await benchGuestViews(folder, args.rounds))
     if (args.cores.includes('hidden-member')) add(await benchHiddenMember(folder, args.rounds))

@@ -78,18 +78,18 @@ export function together(change: () => void): void {
 
 /** An observable with a setter. */
 export class ObservableValue<T> implements Observable<T> {
-  #current: T
+  #read: () => T
   #ended = false
   #isTelling = false
-  readonly #listeners = new Set<(value: T) => void>()
+  readonly #listeners = new Set<() => void>()
   /** The listeners that have not had the present value. */
-  readonly #due = new Set<(value: T) => void>()
+  readonly #due = new Set<() => void>()
   readonly #enders = new Set<() => void>()
   /** While false, subscribers and iterations wait for the next `set`. */
   protected hasValue = true
 
   constructor(initial: T) {
-    this.#current = initial
+    this.#read = () => initial
     // React's `useSyncExternalStore` calls it without its object.
     this.subscribe = this.subscribe.bind(this)
   }
@@ -100,7 +100,12 @@ export class ObservableValue<T> implements Observable<T> {
   }
 
   get current(): T {
-    return this.#current
+    return this.#read()
+  }
+
+  /** A function that gives `current`. It is another one after each change, and asking for it computes no lazy value. */
+  get reader(): () => T {
+    return this.#read
   }
 
   /** True while there are subscriptions or iterations. */
@@ -110,9 +115,14 @@ export class ObservableValue<T> implements Observable<T> {
 
   /** Sets the value and calls the listeners, unless they have this very value already. */
   set(value: T): void {
-    if (this.#ended || (this.hasValue && Object.is(value, this.#current))) return
+    this.setLazily(Object.is(value, this.#read()) ? this.#read : () => value)
+  }
+
+  /** As `set`, for a value that is costly to make. `read` is called for each use, and has to keep its result. */
+  setLazily(read: () => T): void {
+    if (this.#ended || (this.hasValue && read === this.#read)) return
     this.hasValue = true
-    this.#current = value
+    this.#read = read
     for (const listener of this.#listeners) this.#due.add(listener)
     if (deferred) deferred.push(() => this.#tellDue())
     else this.#tellDue()
@@ -128,13 +138,18 @@ export class ObservableValue<T> implements Observable<T> {
     this.#enders.clear()
   }
 
-  subscribe(listener: (value: T) => void, options: { signal?: AbortSignal } = {}): Unsubscribe {
+  subscribe(listener: (value: T) => void, options?: { signal?: AbortSignal }): Unsubscribe {
     if (typeof listener !== 'function') throw new TypeError('listener: expected a function')
+    return this.onChange(() => listener(this.#read()), options)
+  }
+
+  /** As `subscribe`, without the value. */
+  onChange(listener: () => void, options: { signal?: AbortSignal } = {}): Unsubscribe {
     let isTold = false
     // A new function for each subscription, so that one listener can subscribe twice.
-    const own = (value: T) => {
+    const own = () => {
       isTold = true
-      return listener(value)
+      return listener()
     }
     let stop = () => {}
     const dispose = () => {
@@ -167,7 +182,7 @@ export class ObservableValue<T> implements Observable<T> {
       while (true) {
         if (fresh) {
           fresh = false
-          yield this.#current
+          yield this.#read()
         } else if (this.#ended) return
         else
           await new Promise<void>((resolve) => {
@@ -183,12 +198,12 @@ export class ObservableValue<T> implements Observable<T> {
   /** Called after a subscription or an iteration has begun or ended. */
   protected subscribersChanged(): void {}
 
-  #add(listener: (value: T) => void): void {
+  #add(listener: () => void): void {
     this.#listeners.add(listener)
     this.subscribersChanged()
   }
 
-  #remove(listener: (value: T) => void): void {
+  #remove(listener: () => void): void {
     this.#due.delete(listener)
     if (this.#listeners.delete(listener)) this.subscribersChanged()
   }
@@ -198,7 +213,7 @@ export class ObservableValue<T> implements Observable<T> {
     if (this.#isTelling) return
     this.#isTelling = true
     for (let round = 0; this.#due.size > 0 && round < roundsMax; round++) {
-      for (const listener of [...this.#due]) if (this.#due.delete(listener)) tell(listener, this.#current)
+      for (const listener of [...this.#due]) if (this.#due.delete(listener)) tell(listener, null)
     }
     this.#isTelling = false
     if (this.#due.size > 0) report(new RangeError(`subscribers changed their own value ${roundsMax} times in a row`))
@@ -229,9 +244,9 @@ export class LoadableValue<T> extends ObservableValue<T> implements Loadable<T> 
     return this.hasValue
   }
 
-  override set(value: T): void {
+  override setLazily(read: () => T): void {
     this.#resolve()
-    super.set(value)
+    super.setLazily(read)
   }
 
   /** If there was no value yet, `loaded` rejects with `error`. */

@@ -136,3 +136,17 @@ it('guests get no optimistic view', async () => {
   expect(() => guests.share('one', room.store.observe('k', { optimistic: true }))).toThrow(/without `optimistic`/)
   expect(() => guests.share('all', room.store.observeAll('', { optimistic: true }))).toThrow(TypeError)
 })
+
+it('a loop of writes under useEntries fills no Map for each write', async () => {
+  const { now, until } = mount(() => ({ size: useEntries('row/')?.size }))
+  await until({ size: 0 })
+  const set = vi.spyOn(Map.prototype, 'set')
+  const writes = Array.from({ length: 200 }, (_, i) => own.store.set(`row/${i}`, i))
+  const insertions = set.mock.calls.length
+  set.mockRestore()
+  expect(own.store.observeAll('row/', { optimistic: true }).current.size).toBe(200)
+  await Promise.resolve()
+  expect(now().size).toBe(200)
+  await Promise.all(writes)
+  expect(insertions / writes.length).toBeLessThan(20)
+})

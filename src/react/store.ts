@@ -1,4 +1,6 @@
 import { useCallback, useMemo } from 'react'
+import type { Loadable, Observable } from '../client/observable.js'
+import type { Observation } from '../client/observation.js'
 import type { Revised } from '../client/store/store.js'
 import type { AnyKey, Declared, Given, KeyOf, PrefixOf, Under, Unnamed } from '../shared/register.js'
 import { decodeValue, encodeValue } from '../shared/value.js'
@@ -48,8 +50,28 @@ export function useEntries<P extends string>(
 ): ReadonlyMap<string, Under<'store', P>> | undefined
 export function useEntries(prefix: string): ReadonlyMap<string, unknown> | undefined {
   const view = useRoomFor('useEntries').store.observeAll(prefix, { optimistic: true })
-  const values = useObservable(view, valuesOf)
-  return view.isLoaded ? values : undefined
+  useObservable(useMemo(() => changesOf(view), [view]))
+  const entries = view.isLoaded ? view.current : undefined
+  return useMemo(() => entries && valuesOf(entries), [entries])
+}
+
+/** Changes with the view, and does not read it. So a loop of writes fills one `Map` for its render, and not one for each write. */
+function changesOf(view: Loadable<unknown>): Observable<unknown> {
+  // An app's mock has only the public members.
+  if (!('reader' in view)) return view
+  const lazy = view as Observation<unknown>
+  const changes = {
+    // With it, `useObservable` keeps the view going in a hidden `Activity`.
+    placeholder: null,
+    get current(): unknown {
+      return lazy.reader
+    },
+    get isLoaded(): boolean {
+      return lazy.isLoaded
+    },
+    subscribe: (tell: () => void) => lazy.onChange(tell),
+  }
+  return changes as unknown as Observable<unknown>
 }
 
 function valuesOf(entries: ReadonlyMap<string, Revised<unknown>>): ReadonlyMap<string, unknown> {

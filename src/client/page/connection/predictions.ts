@@ -1,5 +1,6 @@
 /** A page's waiting writes, and the optimistic views that show them on top of the confirmed values (S17). */
 import type { StoreRecord } from '../../../contract/messages.js'
+import { assert } from '../../../shared/assert.js'
 import { together } from '../../observable.js'
 import { isSameRecord } from '../../unchanged.js'
 import type { HostWatches, Watched, WatchTarget } from './watches.js'
@@ -26,6 +27,15 @@ export interface Prediction {
   first?: Run
   shown?: Run
   sent?: Run
+  /** Set by the first of its ends: views that contain its write, the write's answer, or the end of its edit. */
+  hasEnded?: true
+}
+
+/** The waiting predictions of one key, in the order of their calls. */
+interface Chain {
+  readonly all: Prediction[]
+  /** So many of the first have a `shown` run that begins with the result of the one before. */
+  linked: number
 }
 
 /** Applies the write to a value, unless one of the `known` runs has had that value. */
@@ -52,8 +62,7 @@ export function watchRecords(watches: HostWatches, what: StoreTarget, show: Show
 export class Predictions {
   /** The predictions that a command makes true if it succeeds. */
   readonly ofCommand: WeakMap<object, readonly Prediction[]> = new WeakMap()
-  /** By key, in the order of the calls. */
-  readonly #waiting = new Map<string, Set<Prediction>>()
+  readonly #waiting = new Map<string, Chain>()
   /** The keys whose predictions have changed since `show`. */
   #changed: string[] = []
   readonly #views = new Set<(changed: readonly string[]) => void>()
@@ -61,7 +70,10 @@ export class Predictions {
   /** Shows the predictions until views contain their write, or `write` has settled. */
   during<T>(predictions: readonly Prediction[], write: () => Promise<T>): Promise<T> {
     for (const one of predictions) {
-      this.#waiting.set(one.key, (this.#waiting.get(one.key) ?? new Set<Prediction>()).add(one))
+      invariant: assert(!one.hasEnded, 'a prediction that has ended is not shown again (S17)')
+      const chain = this.#chainOf(one.key)
+      chain.all.push(one)
+      this.#waiting.set(one.key, chain)
       this.#changed.push(one.key)
     }
     const show = (): void => together(() => this.show())
@@ -80,10 +92,22 @@ export class Predictions {
   /** The views go without these predictions from the next `show` on. */
   end(predictions: Iterable<Prediction> = []): void {
     for (const one of predictions) {
-      const ofKey = this.#waiting.get(one.key)
-      if (ofKey?.delete(one)) this.#changed.push(one.key)
-      if (ofKey?.size === 0) this.#waiting.delete(one.key)
+      const chain = this.#chainOf(one.key)
+      const at = one.hasEnded ? -1 : chain.all.indexOf(one)
+      if (at < 0) continue
+      one.hasEnded = true
+      chain.all.splice(at, 1)
+      invariant: assert(!chain.all.includes(one), 'a prediction ends exactly once (S17)')
+      chain.linked = at === 0 ? chain.linked - 1 : 0
+      this.#changed.push(one.key)
+      if (chain.all.length === 0) this.#waiting.delete(one.key)
     }
+  }
+
+  /** The views do not use this prediction's last run again. */
+  runAgain(one: Prediction): void {
+    delete one.shown
+    this.#chainOf(one.key).linked = 0
   }
 
   /** Sets each optimistic view whose confirmed records or predictions have changed. */
@@ -125,14 +149,25 @@ export class Predictions {
     }
   }
 
+  #chainOf(key: string): Chain {
+    return this.#waiting.get(key) ?? { all: [], linked: 0 }
+  }
+
   #predict(key: string, record: StoreRecord | undefined): ShownRecord | null {
+    const chain = this.#chainOf(key)
+    const { all } = chain
     let shown: ShownRecord | null = record ?? null
-    for (const one of this.#waiting.get(key) ?? []) {
+    for (let at = 0; at < all.length; at++) {
+      const one = all[at] as Prediction
       const run = runOf(one, shown?.value, one.shown, one.sent)
+      // A run that stands leaves the linked ones behind it as they are, so a call does not cost more with each earlier one.
+      if (run === one.shown && !run.error) at = Math.max(at, chain.linked - 1)
       one.shown = run
       one.first ??= run
-      if (!run.error) shown = run.to ? { value: run.to, revision: record?.revision ?? 0, pending: true } : null
+      const value = all[at]?.shown?.to
+      if (!run.error) shown = value ? { value, revision: record?.revision ?? 0, pending: true } : null
     }
+    chain.linked = all.length
     return shown
   }
 }
