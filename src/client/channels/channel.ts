@@ -47,7 +47,8 @@ export interface Channel<T = Value> {
   /**
    * Sends a value to the `peers` of this moment, and right after the room is ready also to those that this page
    * is still finding. Resolves when each target has called its listeners or has no stream. Await it
-   * to send no faster than the targets read.
+   * to send no faster than the targets read. With `partition: 'reopen'` it first waits while a visit is `joining`,
+   * for 12 s at most.
    *
    * Rejects with `TypeError`, `RoomLeftError`, and `LimitExceededError`: for more than 32 MiB
    * encoded, or if the page's unsettled messages would be more than 4,096 or 64 MiB.

@@ -5,6 +5,7 @@ import { decodeValue } from '../../shared/value.js'
 import { ChannelError, LimitExceededError } from '../errors.js'
 import { guard } from '../guard.js'
 import { report, tell } from '../observable.js'
+import type { WaitingCalls } from '../page/connection/calls.js'
 import type { ChannelListener, ChannelPeer } from './channel.js'
 
 interface Stream {
@@ -24,6 +25,7 @@ const endings: Readonly<Record<StreamEnd, string>> = {
 export class PageChannels {
   /** Each is called with the name of a channel whose peers have changed. */
   readonly watchers = new Set<(name: string) => void>()
+  readonly #calls: WaitingCalls
   readonly #notify: (notice: ChannelNotice) => void
   readonly #streams = new Map<number, Stream>()
   readonly #listening = new Map<number, { readonly name: string; readonly listeners: Set<ChannelListener<unknown>> }>()
@@ -34,7 +36,8 @@ export class PageChannels {
   /** The searches that the host has not ended. Null without a host. */
   #searches: number | null = null
 
-  constructor(notify: (notice: ChannelNotice) => void) {
+  constructor(calls: WaitingCalls, notify: (notice: ChannelNotice) => void) {
+    this.#calls = calls
     this.#notify = notify
   }
 
@@ -85,14 +88,16 @@ export class PageChannels {
 
   /**
    * Calls `settle` once, with the peers that have the message. Returns a function that drops what is unsent.
-   * During a search, `sought` takes the place of `to`.
+   * During a search or a visit's look, `sought` takes the place of `to`.
    */
   send(name: string, to: readonly string[], body: Uint8Array, settle: Settle, sought?: Sought): () => void {
     const { length } = body
     checkLimit('bytes in an encoded message', length, 'messageBytes', messageBytesMax)
     const known = [...this.#streams].filter(([, one]) => one.name === name && to.includes(one.peer.peerId))
-    const streams = this.#searches && sought?.to?.length !== 0 ? sought : undefined
+    const { look } = this.#calls
+    const streams = (this.#searches || look) && sought?.to?.length !== 0 ? sought : undefined
     const message = ++this.#number
+    let isAborted = false
     if (!streams && known.length === 0) settle([])
     else {
       // Without a known listener the message waits only for the search, and not for a slow reader.
@@ -100,14 +105,23 @@ export class PageChannels {
         checkLimit('unsettled messages', this.#unsettled.size + 1, 'unsettledMessages', unsettledMax)
       checkLimit('bytes of unsettled messages', this.#unsettledBytes + length, 'unsettledBytes', unsettledBytesMax)
       this.#unsettledBytes += length
-      this.#unsettled.set(message, (delivered, found) => {
+      const end: Settle = (delivered, found) => {
         this.#unsettled.delete(message)
         this.#unsettledBytes -= length
         settle(delivered, found)
-      })
-      this.#notify({ type: 'send', message, streams: streams ?? known.map(([stream]) => stream), body })
+      }
+      const post = (): void => {
+        this.#unsettled.set(message, end)
+        if (isAborted || this.#searches === null) end([])
+        else this.#notify({ type: 'send', message, streams: streams ?? known.map(([stream]) => stream), body })
+      }
+      if (streams && look) this.#calls.wait('look', post)
+      else post()
     }
-    return () => this.#notify({ type: 'abort', message })
+    return () => {
+      isAborted = true
+      this.#notify({ type: 'abort', message })
+    }
   }
 
   /** Resolves once `peers` has the streams of all peers in reach: with their ids and this one's, or with none if the host has gone. */

@@ -127,9 +127,7 @@ class Line {
     const { connection } = scope
     const { bounds } = update
     const calledAt = connection.clock.now().monotonic
-    const [first] = this.#calls
-    const isBehind = first && this.#calls.size >= behind.updates && calledAt - first.calledAt > behind.ms
-    if (isBehind && !update.batch && connection.status?.phase === 'ready')
+    if (this.#isBehind(calledAt) && !update.batch && connection.status?.phase === 'ready')
       warnOnce('store.update() is called faster than the room can write one key. Pass { batch: true }.')
     return new Promise((resolve, reject) => {
       const end =
@@ -171,6 +169,11 @@ class Line {
     this.#page.lines.delete(this.#key)
   }
 
+  #isBehind(now: number): boolean {
+    const [first] = this.#calls
+    return this.#calls.size >= behind.updates && now - (first as Call).calledAt > behind.ms
+  }
+
   /** Reads this peer's copy of the key, in a turn if other pages compete for it. */
   async #prepare(scope: Scope): Promise<void> {
     const name = this.#lockName
@@ -191,8 +194,10 @@ class Line {
 
   /** Runs the functions of the first call and of its batch, each on the result before it. */
   #compute(first: Call): Result[] {
-    // S16: all calls of the page wait for these updates, so they take one round trip.
-    const isAwaited = first.scope.connection.calls.has('order', this.#key)
+    const { calls, clock } = first.scope.connection
+    // S16: these updates take one round trip if all calls of the page wait for them, or if a read would wait long.
+    const isAwaited =
+      calls.has('order', this.#key) || (calls.has('writes', this.#key) && this.#isBehind(clock.now().monotonic))
     const termsOf = ({ batch, fence, ephemeral, rule, bounds, retry }: Call): unknown => [
       batch || isAwaited,
       fence,

@@ -2,15 +2,19 @@
  * The calls of a page that are not sent yet. Each waits here for one `Reason` at a time.
  *
  * `leave()` withdraws a handle's waiting requests, and refuses its new calls. Its writes keep their places, and its
- * releases follow them (S15). When the connection ends, each call that still waits rejects.
+ * releases follow them (S15). When the connection ends, each waiting call rejects, and a message has no target.
  */
 import type { AboutCommand, Answers, Call, CallType } from '../../../contract/messages.js'
 import type { Command } from '../../../machine/command.js'
+import type { Timer } from '../../../shared/instant.js'
 import type { Scope } from '../../scope.js'
 import { ask, boundWait, type WaitBounds, type WhenNoQuorum } from '../../wait.js'
 import type { RoomConnection } from './connection.js'
 
-/** Why a call waits. A call passes the reasons in this order. */
+/** Longest wait for `look`, ms. A room can take so long to reopen, and a newcomer may find no member at all. */
+const lookWithin = 12_000
+
+/** Why a call waits. A call passes those that apply to it in this order. */
 type Reason =
   /** S16: a write would overtake the begun writes of its keys. All later calls wait behind it. */
   | 'order'
@@ -22,6 +26,8 @@ type Reason =
   | 'release'
   /** L3: the page is between two hosts. */
   | 'host'
+  /** N12: a channel's message would reach no page, since the visit is still `joining`. */
+  | 'look'
 
 /** What a request asks for, or what a release gives back. */
 interface Claim {
@@ -41,6 +47,8 @@ interface WaitingCall {
 export class WaitingCalls {
   /** True from the start of a visit until the room is ready. */
   isKeeping = false
+  /** Set from the start of a visit until the room is ready or has no quorum. */
+  look: Timer | undefined
   readonly #connection: RoomConnection
   readonly #waiting: Record<Reason, Set<WaitingCall>> = {
     order: new Set(),
@@ -48,6 +56,7 @@ export class WaitingCalls {
     visit: new Set(),
     release: new Set(),
     host: new Set(),
+    look: new Set(),
   }
   /** The writes of several commands that have begun and not settled, by key: updates, edits and bookings. */
   readonly #begun = new Map<string, Set<Promise<unknown>>>()
@@ -55,6 +64,19 @@ export class WaitingCalls {
 
   constructor(connection: RoomConnection) {
     this.#connection = connection
+  }
+
+  /** A visit begins. */
+  keep(): void {
+    this.isKeeping = true
+    this.look ??= this.#connection.clock.after(lookWithin, () => this.resume('look'))
+  }
+
+  /** Calls `run` when the reason has ended. The result withdraws the call, and says whether it was still waiting. */
+  wait(reason: Reason, run: () => void, awaited: readonly unknown[] = []): () => boolean {
+    const call = { run, awaited }
+    this.#waiting[reason].add(call)
+    return () => this.#waiting[reason].delete(call)
   }
 
   /** True if a call waits for this reason, and for this key if one is given. */
@@ -67,6 +89,7 @@ export class WaitingCalls {
   resume(reason: Reason, release?: Claim): void {
     const calls = this.#waiting[reason]
     if (reason === 'visit') this.isKeeping = false
+    if (reason === 'look') this.look = void this.look?.cancel()
     for (const call of [...calls]) if ((!release || call.awaited.includes(release)) && calls.delete(call)) call.run()
   }
 
@@ -106,7 +129,7 @@ export class WaitingCalls {
   /** Calls `run` after `order`, which may be at once. Returns a function that withdraws the call. */
   follow(scope: Scope, run: () => void, command?: Command | AboutCommand): (() => void) | undefined {
     if (scope.kind === 'steps') return void run()
-    const withdraw = this.#wait('order', run, command && keysOf(command))
+    const withdraw = this.wait('order', run, command && keysOf(command))
     if (this.#waiting.order.size === 1) this.#serve()
     return () => withdraw() && this.#serve()
   }
@@ -115,20 +138,20 @@ export class WaitingCalls {
   async send<T>(call: Call, post: () => Promise<T>): Promise<T> {
     const connection = this.#connection
     if (this.#mustKeep && needsMajority(call))
-      return new Promise((resolve) => this.#wait('visit', () => resolve(this.send(call, post))))
-    while (!connection.attached && !connection.ended) await new Promise<void>((resolve) => this.#wait('host', resolve))
+      return new Promise((resolve) => this.wait('visit', () => resolve(this.send(call, post))))
+    while (!connection.attached && !connection.ended) await new Promise<void>((resolve) => this.wait('host', resolve))
     return post()
   }
 
   /** True if a request has to wait for `visit` or `release`. It asks again in `retry`. */
   defers(command: Command | AboutCommand, claim: Claim, retry: () => void): boolean {
-    if (this.#mustKeep) return Boolean(this.#wait('visit', retry))
+    if (this.#mustKeep) return Boolean(this.wait('visit', retry))
     const release = [...this.#releases].find(({ names, owner }) => {
       // The room would take the owner for a holder that waits, and might find a deadlock. An upgrade names no owner.
       const mayDeadlock = owner && (owner === claim.owner || command.type === 'lock.upgrade')
       return mayDeadlock || names.some((name) => claim.names.includes(name))
     })
-    return Boolean(release && this.#wait('release', retry, [release]))
+    return Boolean(release && this.wait('release', retry, [release]))
   }
 
   /**
@@ -172,13 +195,6 @@ export class WaitingCalls {
     return this.isKeeping && (this.has('visit') || !this.#connection.isHolding)
   }
 
-  /** Returns a function that withdraws the call, and says whether it was still waiting. */
-  #wait(reason: Reason, run: () => void, awaited: readonly unknown[] = []): () => boolean {
-    const call = { run, awaited }
-    this.#waiting[reason].add(call)
-    return () => this.#waiting[reason].delete(call)
-  }
-
   #serve(): void {
     for (const call of this.#waiting.order) {
       if (call.awaited.some((key) => this.#begun.has(key as string))) return
@@ -192,7 +208,7 @@ export class WaitingCalls {
     const earlier = keys.flatMap((key) => [...(this.#begun.get(key) ?? [])])
     if (earlier.length === 0) run()
     else {
-      const withdraw = this.#wait('writes', run, keys)
+      const withdraw = this.wait('writes', run, keys)
       void Promise.allSettled(earlier).then(() => withdraw() && run())
     }
   }

@@ -127,7 +127,7 @@ export class RoomConnection {
   /** What the pages of the room declare about themselves. */
   readonly declarations: Declarations
 
-  readonly channels = new PageChannels((notice) => this.notify({ type: 'channel', notice }))
+  readonly channels = new PageChannels(this.calls, (notice) => this.notify({ type: 'channel', notice }))
 
   /** `timelines` receive the waits and holds, if the platform can show them. */
   constructor(clock: Clock, timelines: Timelines | null = null) {
@@ -170,7 +170,7 @@ export class RoomConnection {
 
   /** Until the room is ready, what needs a majority stays in this page, where no `reset` makes it uncertain. */
   keepCalls(): void {
-    this.calls.isKeeping = !this.#ended
+    if (!this.#ended) this.calls.keep()
   }
 
   /** False while the page is hidden. */
@@ -257,6 +257,7 @@ export class RoomConnection {
     this.#certainty = []
     this.calls.resume('host')
     this.calls.resume('visit')
+    this.calls.resume('look')
     this.watches.expire()
     for (const listener of [...this.#listeners]) listener.ended?.(error)
   }
@@ -440,6 +441,7 @@ export class RoomConnection {
         if (event.status.phase === 'ready' && this.#status?.phase !== 'ready') this.channels.search()
         this.#status = event.status
         if (event.status.phase === 'ready') this.calls.resume('visit')
+        if (event.status.phase !== 'joining') this.calls.resume('look')
         for (const listener of this.#listeners) listener.status?.(event.status)
         break
       case 'members':
