@@ -33,6 +33,7 @@ const coreNames = [
   'testing',
   'busy-key',
   'signaling',
+  'cloudflare',
   'node',
   'keeper',
   'kept-documents',

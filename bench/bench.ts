@@ -15,6 +15,7 @@ import { benchAudience } from './audience.js'
 import { beside } from './beside.js'
 import { benchBusyKey } from './busy-key.js'
 import { benchChannel } from './channel.js'
+import { benchCloudflare } from './cloudflare.js'
 import { benchColdStart, benchGuestStart } from './cold-start.js'
 import { benchContention } from './contention.js'
 import { benchCrowd } from './crowd.js'
@@ -74,6 +75,7 @@ async function main(args: BenchArguments): Promise<void> {
   const begun = new Date()
   const loadsApps = args.cores.some((name) =>
     [
+      'cloudflare',
       'download',
       'cold-start',
       'reload',
@@ -107,6 +109,7 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('replica')) add(await benchReplica(args.beside))
     if (args.cores.includes('testing')) add(await benchTesting(args.rounds))
     if (args.cores.includes('signaling')) add(await benchSignaling(args.seconds))
+    if (args.cores.includes('cloudflare')) add(await benchCloudflare(args.seconds))
     if (args.cores.includes('node')) add(await benchNode(folder, args.rounds))
     if (args.cores.includes('keeper')) add(await benchKeeper(folder, args.seconds))
     if (args.cores.includes('kept-documents')) add(await benchKeptDocuments(folder))

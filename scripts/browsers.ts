@@ -12,6 +12,7 @@ import { canInstallPackages, installPackages } from './debian.js'
 import { findFirefox } from './firefox.js'
 import { findHeadlessShell } from './headless-shell.js'
 import { noMosquitto, provideMosquitto } from './mosquitto.js'
+import { whyNoNamespace } from './namespace.js'
 import { findRedis, noRedis, redisPackages } from './redis.js'
 import { root } from './tree.js'
 import { findWebKit, webkitPackages } from './webkit.js'
@@ -43,6 +44,9 @@ if (!isChromiumOnly && chosenPart() !== 'main') {
   const mosquitto = await provideMosquitto()
   if (mosquitto) console.log(`mosquitto at ${mosquitto}`)
   else console.warn(noMosquitto)
+
+  const hasNamespace = await provide(() => (whyNoNamespace() ? null : true), ['iproute2'])
+  if (!hasNamespace) console.warn(`NO WORKERD: its tests are skipped, since ${whyNoNamespace()}`)
 }
 
 /** What `find` returns, after installing the packages if it found nothing. */

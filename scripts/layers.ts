@@ -284,6 +284,20 @@ export const layers: readonly Layer[] = [
     packages: ['node:', 'yjs', 'y-protocols'],
   },
   {
+    name: 'cloudflare',
+    files: ['cloudflare/**'],
+    // Nothing that listens, or that needs a disk.
+    may: [
+      'signaling/**',
+      '!signaling/index.ts',
+      '!signaling/server/server.ts',
+      '!signaling/rooms/state-file.ts',
+      'shared/**',
+    ],
+    mayTypes: ['signaling/**'],
+    packages: ['node:crypto', 'node:events'],
+  },
+  {
     name: 'command',
     files: ['command/**'],
     may: [

@@ -45,4 +45,12 @@ export const mailboxMutants: readonly RoomMutant[] = [
     replace: 'this.#answer(from, ask, true)',
     cites: ['X4'],
   },
+  {
+    file: 'cloudflare/signaling.ts',
+    tests: { files: ['src/cloudflare/cloudflare.test.ts'], title: 'stored rooms' },
+    name: 'a Durable Object trusts the rooms of a storage that takes no writes',
+    find: 'this.#isFailing ? null : saved',
+    replace: 'saved',
+    cites: ['X6'],
+  },
 ]

@@ -10,12 +10,14 @@ import type { Project } from '../tools/project.js'
 
 /** Works for both templates. Only the plain one gets the feature of step 4. */
 export async function followTutorial(app: Project): Promise<void> {
-  const [create, fromTarball, lan, feature, test, settings = '', build, ...more] = samplesOf('tutorial.md')
-  expect([create, fromTarball, lan, test, build, more]).toEqual([
-    'npm ci\nnpm run create -- ../my-app\ncd ../my-app\nnpm run dev',
-    'npx --package ./comity-VERSION.tgz comity create my-app',
+  const [create, fromTarball, lan, feature, test, deploy, settings = '', build, ...more] = samplesOf('tutorial.md')
+  expect([create, fromTarball, lan, test, deploy, build, more]).toEqual([
+    'npm ci\nnpm run create -- ../my-app --cloudflare\ncd ../my-app\nnpm run dev',
+    'npx --package ./comity-VERSION.tgz comity create my-app --cloudflare',
     'npm run lan',
     'npm test',
+    // `test/cloudflare` runs this step.
+    'npm run deploy',
     'npm run build',
     [],
   ])

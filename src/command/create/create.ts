@@ -4,13 +4,19 @@ import { basename, join, resolve } from 'node:path'
 import process from 'node:process'
 import { readArguments, UsageError } from '../mistake.js'
 import { copyTree } from '../trees.js'
+import { addCloudflare } from './cloudflare.js'
 import { needsOldSqlite, settingsOf } from './install-scripts.js'
 import { manifestOf, packagesOf, type Template } from './manifest.js'
 import { runNpm } from './npm.js'
 import { packageRoot, packInto } from './own-package.js'
 import { tryPackages } from './trial.js'
 
-const flags = { react: { type: 'boolean' }, team: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } } as const
+const flags = {
+  react: { type: 'boolean' },
+  team: { type: 'boolean' },
+  cloudflare: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+} as const
 
 /** What git, editors and file managers put into a folder that its user takes for empty. No starter has these names. */
 const harmless = ['.git', '.idea', '.vscode', '.DS_Store', 'Thumbs.db', 'desktop.ini']
@@ -20,8 +26,9 @@ const help = `comity create FOLDER [options]
 Makes a Vite app with a private room in FOLDER, which has to be new or empty, and installs
 its packages with npm. The app gets this copy of Comity, as a tarball in its folder vendor.
 
-  --react   uses React   default plain TypeScript
-  --team    makes a team's app in React, with a server: logins, documents, photos, view-only links
+  --react        uses React   default plain TypeScript
+  --cloudflare   adds npm run deploy, which publishes the app and its server on Cloudflare
+  --team         makes a team's app in React, with a server: logins, documents, photos, view-only links
   --help
 `
 
@@ -31,11 +38,15 @@ export async function create(args: readonly string[]): Promise<void> {
   if (values.help) return void process.stdout.write(help)
   const given = readFolder(positionals)
   const folder = resolve(given)
-  process.stdout.write(`Packing Comity for an app in ${folder}\n`)
   // PowerShell drops the `--` of `npm run create -- FOLDER --react`. npm then passes the flag on as a setting.
-  const isChosen = (flag: 'team' | 'react') => values[flag] || process.env[`npm_config_${flag}`] === 'true'
+  const isChosen = (flag: 'team' | 'react' | 'cloudflare') =>
+    values[flag] || process.env[`npm_config_${flag}`] === 'true'
   const template = (['team', 'react'] as const).find(isChosen) ?? 'plain'
-  writeApp(folder, template)
+  const hasWorker = isChosen('cloudflare')
+  if (hasWorker && template === 'team')
+    throw new UsageError("--cloudflare does not go with --team, since a team's server needs Node and a disk")
+  process.stdout.write(`Packing Comity for an app in ${folder}\n`)
+  writeApp(folder, template, hasWorker)
   process.stdout.write('Installing its packages\n')
   if (template === 'team' && needsOldSqlite())
     process.stdout.write('If npm has to compile SQLite, that takes minutes, and needs Python and a C++ compiler\n')
@@ -49,6 +60,7 @@ The app is ready. Start it:
 
 ${template === 'team' ? 'On a server: npm run build, and then npm start' : 'For a phone in your Wi-Fi: npm run lan'}
 `)
+  if (hasWorker) process.stdout.write('To publish it on Cloudflare: npm run deploy\n')
 }
 
 function readFolder([folder, ...more]: readonly string[]): string {
@@ -64,17 +76,19 @@ function readFolder([folder, ...more]: readonly string[]): string {
   return folder
 }
 
-function writeApp(folder: string, template: Template): void {
+function writeApp(folder: string, template: Template, hasWorker: boolean): void {
   mkdirSync(folder, { recursive: true })
   // Packing comes first: if it fails, the folder is still empty, and the command can be repeated.
   const tarball = packInto(join(folder, 'vendor'))
   const parts = template === 'team' ? [template] : ['common', template]
+  if (hasWorker) parts.push('cloudflare')
   for (const part of parts) copyTree(join(packageRoot, 'starter', part), folder)
   for (const file of readdirSync(folder)) {
     if (file.startsWith('_')) renameSync(join(folder, file), join(folder, `.${file.slice(1)}`))
   }
   for (const [file, text] of Object.entries(settingsOf(template))) writeFileSync(join(folder, file), text)
-  const manifest = manifestOf(basename(folder), template, `vendor/${tarball}`)
+  const base = manifestOf(basename(folder), template, `vendor/${tarball}`)
+  const manifest = hasWorker ? addCloudflare(folder, base) : base
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 }
 

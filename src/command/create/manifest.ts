@@ -5,6 +5,16 @@ import { readOwnManifest } from './own-package.js'
 /** A folder of `starter`. */
 export type Template = 'plain' | 'react' | 'team'
 
+export interface Manifest {
+  readonly name: string
+  readonly private: true
+  readonly type: 'module'
+  readonly scripts: Readonly<Record<string, string>>
+  readonly dependencies: Readonly<Record<string, string>>
+  readonly devDependencies: Readonly<Record<string, string>>
+  readonly allowScripts: Readonly<Record<string, boolean>>
+}
+
 /** Packages that only a team's app has, at the versions that it is tested with. */
 const teamVersions: Readonly<Record<string, string>> = {
   '@types/better-sqlite3': '9.6.0',
@@ -89,7 +99,7 @@ export function packagesOf(template: Template): string[] {
 }
 
 /** `tarball` is Comity's, as a path in the app. Other packages begin at the versions that Comity is tested with. */
-export function manifestOf(folderName: string, template: Template, tarball: string): object {
+export function manifestOf(folderName: string, template: Template, tarball: string): Manifest {
   const tested = { ...teamVersions, ...readOwnManifest().devDependencies }
   const ranges = (names: string[]): Record<string, string> =>
     Object.fromEntries([...names].sort().map((name) => [name, `^${tested[name]}`]))

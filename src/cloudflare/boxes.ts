@@ -1,0 +1,158 @@
+/**
+ * Mailboxes in the SQLite of a Durable Object. The runtime holds each answer back until the writes before it are
+ * durable. Written rows are the scarce quota, so there is no index, and a copy takes over the rows of those it replaces.
+ */
+import { dayMs } from '../signaling/mailbox/limits.js'
+import { MailboxRefusal } from '../signaling/mailbox/refusal.js'
+import type { BoxStore } from '../signaling/mailbox/store.js'
+import type { ObjectStorage } from './platform.js'
+
+/** The most bytes of a copy in one row. Cloudflare allows a row 2 MB. */
+const pieceBytes = 1_900_000
+/** The most boxes that expire at once. Deleted rows count as written, and these take 2 % of a free day. */
+const expiringMax = 1_000
+/** The box of the server's own notes. No request can name it, and it never expires. */
+const ownBox = 'server'
+
+const tables = `CREATE TABLE boxes (box TEXT PRIMARY KEY, usedAt INTEGER, copies TEXT) WITHOUT ROWID;
+CREATE TABLE pieces (id INTEGER PRIMARY KEY, bytes BLOB)`
+
+/** `copies` is the JSON of a list of `Copy`. `usedAt` is in ms since 1970. */
+type BoxRow = { readonly box: string; readonly usedAt: number; readonly copies: string }
+/** `pieces` has the ids of its rows, in order. */
+type Copy = { readonly id: string; readonly bytes: number; readonly pieces: readonly number[] }
+
+export class SqlBoxes implements BoxStore {
+  readonly #storage: ObjectStorage
+  readonly #unusedMs: number
+  #hasTables = false
+
+  /** Runs no statement, so that an object with a spent quota still starts. */
+  constructor(storage: ObjectStorage, unusedMs: number) {
+    this.#storage = storage
+    this.#unusedMs = unusedMs
+  }
+
+  /** The whole database, which is what Cloudflare limits. A sum of the copies would read every box. */
+  get bytes(): number {
+    return this.#storage.sql.databaseSize
+  }
+
+  async list(box: string): Promise<string[]> {
+    const row = this.#rowOf(box)
+    try {
+      this.#noteUse(row)
+    } catch {
+      // A page can read while the storage takes no writes. The next `list` tries again.
+    }
+    return copiesOf(row).map(({ id }) => id)
+  }
+
+  async sizes(box: string): Promise<Map<string, number>> {
+    return new Map(copiesOf(this.#rowOf(box)).map(({ id, bytes }) => [id, bytes]))
+  }
+
+  async get(box: string, id: string): Promise<Uint8Array | undefined> {
+    return this.#read(box, id)
+  }
+
+  async put(box: string, id: string, bytes: Uint8Array, replaces: readonly string[]): Promise<void> {
+    try {
+      this.#write(box, id, bytes, replaces)
+    } catch (error) {
+      // The page may read the runtime's words: they name the spent quota, and have no path or credential.
+      throw new MailboxRefusal('bytes', `the server's storage takes no writes (${error})`)
+    }
+  }
+
+  /** Deletes the boxes whose names begin with these hex digits. */
+  delete(prefix: string): void {
+    this.#deleteWhere('box > ? AND box < ?', prefix, `${prefix}g`)
+  }
+
+  /** A text of the server's own. It is empty until it is written. */
+  readNote(name: string): string {
+    return new TextDecoder().decode(this.#read(ownBox, name))
+  }
+
+  writeNote(name: string, text: string): void {
+    this.#write(ownBox, name, new TextEncoder().encode(text), [])
+  }
+
+  #read(box: string, id: string): Uint8Array | undefined {
+    const copy = copiesOf(this.#rowOf(box)).find((one) => one.id === id)
+    if (!copy) return undefined
+    const whole = new Uint8Array(copy.bytes)
+    let at = 0
+    for (const piece of copy.pieces) {
+      for (const { bytes } of this.#run<{ bytes: ArrayBuffer }>('SELECT bytes FROM pieces WHERE id = ?', piece)) {
+        whole.set(new Uint8Array(bytes), at)
+        at += bytes.byteLength
+      }
+    }
+    return whole
+  }
+
+  #write(box: string, id: string, bytes: Uint8Array, replaces: readonly string[]): void {
+    if (!this.#findTables()) this.#storage.transactionSync(() => this.#run(tables))
+    const copies = copiesOf(this.#rowOf(box))
+    const kept = copies.filter((copy) => copy.id !== id && !replaces.includes(copy.id))
+    const free = copies.flatMap((copy) => (kept.includes(copy) ? [] : copy.pieces))
+    this.#storage.transactionSync(() => {
+      const pieces: number[] = []
+      for (let at = 0; at < bytes.length; at += pieceBytes) {
+        const values = [free.shift() ?? null, bytes.subarray(at, at + pieceBytes)]
+        const rows = this.#run<{ id: number }>('REPLACE INTO pieces VALUES (?, ?) RETURNING id', ...values)
+        pieces.push(...rows.map((row) => row.id))
+      }
+      this.#deletePieces(free)
+      kept.push({ id, bytes: bytes.length, pieces })
+      this.#run('REPLACE INTO boxes VALUES (?, ?, ?)', box, Date.now(), JSON.stringify(kept))
+    })
+  }
+
+  /** Writes a box's use down, and deletes unused boxes. Each happens once a day, so a box may last longer but never shorter. */
+  #noteUse(row: BoxRow | undefined): void {
+    const now = Date.now()
+    const everyMs = Math.min(dayMs, this.#unusedMs)
+    if (row && now - row.usedAt >= everyMs) this.#run('UPDATE boxes SET usedAt = ? WHERE box = ?', now, row.box)
+    if (now - Number(this.readNote('expiredAt')) < everyMs) return
+    this.writeNote('expiredAt', String(now))
+    this.#deleteWhere('usedAt < ? AND box != ? LIMIT ?', now - this.#unusedMs - everyMs, ownBox, expiringMax)
+  }
+
+  #deleteWhere(condition: string, ...values: unknown[]): void {
+    this.#storage.transactionSync(() => {
+      for (const row of this.#rowsWhere(condition, ...values)) {
+        this.#deletePieces(copiesOf(row).flatMap(({ pieces }) => pieces))
+        this.#run('DELETE FROM boxes WHERE box = ?', row.box)
+      }
+    })
+  }
+
+  #deletePieces(ids: readonly number[]): void {
+    for (const id of ids) this.#run('DELETE FROM pieces WHERE id = ?', id)
+  }
+
+  #rowOf(box: string): BoxRow | undefined {
+    return this.#rowsWhere('box = ?', box)[0]
+  }
+
+  #rowsWhere(condition: string, ...values: unknown[]): BoxRow[] {
+    return this.#findTables() ? this.#run(`SELECT * FROM boxes WHERE ${condition}`, ...values) : []
+  }
+
+  /** Only reads, unlike `CREATE TABLE IF NOT EXISTS`. */
+  #findTables(): boolean {
+    this.#hasTables ||= this.#run("SELECT 1 FROM sqlite_master WHERE name = 'boxes'").length > 0
+    return this.#hasTables
+  }
+
+  #run<Row>(query: string, ...values: unknown[]): Row[] {
+    return this.#storage.sql.exec(query, ...values).toArray() as Row[]
+  }
+}
+
+function copiesOf(row: BoxRow | undefined): Copy[] {
+  return row ? JSON.parse(row.copies) : []
+}

@@ -1,0 +1,129 @@
+/** What needs no workerd. `test/cloudflare` has the rest. */
+import { afterEach, expect, it, vi } from 'vitest'
+import { defaultSignalingLimits } from '../signaling/server/limits.js'
+import { pingFrame } from '../signaling/stream-frame.js'
+import { enterMessage } from '../signaling/test-kit.js'
+import { createServerObject, deleteMailbox, worker } from './index.js'
+import { readOptions } from './options.js'
+import { startSignaling } from './signaling.js'
+import { WorkerSocket } from './socket.js'
+
+afterEach(() => {
+  vi.useRealTimers()
+  vi.restoreAllMocks()
+})
+
+it.each([
+  ...['keep', 'redis', 'stun', 'userOf', 'stateFile', 'turnSecret', 'port'].map(
+    (name) => [name, { [name]: 1 }] as const,
+  ),
+  ['options', () => ({})],
+  ['origins', { origins: 'https://*.example.org' }],
+  ['origins', { origins: ['example.org'] }],
+  ['authorize', { authorize: 'key' }],
+  ['iceServers', { iceServers: [{ urls: 'example.org' }] }],
+  ['limits.rooms', { limits: { rooms: 0 } }],
+  ['mailbox.directory', { mailbox: { directory: 'boxes' } }],
+  ['mailbox.limits.copies', { mailbox: { limits: { copies: -1 } } }],
+] as const)('refuses %s by name', (name, options) => {
+  expect(() => createServerObject(options as never)).toThrow(new RegExp(`^${name}: `))
+})
+
+it('wakes the object only for sockets and mailboxes, and lets a page read its failure', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  const fetch = vi.fn().mockRejectedValue(new Error('no quota'))
+  const env = { COMITY: { getByName: () => ({ fetch }) } }
+  const origin = 'https://ada.example'
+  const at = (path: string): Request => new Request(`https://comity.invalid${path}`, { headers: { origin } })
+  expect((await worker.fetch(at('/delete-mailbox'), env)).status).toBe(404)
+  expect((await worker.fetch(at('/signal'), env)).status).toBe(426)
+  await expect(worker.fetch(at('/signal'), {} as never)).rejects.toThrow('COMITY: expected a binding')
+  await expect(deleteMailbox(env, '')).rejects.toThrow('address: ')
+  expect(fetch).not.toHaveBeenCalled()
+  const { status, headers } = await worker.fetch(at('/signal?comity-mailbox=1'), env)
+  expect([status, headers.get('access-control-allow-origin')]).toEqual([503, origin])
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('no quota'))
+})
+
+function openSocket() {
+  const listeners = new Map<string, (event: never) => void>()
+  const raw = {
+    binaryType: '',
+    accept() {},
+    send: vi.fn(),
+    close: vi.fn(),
+    addEventListener: listeners.set.bind(listeners),
+  }
+  const socket = new WorkerSocket(raw, { ...defaultSignalingLimits, bufferedBytes: 1_000 })
+  const events: string[] = []
+  for (const name of ['message', 'pong', 'close']) socket.on(name, (value) => events.push(String(value ?? name)))
+  return { raw, socket, events, fire: (type: string, event: object) => listeners.get(type)?.(event as never) }
+}
+
+it('cuts a socket after 90 silent seconds, which is no goodbye', async () => {
+  vi.useFakeTimers()
+  const { socket, events, fire } = openSocket()
+  await vi.advanceTimersByTimeAsync(80_000)
+  fire('message', { data: pingFrame })
+  await vi.advanceTimersByTimeAsync(89_000)
+  socket.ping()
+  await vi.advanceTimersByTimeAsync(1_000)
+  socket.ping()
+  fire('close', { code: 1000 })
+  await Promise.resolve()
+  expect(events).toEqual([pingFrame, 'pong', '4000'])
+})
+
+it('keeps the order of frames through a pause, and reads them before a close', async () => {
+  const { socket, events, fire } = openSocket()
+  socket.pause()
+  fire('message', { data: 'a' })
+  expect(events).toEqual([])
+  socket.resume()
+  fire('message', { data: 'b' })
+  socket.pause()
+  fire('message', { data: 'leave' })
+  fire('close', { code: 1001 })
+  await Promise.resolve()
+  expect(events).toEqual(['a', 'b', 'leave', '1001'])
+})
+
+it('bounds the frames of a pause, also empty ones', () => {
+  const { raw, socket, fire } = openSocket()
+  socket.pause()
+  for (let count = 0; count < 100; count++) fire('message', { data: '' })
+  expect(raw.close.mock.calls).toEqual([[1008, 'rate']])
+})
+
+it('takes no ping for a sign that the client reads', () => {
+  const { raw, socket, fire } = openSocket()
+  for (const data of ['answer', 'answer', 'answer', pingFrame]) {
+    fire('message', { data })
+    socket.send(new Uint8Array(600))
+  }
+  expect(raw.send).toHaveBeenCalledTimes(3)
+  expect(raw.close.mock.calls).toEqual([[1013, 'slow']])
+})
+
+it.each([true, false])(
+  '[X6] trusts its stored rooms only if it can write (%s), and leaves no timer',
+  async (canWrite) => {
+    vi.useFakeTimers()
+    vi.spyOn(console, 'warn').mockImplementation(() => {})
+    const writeNote = (): void => {
+      if (!canWrite) throw new Error('no quota')
+    }
+    const onEnd = vi.fn()
+    const { raw, socket, fire } = openSocket()
+    const service = startSignaling({ readNote: () => '', writeNote }, readOptions({}), onEnd)
+    service.accept(socket, { url: '/signal', headers: {}, address: '127.0.0.1' })
+    for (const message of [enterMessage('room', 'ada'), { type: 'register', roomId: 'id', existing: true }])
+      fire('message', { data: JSON.stringify(message) })
+    expect('unsureMs' in JSON.parse(raw.send.mock.calls[0]?.[0])).toBe(!canWrite)
+    await vi.advanceTimersByTimeAsync(80_000)
+    expect(onEnd).not.toHaveBeenCalled()
+    fire('close', { code: 1006 })
+    await vi.advanceTimersByTimeAsync(65_000)
+    expect([onEnd.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0])
+  },
+)

@@ -1,0 +1,104 @@
+/** The Durable Object (X6). All its state is in the instance, since a reset ends its timers but keeps the modules. */
+import { createHash } from 'node:crypto'
+import { addressKey } from '../signaling/address.js'
+import { MailboxHandler, type MailboxRequest } from '../signaling/mailbox/handler.js'
+import { prefixOf, type Sha256 } from '../signaling/mailbox/store.js'
+import { admitToMailbox } from '../signaling/server/mailbox-access.js'
+import { nameOrigin } from '../signaling/server/origins.js'
+import type { SignalingService } from '../signaling/server/service.js'
+import { SqlBoxes } from './boxes.js'
+import { readOptions, type ServerObjectOptions, type Settings } from './options.js'
+import type { Fetcher, ObjectStorage, RuntimeSocket } from './platform.js'
+import { responseOf } from './response.js'
+import { startSignaling } from './signaling.js'
+import { WorkerSocket } from './socket.js'
+import { deletionUrl, isHandshake } from './worker.js'
+
+declare const WebSocketPair: new () => Record<0 | 1, RuntimeSocket>
+declare const Cloudflare: { readonly compatibilityFlags: Readonly<Record<string, boolean>> } | undefined
+
+type Client = Omit<MailboxRequest, 'method' | 'read'>
+
+const sha256: Sha256 = (data) => createHash('sha256').update(data).digest('hex')
+
+/**
+ * Makes the class of the Durable Object that has an app's signaling, relay and mailboxes. Export it from the Worker, and
+ * bind it as `COMITY`. Throws TypeError or RangeError for a bad option, for an option that only Node's server has, and
+ * for a `compatibility_date` that is too early.
+ */
+export function createServerObject(
+  options: ServerObjectOptions = {},
+): new (state: {
+  storage: ObjectStorage
+}) => Fetcher {
+  const settings = readOptions(options)
+  if (typeof Cloudflare === 'object' && Cloudflare.compatibilityFlags['enable_nodejs_global_timers'] === false)
+    throw new TypeError('compatibility_date: expected 2026-02-10 or later, with the flag nodejs_compat')
+  return class extends ServerObject {
+    constructor({ storage }: { storage: ObjectStorage }) {
+      super(storage, settings)
+    }
+  }
+}
+
+class ServerObject implements Fetcher {
+  readonly #settings: Settings
+  readonly #boxes: SqlBoxes
+  readonly #mailboxes: MailboxHandler
+  /** Null while the object is empty. */
+  #service: SignalingService | null = null
+
+  constructor(storage: ObjectStorage, settings: Settings) {
+    this.#settings = settings
+    this.#boxes = new SqlBoxes(storage, settings.mailboxLimits.unusedMs)
+    this.#mailboxes = new MailboxHandler({
+      store: this.#boxes,
+      limits: settings.mailboxLimits,
+      sha256,
+      admit: (request, room) => admitToMailbox({ users: null, keeper: null }, settings.authorize, request, room),
+      onProblem: (line) => console.warn(`comity signaling: ${line}`),
+    })
+  }
+
+  async fetch(request: Request): Promise<Response> {
+    if (request.url === deletionUrl) {
+      this.#boxes.delete(prefixOf(await request.json(), sha256))
+      return new Response()
+    }
+    const client = this.#clientOf(request)
+    if (isHandshake(request)) return this.#connect(client)
+    const reader = request.body?.getReader()
+    const read = async (): Promise<Uint8Array | undefined> => (await reader?.read())?.value
+    const answer = await this.#mailboxes.answer({ ...client, method: request.method, read })
+    return responseOf(answer, this.#settings.mailboxLimits.stalledMs)
+  }
+
+  #clientOf({ url, headers }: Request): Client {
+    const own = new URL(url)
+    const origin = headers.get('origin')
+    const isForeign = origin !== null && origin !== own.origin && !this.#settings.allowsOrigin(origin)
+    return {
+      url: own.pathname + own.search,
+      headers: Object.fromEntries(headers),
+      // Cloudflare writes this header itself.
+      address: addressKey(headers.get('cf-connecting-ip') ?? '') ?? 'unknown',
+      foreignOrigin: isForeign ? nameOrigin(origin) : null,
+    }
+  }
+
+  #connect({ foreignOrigin, ...handshake }: Client): Response {
+    this.#service ??= startSignaling(this.#boxes, this.#settings, () => {
+      this.#service = null
+    })
+    const { 0: webSocket, 1: ownEnd } = new WebSocketPair()
+    const socket = new WorkerSocket(ownEnd, this.#settings.limits)
+    const refusal =
+      foreignOrigin === null
+        ? this.#service.fullFor(handshake.address)
+        : ({ reason: 'origin', message: `the server lets in no pages of ${foreignOrigin}` } as const)
+    if (refusal) this.#service.turnAway(socket, refusal)
+    else this.#service.accept(socket, handshake)
+    const upgrade = { status: 101, webSocket }
+    return new Response(null, upgrade)
+  }
+}

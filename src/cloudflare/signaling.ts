@@ -1,0 +1,90 @@
+/** One run of the signaling service, from an object's first socket until it has neither sockets nor rooms. */
+import { TokenBucket } from '../signaling/bucket.js'
+import { settleMsDefault } from '../signaling/protocol.js'
+import { MemoryBackend } from '../signaling/rooms/memory-backend.js'
+import type { SavedRooms } from '../signaling/rooms/state-file.js'
+import type { Member } from '../signaling/server/connection.js'
+import { SignalingService } from '../signaling/server/service.js'
+import type { SqlBoxes } from './boxes.js'
+import type { Settings } from './options.js'
+
+/** How often the run looks whether it is empty, ms. It is about as long as a page takes to reload. */
+const lookEveryMs = 5_000
+/** The writes of the rooms. The rate is that of Node's state file, so that a crowd that dials again causes few writes. */
+const savePace = { perSecond: 5, burst: 20 }
+
+type Notes = Pick<SqlBoxes, 'readNote' | 'writeNote'>
+
+/** Calls `onEnd` when the run has ended itself. Any timer would keep the object in memory, which Cloudflare bills. */
+export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => void): SignalingService {
+  const { limits, authorize } = settings
+  const note = new RoomsNote(boxes)
+  const saved = note.read()
+  const saves = new TokenBucket({ ...savePace, now: Date.now() })
+  let saveTimer: NodeJS.Timeout | undefined
+  const save = (): void => {
+    clearTimeout(saveTimer)
+    if (saves.take(Date.now())) note.write(backend.save())
+    else saveTimer = setTimeout(save, saves.waitMs(Date.now()))
+  }
+  const backend = new MemoryBackend<Member>({ limits, saved, settleMs: saved ? 0 : settleMsDefault, onChange: save })
+  const servers = settings.ice.issue()
+  const service = new SignalingService({
+    limits,
+    backend,
+    authorize,
+    relays: true,
+    ice: () => (servers.length > 0 ? { servers } : null),
+  })
+  const timer = setInterval(() => {
+    if (service.connections > 0 || backend.count().rooms > 0) return
+    clearInterval(timer)
+    clearTimeout(saveTimer)
+    note.write(backend.save())
+    onEnd()
+    void service.close()
+  }, lookEveryMs)
+  return service
+}
+
+/** Takes the place of Node's state file. It is written at each change, since an object ends without a warning. */
+class RoomsNote {
+  readonly #boxes: Notes
+  #written = ''
+  #isFailing = false
+
+  constructor(boxes: Notes) {
+    this.#boxes = boxes
+  }
+
+  /** Null if the storage fails. One that takes no write now may also have missed rooms of the last run. */
+  read(): SavedRooms | null {
+    try {
+      const text = this.#boxes.readNote('rooms')
+      const saved: SavedRooms = text ? JSON.parse(text) : { ids: [], kept: [] }
+      this.write(saved)
+      return this.#isFailing ? null : saved
+    } catch (error) {
+      this.#fail(error)
+      return null
+    }
+  }
+
+  /** Never throws, so that people still meet. The service's next sweep tries again. */
+  write(rooms: SavedRooms): void {
+    const text = JSON.stringify(rooms)
+    if (text === this.#written) return
+    try {
+      this.#boxes.writeNote('rooms', text)
+      this.#written = text
+      this.#isFailing = false
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (!this.#isFailing) console.warn(`comity signaling: the ids of the rooms are not stored: ${error}`)
+    this.#isFailing = true
+  }
+}

@@ -1,0 +1,35 @@
+/** What `comity create --cloudflare` changes in an app, beyond the files of `starter/cloudflare`. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import type { Manifest } from './manifest.js'
+
+/** The longest name of a Worker, in characters: a label of DNS has 63, and the address of a preview adds nine. */
+const nameLengthMax = 54
+
+/** The wrangler for a version of Node such as `22.19.0`. It is no range, since minor releases of wrangler drop old Nodes. */
+export function wranglerFor(node: string): string {
+  const [major = 0, minor = 0] = node.split('.').map(Number)
+  return major > 22 || (major === 22 && minor >= 19) ? '4.173.1' : '4.86.0'
+}
+
+/** Adapts the app's files in `folder`, and returns its manifest with wrangler. */
+export function addCloudflare(folder: string, manifest: Manifest): Manifest {
+  const edit = (file: string, change: (text: string) => string): void =>
+    writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')))
+  const name = manifest.name.slice(0, nameLengthMax).replace(/-$/, '')
+  edit('wrangler.jsonc', (text) => text.replace('my-app', name))
+  edit('tsconfig.json', (text) => text.replace('"vite.config.ts"', '$&, "worker.ts"'))
+  edit('.gitignore', (text) => `.wrangler/\n.dev.vars*\n${text}`)
+  return {
+    ...manifest,
+    scripts: {
+      ...manifest.scripts,
+      preview: 'npm run build && wrangler dev',
+      deploy: 'npm run build && wrangler deploy',
+    },
+    devDependencies: { ...manifest.devDependencies, wrangler: wranglerFor(process.versions.node) },
+    // These packages get their binaries without a script.
+    allowScripts: { ...manifest.allowScripts, esbuild: false, sharp: false, workerd: false },
+  }
+}

@@ -1,0 +1,121 @@
+/** The samples of docs/servers/cloudflare.md, each as a project in a folder of the app. */
+import { spawn } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { freePort } from '../../scripts/port.js'
+import { killGroup, npmCommand } from '../../scripts/processes.js'
+import type { Room } from '../../src/index.js'
+import { httpStorage } from '../../src/mailbox/http.js'
+import { box, copyOf, put } from '../../src/signaling/mailbox/test-mailbox.js'
+import { createToken } from '../../src/signaling/server/token.js'
+import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
+import { isThorough } from '../thorough.js'
+import { samplesOf } from '../tools/desk.js'
+import { Project, plainEnvironment } from '../tools/project.js'
+import { dryRun, inApp, succeed, withLocalStun } from './app.js'
+import { startWorkerd } from './kit.js'
+import { leave, People, sees, work } from './people.js'
+import { storageAt } from './table.js'
+
+declare const room: Room
+
+const [, plainWorker = '', settings = '', joining = '', , workerAlone = '', guardedWorker = ''] =
+  samplesOf('../servers/cloudflare.md')
+const [people, bench] = [new People(), new Bench()]
+afterEach(() => Promise.all([people.quit(), bench.dispose()]))
+
+async function bundle(project: string, worker: string, config: string = settings): Promise<void> {
+  mkdirSync(inApp(project, 'dist'), { recursive: true })
+  writeFileSync(inApp(project, 'worker.js'), withLocalStun(worker))
+  writeFileSync(inApp(project, 'wrangler.jsonc'), config)
+  await succeed(project, inApp('node_modules/wrangler/bin/wrangler.js'), 'deploy', ...dryRun)
+}
+
+async function buildPage(project: string, server: string, outDir: string): Promise<void> {
+  const script = `import { createSecret } from 'comity'
+    location.hash ||= await createSecret('trip')
+    const secret = location.hash.slice(1)
+    ${joining.replace('/signal', server)}
+    window.room = room
+    document.body.append('Joined')`
+  writeFileSync(inApp(project, 'index.html'), `<body><script type="module">${script}</script>`)
+  await succeed(project, inApp('node_modules/vite/bin/vite.js'), 'build', '--outDir', outDir)
+}
+
+async function visitInTurns(url: string): Promise<void> {
+  const ada = await people.open(url)
+  await sees(ada, 'Joined')
+  await ada.evaluate(() => room.store.set('day', 'Friday'))
+  const invitation = ada.url()
+  await leave(ada)
+  const ben = await people.open(invitation)
+  await sees(ben, 'Joined')
+  expect(await ben.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Friday' })
+}
+
+it("create writes the manual's settings with the folder's name, and keeps local secrets out of git", () => {
+  const read = (file: string): string => readFileSync(inApp(file), 'utf8')
+  expect(JSON.parse(read('wrangler.jsonc'))).toEqual({ ...JSON.parse(settings), name: 'our-app', main: 'worker.ts' })
+  expect(read('.gitignore')).toContain('.dev.vars')
+  expect(read('tsconfig.json')).toContain('worker.ts')
+})
+
+it('a token opens one room and its mailbox, and the operator deletes one mailbox', async () => {
+  await bundle('guarded', `${guardedWorker}\nconst isOperator = ({ headers }) => headers.has('operator')`)
+  const key = 'k'.repeat(32)
+  const { url, origin } = await startWorkerd({ project: 'guarded', key })
+  const tokenOf = (room: string): string => createToken({ key, room, ttl: 600_000 })
+  const storageOf = (address: string, room = address) => httpStorage({ url, address, token: () => tokenOf(room) })
+  await bench.entered(url, 'trip', 'ada', { token: tokenOf('trip') })
+  const stranger = await bench.raw(url)
+  stranger.send(enterMessage('trip', 'ben', { token: tokenOf('other') }))
+  expect(await stranger.take('error')).toMatchObject({ code: 'unauthorized' })
+  for (const storage of [storageAt(url, 'trip'), storageOf('trip', 'other')])
+    await expect(storage.list(box)).rejects.toMatchObject({ reason: 'denied' })
+
+  const copy = copyOf('one')
+  for (const address of ['trip', 'other']) await put(storageOf(address), copy)
+  expect((await fetch(`${origin}/mailbox?room=other`, { method: 'DELETE' })).status).toBe(403)
+  await fetch(`${origin}/mailbox?room=trip`, { method: 'DELETE', headers: { operator: 'yes' } })
+  expect(await storageOf('trip').list(box)).toEqual([])
+  expect(await storageOf('other').get(box, copy.id)).toEqual(copy.bytes)
+})
+
+describe.runIf(isThorough)('at length', () => {
+  it('an existing app adds two files', async () => {
+    await bundle('existing', plainWorker)
+    await buildPage('existing', '/signal', 'dist')
+    await visitInTurns((await startWorkerd({ project: 'existing' })).origin)
+  })
+
+  it('an app on a static host deploys the Worker alone', async () => {
+    const host = new Project()
+    onTestFinished(() => host.remove())
+    const pages = await host.serve('.')
+    await bundle('alone', workerAlone.replace('https://ada.github.io', pages), settings.replace(/.*"assets".*\n/, ''))
+    await buildPage('alone', (await startWorkerd({ project: 'alone' })).url, host.folder)
+    await visitInTurns(pages)
+  })
+
+  it.each([
+    ['preview', '--ip'],
+    ['dev', '--host'],
+  ])('npm run %s serves the app, signaling and mailboxes', async (script, hostFlag) => {
+    const port = String(await freePort())
+    const command = npmCommand(['run', script, '--', hostFlag, '127.0.0.1', '--port', port])
+    const child = spawn(...command, {
+      cwd: inApp(),
+      env: plainEnvironment(),
+      detached: true,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
+    onTestFinished(() => killGroup(child))
+    const url = `http://127.0.0.1:${port}/`
+    await expect.poll(async () => (await fetch(url)).ok, { timeout: 120_000, interval: 250 }).toBe(true)
+    const [ada, ben] = await people.meet(url)
+    const invitation = ada.url()
+    await work(ada, ben)
+    for (const page of [ben, ada]) await leave(page)
+    await sees(await people.open(invitation), 'Ship it')
+  })
+})

@@ -1,0 +1,81 @@
+/** People use the starter in Chromium, with its Worker on workerd. */
+import { afterEach, describe, expect, it } from 'vitest'
+import type { Room } from '../../src/index.js'
+import { isThorough } from '../thorough.js'
+import { expect as expectPage } from '../tools/desk.js'
+import { expectNoTimer, startWorkerd } from './kit.js'
+import { leave, People, press, sees, work } from './people.js'
+
+declare const room: Room
+
+const people = new People()
+afterEach(() => people.quit())
+
+it.each(['webrtc', 'server-relay'] as const)('two people share a lock and a note by %s', async (link) => {
+  const { origin } = await startWorkerd()
+  await work(...(await people.meet(origin, link)))
+})
+
+it('an invitation has everything after all have left and the runtime was killed', async () => {
+  const workerd = await startWorkerd()
+  const [ada, ben] = await people.meet(workerd.origin)
+  const invitation = ada.url()
+  await work(ada, ben)
+  await ben.evaluate(() => room.store.set('day', 'Friday'))
+  for (const page of [ben, ada]) await leave(page)
+  await people.quit()
+  await workerd.kill()
+  await workerd.start()
+
+  const cy = await people.open(invitation)
+  await sees(cy, 'Ship it')
+  await press(cy, 'Speak')
+  await sees(cy, 'You speak')
+  expect(await cy.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Friday' })
+})
+
+describe.runIf(isThorough)('at length', () => {
+  it.each(['webrtc', 'server-relay'] as const)(
+    'the object is reset: a holder by %s keeps the lock, and a third person joins',
+    async (link) => {
+      const workerd = await startWorkerd()
+      const [ada, ben] = await people.meet(workerd.origin, link)
+      await work(ada, ben)
+      const cy = await people.open('about:blank', link)
+      await workerd.reset()
+      await cy.goto(ada.url())
+      await press(cy, 'Speak')
+      await sees(cy, 'Another page speaks, 1 waiting')
+      await sees(cy, 'Ship it')
+      await sees(ben, 'You speak, 1 waiting')
+    },
+  )
+
+  it.each(['writes', 'all'] as const)(
+    'the storage refuses %s: people work, and are told that it is not passed on',
+    async (what) => {
+      const workerd = await startWorkerd()
+      await workerd.refuse(what)
+      const [ada, ben] = await people.meet(workerd.origin)
+      const invitation = ada.url()
+      await work(ada, ben)
+      // A follower tries the mailbox only for work of its own.
+      await ben.getByLabel('Note').fill('Ship it today')
+      const warning = 'will not see new work yet'
+      for (const page of [ada, ben]) await sees(page, warning)
+
+      await workerd.refuse('nothing')
+      for (const page of [ada, ben]) await expectPage(page.getByText(warning)).toBeHidden()
+      for (const page of [ben, ada]) await leave(page)
+      await sees(await people.open(invitation), 'Ship it today')
+    },
+  )
+
+  it('no timer runs after the last page has left', async () => {
+    const workerd = await startWorkerd()
+    const pages = await people.meet(workerd.origin)
+    expect((await workerd.counts()).timers).toBeGreaterThan(0)
+    for (const page of pages) await leave(page)
+    await expectNoTimer(workerd)
+  })
+})

@@ -1,0 +1,231 @@
+/** What signaling and mailboxes promise their clients, in each runtime. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { type IncomingMessage, request } from 'node:http'
+import { afterEach, expect, it, onTestFinished } from 'vitest'
+import type { ServerObjectOptions } from '../../src/cloudflare/index.js'
+import { httpStorage } from '../../src/mailbox/http.js'
+import type { MailboxStorage } from '../../src/shared/mailbox.js'
+import { box, type Copy, copyOf, put, sha256 } from '../../src/signaling/mailbox/test-mailbox.js'
+import { headLine, mailboxQuery } from '../../src/signaling/mailbox-protocol.js'
+import { writePacket } from '../../src/signaling/packet.js'
+import { type Refusal, refusals } from '../../src/signaling/protocol.js'
+import { pingFrame } from '../../src/signaling/stream-frame.js'
+import { Bench, enterMessage, type RawClient } from '../../src/signaling/test-kit.js'
+
+/** Starts a server that ends with the test. After `restart` it has the same URL and disk. */
+export type Start = (options?: ServerObjectOptions) => Promise<{ url: string; restart(): Promise<void> }>
+
+/** The default of the limit `copyBytes`. */
+export const largest: number = 8 * 2 ** 20
+
+export const storageAt = (url: string, address = 'room'): MailboxStorage => httpStorage({ url, address })
+export const mailboxUrl = (url: string): string => `${url.replace('ws', 'http')}?${mailboxQuery}`
+
+export function randomCopy(length: number): Copy {
+  const bytes = randomBytes(length)
+  return { id: sha256(bytes), bytes }
+}
+
+/** Declares the table's tests. */
+export function itServes(start: Start): void {
+  const bench = new Bench()
+  afterEach(() => bench.dispose())
+  itSignals(start, bench)
+  itCutsOnlyTheCulprit(start, bench)
+  itKeepsCopies(start)
+}
+
+async function expectRefusal(client: RawClient, reason: Refusal): Promise<void> {
+  expect((await client.closed).code).toBe(refusals[reason])
+  expect(await client.take('error')).toMatchObject({ code: reason })
+}
+
+function itSignals(start: Start, bench: Bench): void {
+  it('introduces the peers of one room, and tells them of a goodbye and of a broken socket', async () => {
+    const { url } = await start()
+    const ada = await bench.entered(url, 'room', 'ada')
+    const ben = await bench.entered(url, 'room', 'ben')
+    const cy = await bench.entered(url, 'room', 'cy')
+    expect(ben.answer.peers).toMatchObject([{ peerId: 'ada' }])
+    expect((await bench.entered(url, 'other', 'dan')).answer.peers).toEqual([])
+    ben.send({ type: 'signal', to: 'ada', data: 'größer 🎲' })
+    expect(await ada.take('signal')).toMatchObject({ from: 'ben', data: 'größer 🎲' })
+    await ben.close()
+    expect(await ada.take('peer-left')).toMatchObject({ peerId: 'ben' })
+    cy.socket.terminate()
+    expect(await ada.take('peer-left')).toMatchObject({ peerId: 'cy' })
+    await bench.entered(url, 'room', 'ada')
+    await expectRefusal(ada, 'replaced')
+  })
+
+  it('lets the first id of a room win, also after a restart', async () => {
+    const { url, restart } = await start()
+    for (const roomId of ['first', 'second', 'third']) {
+      if (roomId === 'third') await restart()
+      const peer = await bench.entered(url, 'room', roomId)
+      peer.send({ type: 'register', roomId, existing: false })
+      expect(await peer.take('registered')).toMatchObject({ roomId: 'first' })
+    }
+  })
+
+  it('says after a restart that a room may lack peers, until they are back', async () => {
+    const { url, restart } = await start()
+    await bench.entered(url, 'room', 'ada')
+    await restart()
+    expect((await bench.entered(url, 'room', 'ben')).answer.unsureMs).toBeGreaterThan(0)
+    await bench.entered(url, 'room', 'ada')
+    expect((await bench.entered(url, 'room', 'cy')).answer.unsureMs).toBeUndefined()
+  })
+
+  it('serves two rooms on one socket, through several of its pings', async () => {
+    const { url } = await start({ limits: { pingMs: 500, enterMs: 1_600 } })
+    const { socket } = await bench.raw(url)
+    const frames: string[] = []
+    socket.removeAllListeners('message').on('message', (data) => frames.push(String(data)))
+    socket.send(JSON.stringify(enterMessage('one', 'ada', { shares: true })))
+    await expectRefusal(await bench.raw(url), 'idle')
+    socket.send(`1${JSON.stringify(enterMessage('two', 'ada'))}`)
+    while (frames.length < 3) await once(socket, 'message')
+    expect(frames.map((frame) => frame.split(',')[0])).toEqual([
+      '{"type":"shared"',
+      '{"type":"entered"',
+      '1{"type":"entered"',
+    ])
+  })
+
+  it('relays more than it buffers, and slows a room at its quota', async () => {
+    const { url } = await start({ limits: { relayBytesBurst: 1_000, relayBytesPerSecond: 5_000_000 } })
+    const ada = await bench.entered(url, 'room', 'ada', { relays: true })
+    const { socket } = await bench.entered(url, 'room', 'ben', { relays: true })
+    socket.removeAllListeners('message')
+    for (let count = 0; count < 30; count++) {
+      const packet = { lane: 'bulk', body: randomBytes(60_000) } as const
+      ada.socket.send(writePacket({ ...packet, peerId: 'ben' }))
+      const [frame] = await once(socket, 'message')
+      expect(sha256(frame)).toBe(sha256(writePacket({ ...packet, peerId: 'ada' })))
+      socket.send(JSON.stringify({ type: 'signal', to: 'ada', data: 'got it' }))
+      await ada.take('signal')
+    }
+    expect(await ada.take('slowed')).toMatchObject({ max: 5_000_000 })
+  })
+
+  it('refuses the sockets and the mailbox requests of a foreign origin, and lets its page read why', async () => {
+    const { url } = await start({ origins: ['https://*.example.org'] })
+    await (await bench.raw(url, { origin: 'https://ada.example.org' })).settle()
+    const headers = { origin: 'https://example.com' }
+    await expectRefusal(await bench.raw(url, headers), 'origin')
+    const answer = await fetch(mailboxUrl(url), {
+      method: 'POST',
+      headers,
+      body: headLine({ type: 'list', room: 'room', box }),
+    })
+    expect(answer.headers.get('access-control-allow-origin')).toBe(headers.origin)
+    expect(await answer.json()).toMatchObject({ refused: 'origin' })
+  })
+
+  it('limits the sockets of one network address', async () => {
+    const { url } = await start({ limits: { connectionsPerAddress: 1 } })
+    const from = (address: string) => bench.raw(url, { 'cf-connecting-ip': address, 'x-forwarded-for': address })
+    await (await from('2001:db8::1')).settle()
+    await expectRefusal(await from('2001:db8::2'), 'address-full')
+    await (await from('2001:db8:1::1')).settle()
+  })
+}
+
+function itCutsOnlyTheCulprit(start: Start, bench: Bench): void {
+  it.each<[Refusal, string, (string | Buffer)[]]>([
+    ['malformed', 'text that is no JSON', ['{']],
+    ['malformed', 'bytes before it has entered', [Buffer.of(1)]],
+    ['too-large', 'a large frame', ['x'.repeat(70_000)]],
+    ['too-large', 'a huge frame', ['x'.repeat(200_000)]],
+    ['rate', 'without a pause', Array(2_000).fill(pingFrame)],
+  ])('closes as %s a client that sends %s, and other rooms go on', async (reason, _, frames) => {
+    const { url } = await start()
+    const bystander = await bench.entered(url, 'other', 'ada')
+    const { socket, closed } = await bench.raw(url)
+    for (const frame of frames) socket.send(frame)
+    expect((await closed).code).toBe(refusals[reason])
+    await bystander.settle()
+  })
+
+  it('cuts a client that stops reading, and its room goes on', async () => {
+    const { url } = await start({ limits: { messagesBurst: 10_000 } })
+    const ada = await bench.entered(url, 'room', 'ada', { relays: true })
+    const ben = await bench.entered(url, 'room', 'ben', { relays: true })
+    ben.socket.removeAllListeners('message').pause()
+    const packet = writePacket({ peerId: 'ben', lane: 'bulk', body: randomBytes(60_000) })
+    for (let count = 0; count < 500 && !ada.inbox.all.some(({ type }) => type === 'peer-left'); count++) {
+      ada.socket.send(packet)
+      await ada.settle()
+    }
+    expect(await ada.take('peer-left')).toMatchObject({ peerId: 'ben' })
+    await ada.settle()
+  })
+}
+
+function itKeepsCopies(start: Start): void {
+  const [one, two, three] = [copyOf('one'), copyOf('two'), copyOf('three')]
+
+  it('replaces only the named copies, keeps the boxes of rooms apart, and has them after a restart', async () => {
+    const { url, restart } = await start()
+    const storage = storageAt(url)
+    expect(await storage.list(box)).toEqual([])
+    for (const copy of [one, two, two]) await put(storage, copy)
+    await put(storage, three, one, three, copyOf('gone'))
+    await put(storageAt(url, 'other'), one, two)
+    await restart()
+    await expect
+      .poll(async () => (await storage.list(box)).sort(), { timeout: 10_000 })
+      .toEqual([two.id, three.id].sort())
+    for (const { id, bytes } of [two, three]) expect(await storage.get(box, id)).toEqual(bytes)
+    expect(await storage.get(box, one.id)).toBeUndefined()
+  })
+
+  it('stores a copy of 8 MiB, and refuses one more byte and a torn copy by name', async () => {
+    const storage = storageAt((await start()).url)
+    const copy = randomCopy(largest)
+    await put(storage, copy)
+    await expect(put(storage, randomCopy(largest + 1), copy)).rejects.toThrow('copyBytes=8388608')
+    await expect(put(storage, { ...one, id: two.id }, copy)).rejects.toMatchObject({ reason: 'damaged' })
+    expect(sha256((await storage.get(box, copy.id)) ?? '')).toBe(copy.id)
+  })
+
+  it('keeps what it has when it is full, and has room again after a copy shrinks', async () => {
+    const storage = storageAt((await start({ mailbox: { limits: { bytes: 5_000_000, copies: 2 } } })).url)
+    const [first, second] = [randomCopy(4_000_000), randomCopy(4_000_000)]
+    await put(storage, first)
+    await expect(put(storage, second)).rejects.toThrow('bytes=5000000')
+    await put(storage, one, first)
+    await put(storage, second)
+    await expect(put(storage, two)).rejects.toThrow('copies=2')
+    expect(await storage.get(box, one.id)).toEqual(one.bytes)
+  })
+
+  it.each([
+    ['an upload', 'stalls'],
+    ['an upload', 'breaks off'],
+    ['a download', 'stalls'],
+    ['a download', 'breaks off'],
+  ])('frees the memory of %s that %s', async (transfer, fault) => {
+    const stalledMs = fault === 'stalls' ? 500 : 60_000
+    const { url } = await start({ mailbox: { limits: { transferBytes: 1, stalledMs } } })
+    const { id, bytes } = randomCopy(largest)
+    const storage = storageAt(url)
+    const call = request(mailboxUrl(url), { method: 'POST' }).on('error', () => {})
+    onTestFinished(() => void call.destroy())
+    const answered = new Promise<IncomingMessage>((resolve) => call.on('response', resolve))
+    if (transfer === 'a download') {
+      await put(storage, { id, bytes })
+      call.end(headLine({ type: 'get', room: 'room', box, id }))
+      await answered
+    } else {
+      call.write(headLine({ type: 'put', room: 'room', box, id, bytes: largest, replaces: [] }))
+      await new Promise((resolve) => call.write(bytes.subarray(0, -1), resolve))
+      if (fault === 'stalls') expect(String(await once(await answered, 'data'))).toContain('stalledMs')
+    }
+    if (fault === 'breaks off') call.destroy()
+    await expect.poll(() => put(storage, one).then(() => 'stored', String), { timeout: 20_000 }).toBe('stored')
+    expect((await storage.list(box)).includes(id)).toBe(transfer === 'a download')
+  })
+}
