@@ -12,8 +12,8 @@ import { median } from './samples.js'
 const seconds = Number(process.argv[2])
 /** The time between two keys, ms: 60 words a minute. */
 const keyMs = 200
-/** How long a new room is left alone, ms. Its first copies are sent by then, and its relayed link has ended. */
-const settleMs = 10_000
+/** How long a new room is left alone, ms. Its first link is relayed, and a page probes its server for 20 s after that. */
+const settleMs = 30_000
 const socketCount = 1_000
 const counted = ['requests', 'messages', 'rowsWritten', 'rowsRead'] as const satisfies (keyof Counts)[]
 

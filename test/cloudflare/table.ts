@@ -47,6 +47,8 @@ function itSignals(start: Start, bench: Bench): void {
     const ada = await bench.entered(url, 'room', 'ada')
     const ben = await bench.entered(url, 'room', 'ben')
     const cy = await bench.entered(url, 'room', 'cy')
+    // Compression takes about 200 KB for each socket, and a small frame could expand to megabytes.
+    expect(ada.socket.extensions).toBe('')
     expect(ben.answer.peers).toMatchObject([{ peerId: 'ada' }])
     expect((await bench.entered(url, 'other', 'dan')).answer.peers).toEqual([])
     ben.send({ type: 'signal', to: 'ada', data: 'größer 🎲' })
