@@ -89,6 +89,8 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
 
   it('a person returns alone, keeps her lock when the last leaver comes, and no clap is lost', async () => {
     const { ann, bob, link } = await meet()
+    // With the mailbox, the two would not work apart.
+    for (const one of [ann, bob]) await one.cutMailbox('fail')
     await ann.close()
     for (let claps = 0; claps < 3; claps++) await bob.press('Applause')
     await bob.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Bob'))))
@@ -99,6 +101,9 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     for (let claps = 0; claps < 2; claps++) await ann.press('Applause')
     await ann.page.evaluate(() => Promise.all(['title', 'place'].map((key) => room.store.set(key, 'of Ann'))))
     await ann.sees('Applause: 3')
+    await ann.sees('This page may lack what the others did')
+    if (hosting === 'npm run dev') await ann.sees('People who are not here will not see new work yet')
+    await photograph(ann, 'alone')
 
     await bob.open(link)
     await bob.page.waitForFunction(() => 'room' in window)
@@ -204,18 +209,23 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     await buzz(bob)
   })
 
-  it("a developer clears the site's data: one click starts her room again", async () => {
+  it("a developer clears the site's data: her room comes from the mailbox, or one click starts it again", async () => {
     const ann = new Visitor(maker.folder)
     await ann.open(url)
     await ann.sees('Only this page is here')
+    const hasMailbox = hosting === 'npm run dev'
+    await ann.press('Applause')
+    await ann.sees('Applause: 1')
+    await expect(ann.page.getByText('Saving…')).toBeHidden()
     const link = ann.page.url()
     await ann.page.goto('about:blank')
     const session = await ann.page.context().newCDPSession(ann.page)
     await session.send('Storage.clearDataForOrigin', { origin: new URL(url).origin, storageTypes: 'all' })
     await ann.open(link)
-    await ann.sees('No member was found')
-    await photograph(ann, 'no-member')
-    for (const button of ['Start this room again', 'Speak']) await ann.press(button)
+    await ann.sees(hasMailbox ? 'Applause: 1' : 'No member was found')
+    await photograph(ann, hasMailbox ? 'restored' : 'no-member')
+    if (!hasMailbox) await ann.press('Start this room again')
+    await ann.press('Speak')
     await ann.sees('You speak')
     await ann.close()
     await returnAlone(ann, link)

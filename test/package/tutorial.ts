@@ -25,7 +25,9 @@ export async function followTutorial(app: Project): Promise<void> {
   await atDesk(app.folder, async (desk) => {
     const { a, b } = desk
     const dev = (...flags: string[]) => desk.start('run', 'dev', '--', '--host', '127.0.0.1', ...flags)
-    await share(desk, (await dev('--port', String(await freePort()))).url)
+    const local = (await dev('--port', String(await freePort()))).url
+    await inviteLater(desk, local)
+    await share(desk, local)
     await b.reload()
     await expect(b.getByLabel('Note')).toHaveText('Ship it')
     await typeTogether(desk)
@@ -35,6 +37,7 @@ export async function followTutorial(app: Project): Promise<void> {
     const { url, output } = await desk.start('run', 'lan', '--', '--host', '127.0.0.1', '--port', '0')
     expect(url).toMatch(/^https:/)
     await expect.poll(output).toContain(encodeQR(url, 'ascii', { border: 4 }).trim())
+    await inviteLater(desk, url)
     await share(desk, url)
     const code = (await a.locator('img').getAttribute('src')) ?? ''
     expect(decodeURIComponent(code)).toContain(encodeQR(a.url(), 'svg', { border: 4 }))
@@ -143,6 +146,21 @@ async function share({ a, b }: Pick<Desk, 'a' | 'b'>, url: string): Promise<void
     await press(page, button)
     await expect(b.locator('#microphone')).toHaveText(words)
   }
+}
+
+/** The second page opens an invitation after the first has left. */
+async function inviteLater({ a, b }: Desk, url: string): Promise<void> {
+  await a.goto(url)
+  await expect(a.locator('#status')).toHaveText('Only this page is here')
+  // Polling from outside could miss so short a notice.
+  const saving = a.waitForFunction(() => /Saving….*For later/s.test(document.body.innerText))
+  await Promise.all([saving, a.getByLabel('Note').fill('For later')])
+  await expect(a.getByText('Saving…')).toBeHidden()
+  const invitation = a.url()
+  await a.goto('about:blank')
+  await b.goto(invitation)
+  await expect(b.getByLabel('Note')).toHaveText('For later')
+  await expect(b.locator('#delivery')).toHaveText('Saved work reaches people who come later.')
 }
 
 /** Both pages type at once, one at each end of the note. Each keeps its letters and its caret. */

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { type BrowserContext, chromium, type Page } from '@playwright/test'
 import { onTestFinished } from 'vitest'
-import { chromiumArgs, ensureChromium } from '../../scripts/chromium.js'
+import { chromiumArgs } from '../../scripts/chromium.js'
 import { stoppable } from '../browser/stoppable.js'
+import { testChromium } from '../chromium.js'
 import { expect } from '../tools/desk.js'
 
 export class Visitor {
@@ -26,7 +27,7 @@ export class Visitor {
   }
 
   async open(url: string): Promise<void> {
-    const options = { executablePath: ensureChromium().path, args: [...chromiumArgs] }
+    const options = { executablePath: testChromium(), args: [...chromiumArgs] }
     this.#browser ??= await chromium.launchPersistentContext(this.#profile, options)
     this.page = (await this.#browser.newPage()).on('pageerror', (error) => this.#errors.push(error))
     this.page.setDefaultTimeout(120_000)
@@ -43,6 +44,17 @@ export class Visitor {
     this.mend()
     await this.#browser?.close()
     this.#browser = null
+  }
+
+  /** SIGKILL for the whole browser. Its profile can be opened again. */
+  async kill(): Promise<void> {
+    await (await stoppable(this.page.context())).kill()
+    this.#browser = null
+  }
+
+  /** From now until the browser ends, its requests to a mailbox fail or get no answer. Signaling goes on. */
+  async cutMailbox(how: 'fail' | 'hang'): Promise<void> {
+    await this.page.context().route(/comity-mailbox/, (route) => how === 'fail' && route.abort())
   }
 
   press(name: string): Promise<void> {

@@ -8,6 +8,7 @@ import { abroad, allInOne, get, night, ready, set, storeOf, visit } from '../sce
 import { blankPage, guideOptions, RecipeStory } from './harness.js'
 
 vi.mock('comity', () => import('../../src/index.js'))
+vi.mock('comity/mailbox', () => import('../../src/mailbox/index.js'))
 afterEach(() => void vi.unstubAllGlobals())
 
 // The starter has compiler options of its own, so `tsc` must not follow these imports.
@@ -137,6 +138,23 @@ it('says that waiting writes are not saved, and blames no other page for a missi
   page.setOnline(true)
   expect(page.status).toBe('Only this page is here')
 })
+
+it.each(['first', 'last'])(
+  'without a mailbox, the %s to leave returns alone, and reads that work may be missing',
+  async (order) => {
+    const story = new RecipeStory('alone', abroad)
+    const [a, b] = (await story.open(1, 1)) as [SimTab, SimTab]
+    await night(story, ...(order === 'first' ? [a, b] : [b, a]))
+    const ann = visit(story, guideOptions, a)
+    const page = await look(story, ann)
+    await allInOne(story, [ann, visit(story, guideOptions, a)])
+    expect(page.texts('#delivery').join()).toContain('may lack what the others did')
+    const ben = visit(story, guideOptions, b)
+    await allInOne(story, [ann, ben])
+    await night(story, ben)
+    expect(page.texts('#delivery')).toEqual([''])
+  },
+)
 
 it('counts no keeper as a page', async () => {
   const story = new RecipeStory('keeper', abroad)

@@ -1,15 +1,16 @@
 import type { Room } from 'comity'
 import { showConflicts } from './conflicts.ts'
+import { showDelivery } from './delivery.ts'
 import { create, notice } from './notice.ts'
 import { isOffline, watchNetwork } from './status.ts'
 
 /** The page offers to go on after this long without a majority, ms. Shorter outages mostly end by themselves. */
 const offerAfter = 10_000
 
-/** Shows what needs the person's decision: a wait that may not end, and conflicts. Returns a function that ends this. */
+/** Shows whether work reaches absent people, a way out of a long wait, and conflicts. Returns a function that ends this. */
 export function showNotices(room: Room, parent: HTMLElement): () => void {
   parent.replaceChildren()
-  const stops = [showWayOut, showConflicts].map((show) => show(room, parent.appendChild(create('div'))))
+  const stops = [showDelivery, showWayOut, showConflicts].map((show) => show(room, parent.appendChild(create('div'))))
   return () => {
     for (const stop of stops) stop()
   }

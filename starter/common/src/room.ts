@@ -1,4 +1,5 @@
 import { createSecret, join, type Room, type Waiting } from 'comity'
+import { mailbox } from 'comity/mailbox'
 import { nostr } from 'comity/nostr'
 import { readMeeting } from './meeting.ts'
 import { watchStatus } from './status.ts'
@@ -32,6 +33,8 @@ export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text
     secret,
     create: !isInvitation,
     signaling: relays.length > 0 ? [...servers, nostr({ relays })] : servers,
+    // The server keeps a sealed copy of the room, so work reaches people who are not online together.
+    ...(servers[0] && { mailbox: mailbox(servers[0]) }),
     ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),
     // With a signaling server, links begin on its relay while WebRTC connects.
     relayFirst: true,

@@ -30,7 +30,7 @@ export function App({ room, status }: { room: Room | null; status: string }): Re
   )
 }
 
-/** A way out of a long wait, and the writes that conflict after a time apart. */
+/** Whether work reaches absent people, a way out of a long wait, and the writes that conflict after a time apart. */
 function Notices({ room }: { room: Room }): ReactNode {
   const parent = useRef<HTMLDivElement>(null)
   useEffect(() => showNotices(room, parent.current as HTMLElement), [room])
