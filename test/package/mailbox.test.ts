@@ -1,0 +1,259 @@
+/** People who are not online together, with the installed package, its server as a process, and profiles on disk. */
+import process from 'node:process'
+import { setTimeout as pass } from 'node:timers/promises'
+import type { Square } from 'chess.js'
+import { afterAll, beforeAll, beforeEach, describe, it, onTestFinished } from 'vitest'
+import type { Text } from 'yjs'
+import type { Action, Game } from '../../examples/chess/rules.js'
+import { findFirefox } from '../../scripts/firefox.js'
+import type { Guests } from '../../src/guests/index.js'
+import type { Lock, Room } from '../../src/index.js'
+import type { Replicated } from '../../src/reducer/index.js'
+import { launchFirefox } from '../browser/firefox.js'
+import { isThorough } from '../thorough.js'
+import { expect } from '../tools/desk.js'
+import { Project } from '../tools/project.js'
+import { publishTrip, type Server, startServer } from './trip-app.js'
+import { Visitor } from './visitors.js'
+
+// The globals of a member's page.
+declare const room: Room
+declare const game: Replicated<Game, Action>
+declare const note: Text
+declare const guests: Guests
+declare const held: Lock
+
+const firefox = findFirefox()
+const isSaved = "room.unsaved.current === 0 && box.current.state === 'current'"
+/** What a page shows after `plan`. */
+const planned = 'Our trip / Rome / Ann / Pack boots'
+
+async function plan(): Promise<void> {
+  note.insert(0, 'Pack boots')
+  await Promise.all([
+    room.store.set('title', 'Our trip'),
+    room.variable('place').set('Rome'),
+    game.dispatch({ type: 'sit', name: 'Ann' }),
+  ])
+}
+
+/** Does not wait for the room to be ready, so the next call is made as early as a person can make it. */
+async function enter(visitor: Visitor, link: string): Promise<void> {
+  await visitor.open(link)
+  await visitor.page.waitForFunction(() => 'room' in window)
+}
+
+async function leave(visitor: Visitor): Promise<void> {
+  await visitor.page.waitForFunction(isSaved)
+  expect(await visitor.page.evaluate(() => room.unmerged.loaded.then(() => room.unmerged.current))).toEqual([])
+  await visitor.close()
+}
+
+/** Waits until these pages are the room's voters, and linked without the server. */
+async function meet(...visitors: Visitor[]): Promise<void> {
+  const areLinked = (count: number): boolean =>
+    room.members.current.filter(({ self, link, role }) => role === 'voter' && (self || link === 'webrtc')).length ===
+    count
+  for (const { page } of visitors) await page.waitForFunction(areLinked, visitors.length)
+}
+
+describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout: 300_000 }, () => {
+  let project: Project
+  let site: string
+  let server: Server
+  beforeAll(async () => {
+    project = new Project()
+    site = await publishTrip(project)
+  })
+  afterAll(() => project.remove())
+  beforeEach(async () => {
+    server = await startServer(project)
+  })
+  const home = (): string => `${site}?signaling=${server.url}`
+  const person = (): Visitor => new Visitor(project.folder)
+
+  /** Ann founds a room and fills it. Her page stays open. */
+  async function found(): Promise<{ ann: Visitor; ben: Visitor; cy: Visitor; link: string }> {
+    const ann = person()
+    await enter(ann, home())
+    await ann.page.evaluate(plan)
+    return { ann, ben: person(), cy: person(), link: ann.page.url() }
+  }
+
+  it('[X2] an invitation shows all kinds of data after all have left and the server was killed', async () => {
+    const { ann, ben, link } = await found()
+    await leave(ann)
+    await server.kill()
+    await server.start()
+    await enter(ben, link)
+    await ben.sees(planned)
+    await ben.page.evaluate(() => room.ready)
+  })
+
+  it.skipIf(!firefox)('[X2] so does an invitation from Firefox, in Firefox and in Chromium', async () => {
+    const browser = await launchFirefox(firefox?.path ?? '')
+    onTestFinished(() => browser.close())
+    const ann = await browser.newPage()
+    await ann.goto(home())
+    await expect.poll(() => ann.evaluate(() => 'room' in window)).toBe(true)
+    await ann.evaluate(plan)
+    await expect.poll(() => ann.evaluate(isSaved)).toBe(true)
+    const link = await ann.evaluate(() => location.href)
+    await ann.close()
+    await server.kill()
+    await server.start()
+    // Another context has storage of its own.
+    const ben = await (await browser.createBrowserContext()).newPage()
+    await ben.goto(link)
+    await expect.poll(() => ben.evaluate(() => document.body.textContent)).toContain(planned)
+    await ben.close()
+    const cy = person()
+    await enter(cy, link)
+    await cy.sees(planned)
+  })
+
+  it('[X3] three people who never meet count, take a seat, vote and play chess as in one room', async () => {
+    const { ann, ben, cy, link } = await found()
+    await leave(ann)
+    const move = (after: number, from: Square, to: Square): Action => ({ type: 'move', after, from, to })
+    const visits: [Visitor, Action | null][] = [
+      [ben, { type: 'sit', name: 'Ben' }],
+      [cy, null],
+      [ann, move(0, 'e2', 'e4')],
+      [ben, move(1, 'e7', 'e5')],
+      [ann, move(2, 'g1', 'f3')],
+      [cy, null],
+    ]
+    let last = { token: -1, phase: -1 }
+    let moves: string[] = []
+    for (const [before, [visitor, action]] of visits.entries()) {
+      await enter(visitor, link)
+      const { token, phase, plies, ...counts } = await visitor.page.evaluate(async (action) => {
+        const read = (await room.store.get('visits'))?.value ?? 0
+        await game.loaded
+        if (action) await game.dispatch(action)
+        return {
+          read,
+          token: Number(await room.locks.request('plan', (lock) => lock.token)),
+          phase: (await room.barrier('vote', { parties: 1, count: 'users' }).wait()).phase,
+          hasSeat: await room.store.compareAndSet('seat', { revision: 0 }, room.user),
+          ticket: await room.counter('tickets').add(),
+          sum: (await room.store.update<number>('visits', (count = 0) => count + 1)).value,
+          plies: game.confirmed.plies.map(({ san }) => san),
+        }
+      }, action)
+      expect(counts).toEqual({ read: before, hasSeat: before === 0, ticket: before + 1, sum: before + 1 })
+      expect(token).toBeGreaterThan(last.token)
+      expect(phase).toBeGreaterThan(last.phase)
+      last = { token, phase }
+      moves = plies
+      await leave(visitor)
+    }
+    expect(moves).toEqual(['e4', 'e5', 'Nf3'])
+  })
+
+  it('[X3] a guest that Ben has revoked stays out when Ann returns alone, and another gets in', async () => {
+    const { ann, ben, cy, link } = await found()
+    const invite = (): Promise<string> => ann.page.evaluate(() => guests.invite({ role: 'reader' }))
+    const [revoked, valid] = [await invite(), await invite()]
+    await leave(ann)
+    await enter(ben, link)
+    await ben.page.evaluate((ticket) => guests.revoke(ticket), revoked)
+    await ben.close()
+    // This guest already waits when Ann's page starts.
+    await cy.open(`${home()}&ticket=${revoked}`)
+    await enter(ann, link)
+    await cy.sees('Refused: revoked')
+    expect(await cy.page.locator('body').innerText()).not.toContain('Our trip')
+    await cy.open(`${home()}&ticket=${valid}`)
+    await cy.sees('Our trip')
+  })
+
+  it('[X4] a killed browser has delivered its work once "Saving…" has gone, and otherwise does at its next visit', async () => {
+    const { ann, ben, link } = await found()
+    await ann.page.waitForFunction(() => !document.body.textContent?.includes('Saving…'))
+    await ann.kill()
+    await enter(ben, link)
+    await ben.sees(planned)
+    await ben.page.evaluate(() => room.ready)
+
+    // Ben's uploads hang, so the kill surely comes before his copy arrives.
+    await ben.cutMailbox('hang')
+    await ben.page.evaluate(() => room.store.set('title', 'Our tour'))
+    await ben.sees('Saving…')
+    await ben.kill()
+    await enter(ann, link)
+    expect(await ann.page.evaluate(() => room.store.get('title'))).toMatchObject({ value: 'Our trip' })
+    await ann.page.evaluate(() => room.store.set('day', 'Monday'))
+    await leave(ann)
+    for (const visitor of [ben, ann]) {
+      await enter(visitor, link)
+      const read = () => Promise.all(['title', 'day'].map((key) => room.store.get(key)))
+      expect(await visitor.page.evaluate(read)).toMatchObject([{ value: 'Our tour' }, { value: 'Monday' }])
+      await leave(visitor)
+    }
+  })
+
+  it('[X2] two who arrive at once have one history and one holder, as newcomers and on their return', async () => {
+    const { ann, ben, cy, link } = await found()
+    await leave(ann)
+    for (const visitor of [ben, cy]) await visitor.open('about:blank')
+    for (let round = 0; round < (isThorough ? 6 : 2); round++) {
+      const race = async (visitor: Visitor) => {
+        await enter(visitor, link)
+        return visitor.page.evaluate(async () => ({
+          holds: (await room.locks.acquire('plan', { ifAvailable: true })) !== null,
+          ticket: await room.counter('tickets').add(),
+        }))
+      }
+      const results = await Promise.all([ben, cy].map(race))
+      expect(results.filter(({ holds }) => holds)).toHaveLength(1)
+      expect(new Set(results.map(({ ticket }) => ticket))).toEqual(new Set([2 * round + 1, 2 * round + 2]))
+      for (const visitor of [ben, cy]) await leave(visitor)
+    }
+  })
+
+  it('[X2][X4] three work on through an outage of 20 s, a newcomer right after it gets no held lock, and the copy follows', async () => {
+    const { ann, ben, cy, link } = await found()
+    const [dan, eve] = [person(), person()]
+    for (const visitor of [ben, cy]) await enter(visitor, link)
+    await dan.open('about:blank')
+    await meet(ann, ben, cy)
+    await ann.page.evaluate(async () => void Object.assign(window, { held: await room.locks.acquire('plan') }))
+    /** The lower quartile of the times for a lock with a write, ms. A busy machine moves it less than the median. */
+    const measure = (): Promise<number> =>
+      ben.page.evaluate(async () => {
+        const times: number[] = []
+        for (let turn = 0; turn < 40; turn++) {
+          const start = performance.now()
+          await room.locks.request('turn', (fence) => room.store.set('turn', turn, { fence }))
+          times.push(performance.now() - start)
+        }
+        return times.sort((a, b) => a - b)[10] ?? Number.NaN
+      })
+    const before = await measure()
+
+    await server.kill()
+    // So long that the pages dial only rarely by its end.
+    const outage = pass(20_000)
+    const during = await measure()
+    console.log(`a lock with a write: ${before.toFixed(1)} ms with the server, ${during.toFixed(1)} ms without`)
+    expect(during / before).toBeLessThan(4)
+    await cy.page.evaluate(() => room.store.set('title', 'Our tour'))
+    for (const visitor of [ann, ben, cy]) {
+      await visitor.sees('People who are not here will not see new work yet')
+      await expect(visitor.page.getByText('Saving…')).toBeHidden()
+    }
+    await outage
+    await server.start()
+
+    await enter(dan, link)
+    expect(await dan.page.evaluate(() => room.locks.acquire('plan', { ifAvailable: true }).then(Boolean))).toBe(false)
+    await cy.page.waitForFunction(isSaved)
+    for (const visitor of [ann, ben, cy]) await visitor.sees('Saved work reaches people who come later')
+    expect(await ann.page.evaluate(() => held.state)).toBe('held')
+    await Promise.all([ann, ben, cy, dan].map((visitor) => visitor.kill()))
+    await enter(eve, link)
+    await eve.sees('Our tour / Rome')
+  })
+})
