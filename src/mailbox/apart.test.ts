@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { peerOf } from '../client/entry-peer.js'
 import { replicate } from '../reducer/index.js'
+import { mailbox } from './index.js'
 import { planTrip, TestStorage } from './test-trip.js'
 
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
@@ -100,4 +101,31 @@ describe('[X1][X3] histories that have parted', () => {
     expect(ann.room.unmerged.current).toMatchObject([{ key: 'plan', reason: 'pending' }])
     await ann.saved()
   })
+})
+
+it("[X3] a copy's write leaves the list when its carrier's own history ends for that copy's", async () => {
+  const storage = new TestStorage()
+  const { enter, network, done } = await planTrip(storage)
+  let isCut = false
+  const ofBob = Object.assign(new TestStorage(), { copies: storage.copies })
+  ofBob.before = () => isCut && Promise.reject(new Error('down'))
+  const [ann] = [await enter('ann'), await enter('cat')]
+  const bob = await enter('bob', { mailbox: mailbox(ofBob) })
+  await network.settle()
+  isCut = true
+  network.partition(['bob'])
+  await ann.set('day', 'Tuesday')
+  await network.settle()
+  await done(bob.room.recover({ acceptDataLoss: true }))
+  // His history is the longer one, so he carries her copy. Hers is the original, so it wins when they meet.
+  for (let i = 0; i < 10; i++) await bob.set('day', 'Friday')
+  await done(bob.room.unmerged.loaded)
+  const listed = () => bob.room.unmerged.current.map(({ value }) => value)
+  await network.advance(1_000)
+  isCut = false
+  await bob.saved()
+  expect(listed()).toEqual(['Tuesday'])
+  network.heal()
+  await network.advance(8_000)
+  expect([await bob.store(), listed()]).toEqual([{ day: 'Tuesday' }, ['Friday']])
 })

@@ -6,14 +6,21 @@ import { isCopyId } from '../../shared/reducer-copy.js'
 
 /**
  * Stores what is left of an ended store after a pass over it. The store itself is dropped unless
- * a record is `pending`. Never rejects.
+ * a record is `pending`. So are the earlier records for which `hasArrived` holds. Never rejects.
  */
-export function settleStore(records: MergeRecords, id: string, left: readonly UnmergedRecord[]): Promise<void> {
+export function settleStore(
+  records: MergeRecords,
+  id: string,
+  left: readonly UnmergedRecord[],
+  hasArrived?: (record: UnmergedRecord) => unknown,
+): Promise<void> {
   return records
     .update((merges) => {
       // Another tab has finished this store.
       if (!merges.ended.some((store) => store.id === id)) return merges
-      const others = merges.unmerged.filter(({ from, reason }) => from !== id || reason !== 'pending')
+      const others = merges.unmerged.filter(
+        (one) => (one.from !== id || one.reason !== 'pending') && !hasArrived?.(one),
+      )
       const isPending = left.some(({ reason }) => reason === 'pending')
       const ended = merges.ended
         .filter((store) => isPending || store.id !== id)
