@@ -1,6 +1,6 @@
 /**
  * `npm start`: builds the demo's pages and serves them, with a signaling server beside them that a page may stop and start.
- * The server knows nothing of the document and the game: their state is the peers' alone.
+ * The server decides nothing about the document and the game. It only keeps each room's copy in a mailbox.
  *
  * $PORT: the first port to try (default 5173); the next ones follow while a port is taken.
  * $HOST: the address to listen on (default: this machine only).
@@ -31,18 +31,18 @@ const portTries = 20
 class SignalingSwitch {
   readonly #http: Server
   readonly #origins: readonly string[] | null
-  readonly #stateFile: string
+  readonly #folder: string
   #current: SignalingServer | null = null
   #last: Promise<void> = Promise.resolve()
 
   /**
-   * `origins`: the public ones, which may connect besides the pages of this machine; null: every origin may. `stateFile`: by it a server that a page has
-   * stopped and started knows its rooms.
+   * `origins`: the public ones, which may connect besides the pages of this machine; null: every origin may. `folder`: by it a server that a page has
+   * stopped and started knows its rooms and has their mailboxes.
    */
-  constructor(http: Server, origins: readonly string[] | null, stateFile: string) {
+  constructor(http: Server, origins: readonly string[] | null, folder: string) {
     this.#http = http
     this.#origins = origins
-    this.#stateFile = stateFile
+    this.#folder = folder
   }
 
   get running(): boolean {
@@ -56,7 +56,8 @@ class SignalingSwitch {
       this.#current ??= await createSignalingServer({
         server: this.#http,
         path: signalingPath,
-        stateFile: this.#stateFile,
+        stateFile: join(this.#folder, 'rooms.json'),
+        mailbox: { directory: join(this.#folder, 'mailbox') },
         settleMs,
         // The public addresses are those of a tunnel or a proxy.
         trustProxy: this.#origins !== null && this.#origins.length > 0,
@@ -219,7 +220,7 @@ async function main(): Promise<void> {
   const http = lan ? createHttps(await keptCertificate(keptCertificateFile(), addresses, warn)) : createServer()
   // Its own, and gone with it: when the demo is started again, the browsers of before may be closed.
   const folder = await mkdtemp(join(tmpdir(), 'comity-demo-'))
-  const signaling = new SignalingSwitch(http, host === undefined ? origins : null, join(folder, 'rooms.json'))
+  const signaling = new SignalingSwitch(http, host === undefined ? origins : null, folder)
   http.on('request', createListener({ signaling, files, origins }))
   const { port, closeSecond } = await listenOnFree(http, first, host)
   await signaling.start()

@@ -182,6 +182,6 @@ void openRoomPage({
   },
   render: () => board?.refresh(),
   describe: () => null,
-  pause: 'Go on: the others get your changes when you meet again.',
+  pause: 'Go on: the others get your changes when you are connected again.',
   needsMajority: false,
 })

@@ -1,4 +1,4 @@
-/** A text that this browser wrote while it was apart and that the merge has not carried over, beside the document's text. */
+/** A text from a time apart that the merge has not carried over, beside the document's text. */
 import type { Room, Unmerged } from '../../src/index.js'
 import { button, el, messageOf, setText } from '../frame/dom.js'
 import type { Person } from '../frame/person.js'
@@ -7,9 +7,10 @@ import { parseStored, type Stored } from './stored.js'
 
 const explanations: Record<Unmerged['reason'], string> = {
   changed: 'This paragraph was changed on both sides while you were apart. Which text stays?',
-  conditional: 'Your text was not carried over, since the document changed while you were apart. Which text stays?',
-  limit: 'Your text was not carried over, since the room is full. Which text stays?',
-  pending: 'Your text from the time apart is carried over when this paragraph is free.',
+  conditional:
+    'The other text was not carried over, since the document changed while you were apart. Which text stays?',
+  limit: 'The other text was not carried over, since the room is full. Which text stays?',
+  pending: 'The other text from the time apart is carried over when this paragraph is free.',
 }
 
 export class Conflict {
@@ -19,7 +20,7 @@ export class Conflict {
   readonly #explanation = el('p')
   readonly #failure = el('p', { class: 'failure', hidden: true })
   readonly #theirs = new Version('In the document', 'Keep this text', 'theirs', () => void this.#choose('theirs'))
-  readonly #mine = new Version('Yours', 'Use my text', 'mine', () => void this.#choose('mine'))
+  readonly #mine = new Version('The other text', 'Use this text', 'mine', () => void this.#choose('mine'))
   #shown: Unmerged | undefined
   #isChoosing = false
 

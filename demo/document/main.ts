@@ -1,5 +1,7 @@
 /** The document page: paragraphs that the members of a room edit, one member at a time. */
+
 import { byId, messageOf, setText } from '../frame/dom.js'
+import { hasServer } from '../frame/hosting.js'
 import { openRoomPage, type RoomPage } from '../frame/room-page.js'
 import { parts } from './content.js'
 import { LockTable } from './lock-table.js'
@@ -101,5 +103,5 @@ function keepFieldInSight(): void {
 keepFieldInSight()
 showSkeletons()
 addViewLinkButton()
-const pause = 'You can edit this browser’s last copy; it is merged when you meet.'
+const pause = hasServer ? 'Edits wait for them.' : 'You can edit this browser’s last copy; it is merged when you meet.'
 void openRoomPage({ rooms: '', show: showDocument, render, pause, partition: 'continue' })

@@ -35,6 +35,7 @@ export class NetworkSwitch {
     Object.defineProperty(navigator, 'onLine', { get: () => !this.#isOffline && isOnLine() })
     this.#replaceSockets()
     this.#replaceConnections()
+    this.#replaceFetch()
     addEventListener('storage', ({ key }) => {
       if (key === storageKey || key === null) this.#apply(isStored())
     })
@@ -68,6 +69,16 @@ export class NetworkSwitch {
         sockets.add(this)
         this.addEventListener('close', () => sockets.delete(this))
       }
+    }
+  }
+
+  /** The mailbox is at the signaling path. */
+  #replaceFetch(): void {
+    const { fetch } = globalThis
+    globalThis.fetch = async (resource, options) => {
+      const { pathname } = new URL(resource instanceof Request ? resource.url : resource, location.href)
+      if (this.#isOffline && pathname === '/signal') throw new TypeError('This browser is offline')
+      return fetch(resource, options)
     }
   }
 

@@ -1,5 +1,6 @@
 /** Tells the person when the room's history has split, or has ended in a merge. */
 import type { Room, Value } from '../../src/index.js'
+import { observeMailbox } from '../../src/mailbox/index.js'
 import { byId, el, messageOf, setText } from './dom.js'
 import type { EventLog } from './event-log.js'
 import type { Person } from './person.js'
@@ -14,7 +15,11 @@ export function tellOfResets(room: Room<Person>, log: EventLog, missing: () => s
   byId('reset-dismiss', HTMLButtonElement).addEventListener('click', () => {
     byId('reset', HTMLElement).hidden = true
   })
+  let wasReady = room.status === 'ready'
+  room.addEventListener('statuschange', () => (wasReady ||= room.status === 'ready'))
   room.addEventListener('reset', ({ detail: { cause } }) => {
+    // A visit that goes on from the mailbox's copy leaves no member's work behind.
+    if (!wasReady && ['reading', 'sending', 'current'].includes(observeMailbox(room).current.state)) return
     const forked = `The room went on without ${missing() || 'the missing members'}`
     log.add(cause === 'forked' ? forked : 'Two histories of the room have merged')
     show(

@@ -1,6 +1,8 @@
 /** What every page of the demo has around its own content: the room, and the parts that show it, share its link and break it. */
 import { join, type Room, type RoomStatus } from '../../src/index.js'
+import { mailbox } from '../../src/mailbox/index.js'
 import { agreeOnColors } from './colors.js'
+import { showDelivery } from './delivery.js'
 import { byId } from './dom.js'
 import { enterByLink } from './entrance.js'
 import { EventLog } from './event-log.js'
@@ -36,7 +38,7 @@ export interface Content {
   readonly render: () => void
   /** Names what a merge has not carried over. Without it the content shows `room.unmerged` itself. */
   readonly describe?: Describe
-  /** `continue`: a call that waits for a majority makes the room go on without one. Default: the person is asked. */
+  /** For a static host, which has no mailbox. `continue`: a call that waits for a majority makes the room go on without one. Default: the person is asked. */
   readonly partition?: 'pause' | 'continue'
   /** What it means for the person that the room has no majority, in a sentence. */
   readonly pause: string
@@ -46,7 +48,8 @@ export interface Content {
 
 /** Joins the room that the address names. A failure is shown in the status line. */
 export async function openRoomPage(content: Content): Promise<void> {
-  const { rooms, show, render, describe, pause, needsMajority = true, partition = 'pause' } = content
+  const { rooms, show, render, describe, pause, needsMajority = true } = content
+  const partition = hasServer ? 'reopen' : (content.partition ?? 'pause')
   rememberWorkers()
   connectSkipLink()
   const invitation = takeInvitation()
@@ -82,6 +85,7 @@ export async function openRoomPage(content: Content): Promise<void> {
       until: 'local',
       warnOfUnsaved: true,
       partition,
+      ...(hasServer && { mailbox: mailbox(signalingUrl) }),
       onWaiting: (why) => status.wait(why),
     })
   } catch (error) {
@@ -91,6 +95,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   showSelf(room.peerId)
   room.addEventListener('identitychange', ({ detail }) => showSelf(detail.peerId))
   status.follow(room, directory)
+  showDelivery(room)
   const panel = new Panel(room, directory)
   const finish = show({ room, isPrivate: link.secret !== null, self, directory, log, panel, status })
   agreeOnColors(room, directory, () => {
@@ -103,7 +108,7 @@ export async function openRoomPage(content: Content): Promise<void> {
   inviteWhileAlone(room)
   if (needsMajority) tellOfResets(room, log, () => status.missing)
   if (describe) listUnmerged(room, log, describe)
-  if (needsMajority && partition === 'pause') connectRecovery({ room, directory, log })
+  if (needsMajority && partition !== 'continue') connectRecovery({ room, directory, log })
   devices.connect(room, invitation)
   connectFaults({ room, log, finish })
 }

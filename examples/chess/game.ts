@@ -1,5 +1,6 @@
 /** All that the game needs from Comity: a private room, and the rules as its state machine. */
 import { createSecret, join, type Room, type Waiting } from 'comity'
+import { mailbox } from 'comity/mailbox'
 import { type Replicated, replicate } from 'comity/reducer'
 import { type Action, colorOf, type Game, initial, isTimeUp, reduce } from './rules.js'
 
@@ -24,10 +25,11 @@ export interface Listeners {
 export async function openTable(invitation: string | null, { onWaiting, onError }: Listeners): Promise<Table> {
   const secret = invitation ?? (await createSecret('chess'))
   const room = await join('chess', {
+    defaults: '2027-01', // `join` resolves at once, and the room opens for a player who comes alone
     signaling: SIGNALING_URL,
+    mailbox: mailbox(SIGNALING_URL), // the server keeps a sealed copy, so the players can move in turn
     secret,
-    create: invitation === null, // a guest waits for a member, and never founds an empty room
-    until: 'local', // the page can say why it waits, and offer `recover()`
+    create: invitation === null, // an invited page never founds an empty room
     role: 'learner', // a spectator has no vote, so the game goes on while it sleeps
     onWaiting,
   })

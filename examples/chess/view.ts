@@ -1,5 +1,6 @@
 /** The page: it starts or opens a game, and turns its buttons into actions. The address has the game's secret. */
 import type { Waiting } from 'comity'
+import { observeMailbox } from 'comity/mailbox'
 import { Board } from './board.js'
 import { ask, byId, setText } from './dom.js'
 import { openTable, type Table } from './game.js'
@@ -80,6 +81,12 @@ function follow(table: Table): void {
     showPanel(table)
   })
   room.members.subscribe(() => showPanel(table))
+  room.unsaved.subscribe((count) => (byId('saving').hidden = count === 0))
+  observeMailbox(room).subscribe(({ state, error }) => {
+    const cause = state === 'refused' ? `The cause: ${describeError(error)}.` : 'The server does not answer.'
+    setText('undelivered', `A player who is away will not see new moves yet. ${cause}`)
+    byId('undelivered').hidden = state !== 'unreachable' && state !== 'refused'
+  })
   setInterval(() => showClocks(table), drawEvery)
 }
 
@@ -103,7 +110,7 @@ function showStatus(): void {
 
 function showWaiting(why: Waiting | null): void {
   byId('waiting').hidden = why === null
-  setText('why', why ? (why.message ?? waits[why.reason]) : '')
+  setText('why', why ? `${waits[why.reason]}${why.message ? ` (${why.message})` : ''}` : '')
   // A page that has not loaded the game cannot know whether its user is a player.
   const mayBePlayer = table && (!table.game.isLoaded || colorOf(table.game.confirmed, table.room.user))
   byId('recover').hidden = !(why?.reason === 'no-quorum' && mayBePlayer)

@@ -5,7 +5,8 @@ import { colorNames, type Game, other, type Result, turnOf, type Wish } from './
 
 export const waits: Readonly<Record<Waiting['reason'], string>> = {
   loading: 'Loading the game…',
-  'no-member': 'The game is in the browsers of its players. It appears here when one of them opens it.',
+  'no-member':
+    'The server has not sent this game, and its players are away. It appears here when one of them opens it.',
   'no-quorum': 'A player is out of reach. Moves wait until the connection is back.',
   unreachable: 'Another person is online, but no connection comes up yet.',
 }

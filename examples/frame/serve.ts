@@ -1,7 +1,7 @@
 /**
  * `npm run examples`: serves the examples to this machine, on $PORT or a free port from 8000 on.
  * The library is built once. The examples are built at each request, so a reload shows an edit.
- * A signaling server on another free port lets other browsers and Node workers join.
+ * A signaling server on another free port lets other browsers and Node workers join, and has the mailboxes of chess.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,9 +21,10 @@ async function serve(port: string | undefined): Promise<void> {
   if (port && !(/^\d+$/.test(port) && Number(port) <= 65_535))
     throw new RangeError(`PORT: expected 0 to 65535, got ${JSON.stringify(port)}`)
   const folder = mkdtempSync(join(tmpdir(), 'comity-examples-'))
-  process.on('exit', () => rmSync(folder, { recursive: true }))
+  const mailbox = { directory: mkdtempSync(join(tmpdir(), 'comity-mailbox-')) }
+  for (const path of [folder, mailbox.directory]) process.on('exit', () => rmSync(path, { recursive: true }))
   await buildSite(join(folder, 'comity'), ['src/index.ts'])
-  const signaling = await createSignalingServer({ host: '127.0.0.1', port: 0 })
+  const signaling = await createSignalingServer({ host: '127.0.0.1', port: 0, mailbox })
   const examples = await context({
     absWorkingDir: join(root, 'examples'),
     entryPoints: ['./**/index.html', './**/view.ts', './**/*.css'],

@@ -225,22 +225,28 @@ test('a lone visitor reads the last text, is told who is missing, works on, and 
   await bob.close({ runBeforeUnload: true })
   await expect(ann.getByTestId(/^member-/)).toHaveCount(1)
   await bob.context().close()
+  // Otherwise the mailbox would give Bob these edits.
+  await ann.getByTestId('stop-signaling').click()
+  await expect(ann.getByTestId('signaling-state')).toHaveText('stopped')
   await write(ann, 1, 'We meet on Tuesday.')
   await write(ann, 2, 'Ann brings the cake.')
   // Opening a paragraph is no change of it.
   await write(ann, 3, await ann.getByTestId('text-3').innerText())
+  await expect(ann.getByTestId('delivery')).toHaveText('Absent people will not see new work yet')
   await ann.context().close()
 
   bob = await (await launch('bob')).newPage()
   await bob.goto(demo)
   await expect(bob.getByTestId('text-1')).toHaveText('We meet on Monday.')
   await expect(bob.locator('#status-text')).toContainText(`Missing: ${missing}.`)
+  for (const button of ['recover', 'recover-confirm']) await bob.getByTestId(button).click()
   await write(bob, 1, 'We meet on <b>Friday</b>.')
   await expect(bob.getByTestId('reset')).toContainText(`went on without ${missing}`)
   await write(bob, 2, 'Bob brings the cake.')
   await write(bob, 3, 'Only Bob has changed this.')
 
   ann = await enter(await (await launch('ann')).newPage(), demo)
+  await ann.getByTestId('start-signaling').click()
   await expect(ann.getByTestId('text-3')).toHaveText('Only Bob has changed this.')
   expect(await nameOf(ann)).toBe(missing)
   const conflicts = bob.getByTestId(/^conflict-/).filter({ visible: true })
@@ -259,6 +265,17 @@ test('a lone visitor reads the last text, is told who is missing, works on, and 
   for (const page of [ann, bob]) {
     await expect(page.getByTestId('text-1')).toHaveText('We meet on <b>Friday</b>.')
     await expect(page.getByTestId('text-2')).toHaveText('Ann brings the cake.')
+  }
+})
+
+test('two browsers that never meet edit the document in turn', async ({ launch, demo }) => {
+  for (const [visit, name] of ['ann', 'bob', 'ann'].entries()) {
+    const page = await enter(await (await launch(name)).newPage(), demo)
+    if (visit > 0) await expect(page.getByTestId('text-1')).toHaveText(`Visit ${visit - 1}`)
+    await write(page, 1, `Visit ${visit}`)
+    await expect(page.getByTestId('delivery')).toHaveText('Saved')
+    await expect(page.getByTestId('reset')).toBeHidden()
+    await page.context().close()
   }
 })
 

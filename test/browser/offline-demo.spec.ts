@@ -29,7 +29,7 @@ test('after one visit the demo opens with its server stopped, and takes the serv
   await page.getByTestId('add').press('Enter')
   await expect(page.getByTestId('item')).toHaveCount(2)
   await expect(page.getByTestId('signaling-state')).toHaveText('gone')
-  expect([...failed]).toEqual(['/signaling'])
+  await expect.poll(() => [...failed].sort()).toEqual(['/signal', '/signaling'])
   for (const unvisited of ['game', 'document']) {
     await page.goto(`${url}?from=mail`)
     await page.locator(`a[href="./${unvisited}"]`).click()

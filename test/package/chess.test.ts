@@ -31,7 +31,19 @@ beforeAll(async () => {
   await project.install((await pack(project.folder)).tarball)
   await project.run('npm', 'test')
   await project.run('npm', 'run', 'build')
-  const args = [project.own('comity'), 'serve', 'dist', '--host', '127.0.0.1', '--port', '0', '--state', '']
+  const args = [
+    project.own('comity'),
+    'serve',
+    'dist',
+    '--host',
+    '127.0.0.1',
+    '--port',
+    '0',
+    '--state',
+    '',
+    '--mailbox',
+    '.mailbox',
+  ]
   const env = { XDG_STATE_HOME: join(project.folder, 'state') }
   const child = spawn(process.execPath, args, { cwd: project.folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
   server = child
@@ -263,6 +275,38 @@ it(
 )
 
 it(
+  'two players who never meet play to the end, move by move',
+  async () => {
+    const leave = async (page: Page): Promise<void> => {
+      await expect(page.getByText('Saving…')).toBeHidden()
+      await page.goto('about:blank')
+    }
+    const ann = await visit(site)
+    await ann.getByRole('textbox', { name: 'Your name' }).fill('Ann')
+    await button(ann, 'Start a game').click()
+    await says(ann, 'Waiting for an opponent')
+    const link = ann.url()
+    await leave(ann)
+    const ben = await visit(link, phone)
+    await ben.getByRole('textbox', { name: 'Your name' }).fill('Ben')
+    await button(ben, 'Play Black').click()
+    await says(ben, 'Ann to move')
+    await leave(ben)
+    for (const [ply, squares] of ['f2f3', 'e7e5', 'g2g4', 'd8h4'].entries()) {
+      const page = ply % 2 === 0 ? ann : ben
+      await page.goto(link)
+      await move(page, squares.slice(0, 2), squares.slice(2))
+      await expect(page.locator('#moves span')).toHaveCount(ply + 1)
+      await shoot(page, `in-turn-${ply}`)
+      await leave(page)
+    }
+    await ann.goto(link)
+    await says(ann, 'Ben wins by checkmate')
+  },
+  busy,
+)
+
+it(
   'a link that is cut, and a game whose players are away, are explained',
   async () => {
     const ann = await visit(site)
@@ -276,12 +320,15 @@ it(
     await expect(ben.getByRole('alert')).toContainText('This link is incomplete')
     await expect(ben.getByRole('alert')).toBeInViewport()
     await shoot(ben, 'phone-cut-link')
+    await ben.route(/\/signal\?/, (route) => route.abort())
     await ben.goto(link)
     await expect(ben.getByText('It appears here when one of them opens it')).toBeInViewport()
     await shoot(ben, 'phone-nobody')
     await ann.goto(link)
     await says(ben, '<i>Ann</i> invites you to play')
     await expect(ben.locator('#waiting')).toBeHidden()
+    await expect(ben.getByText('will not see new moves yet')).toBeVisible()
+    await shoot(ben, 'phone-undelivered')
   },
   busy,
 )
