@@ -11,8 +11,15 @@ export default defineConfig({
     rolldownOptions: {
       // The 'use client' of comity/react is for Next.
       checks: { moduleLevelDirective: false },
-      // The editor gets a file of its own, which browsers keep when only the app changes.
-      output: { codeSplitting: { groups: [{ name: 'editor', test: /codemirror/ }] } },
+      // The editor and React get files of their own, which browsers keep when only the app changes.
+      output: {
+        codeSplitting: {
+          groups: [
+            { name: 'editor', test: /codemirror/ },
+            { name: 'react', test: /node_modules[\\/]react/ },
+          ],
+        },
+      },
     },
   },
 })

@@ -59,7 +59,10 @@ describe.skipIf(process.platform === 'win32').each(hostings)('[N12] with %s', { 
     }
     const relay = await startRelay(strfry())
     app.write('.env.production', `VITE_RELAYS=${relay.url}`)
-    await app.run('npm', 'run', 'build')
+    expect(await app.try('npm', 'run', 'build')).toMatchObject({
+      status: 0,
+      text: expect.not.stringContaining('chunks are larger'),
+    })
     url = await app.serve('dist')
     return relay.close
   })
