@@ -12,7 +12,10 @@ interface Manifest {
 }
 
 /** The beginnings of paths in `dist/` that declare no public type. Only inner classes lead there. */
-const innerPaths = ['network', 'client/page/connection', 'client/page/peer.d', 'client/page/platform.d']
+const innerPaths = [
+  ...['network', 'storage', 'client/page/connection', 'client/page/peer.d', 'client/page/platform.d'],
+  ...['contract/channels.d', 'contract/mail.d', 'contract/variables.d', 'machine/define.d', 'machine/primitive.d'],
+]
 
 export async function slim(dist: string): Promise<void> {
   const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest

@@ -313,9 +313,7 @@ export function checkJoin(room: unknown, options: unknown, isProcess = false): J
       (signaling.urls[0] || signaling.transports[0])
     )
   )
-    throw new TypeError(
-      "options.mailbox: expected a result of mailbox(), with signaling and partition: 'reopen' beside it",
-    )
+    throw new TypeError("options.mailbox: expected mailbox(), with signaling and partition: 'reopen' beside it")
   return {
     room,
     keys: null,

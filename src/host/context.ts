@@ -42,8 +42,8 @@ export interface HostContext {
   readonly reopens?: boolean | undefined
   /** The page's option `largeStore` (F5). */
   readonly largeStore?: boolean | undefined
-  /** Each carry of this peer ends with receipts, since copies of an ended history may turn up again (N4). */
-  readonly leavesReceipts?: boolean | undefined
+  /** The page has a mailbox. Each carry then ends with receipts, since copies of an ended history may turn up again (X3). */
+  readonly hasMailbox?: boolean | undefined
   /** With `partition: 'reopen'` and signaling (N12), or with `continueAfter` once its code has loaded (N6). */
   readonly lookout?: Lookout | undefined
   /** Exists from the first call of the page's mailbox on (X3). */

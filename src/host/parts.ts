@@ -197,9 +197,8 @@ export class HostParts {
 
   /** Begins to look for the others: at once with `'reopen'` (N12), and with `continueAfter` once its code is there (N6). */
   startLookout(): void {
-    const { late, continueAfter, partition, hasMailbox = false } = this.options
-    if (partition === 'reopen')
-      this.#lookout = new Visit(this.context, hasMailbox, () => this.pageSide.page.leaderChanged())
+    const { late, continueAfter, reopens, self } = this.options
+    if (reopens && !self.resident) this.#lookout = new Visit(this.context, () => this.pageSide.page.leaderChanged())
     if (continueAfter === undefined) return
     late.need(({ RollCall }) =>
       this.turns.run(() => {
@@ -502,7 +501,7 @@ export class HostParts {
       continueAfter: this.options.continueAfter,
       reopens: this.options.reopens,
       largeStore: this.options.largeStore,
-      leavesReceipts: this.options.hasMailbox,
+      hasMailbox: this.options.hasMailbox,
       get lookout() {
         return parts.#lookout
       },

@@ -39,7 +39,7 @@ class History {
   ties: Tie[] = []
   /** How often the last `take` has sent commands at once. */
   rounds = 0
-  leavesReceipts = false
+  hasMailbox = false
 
   /** It keeps no entries. */
   readonly raft = { entryTerm: () => null }
@@ -738,19 +738,19 @@ describe("[N4] a write with merge: 'keys'", () => {
 })
 
 describe('[N4] a receipt', () => {
-  const found = () => Object.assign(History.found(7), { leavesReceipts: true })
+  const found = () => Object.assign(History.found(7), { hasMailbox: true })
   function hasReceipt(room: History, ended: History): boolean {
     const last = lastChange(ended.machine.store.origins)
     return last !== null && clockCovers(forgottenOf(room.machine.store.origins), receiptOf(last))
   }
 
-  it.each([true, false])('covers the carried copy and earlier ones (leavesReceipts: %s)', async (leavesReceipts) => {
-    const main = Object.assign(found(), { leavesReceipts })
+  it.each([true, false])('covers the carried copy and earlier ones (hasMailbox: %s)', async (hasMailbox) => {
+    const main = Object.assign(found(), { hasMailbox })
     const early = main.fork().set('a', 'x')
     const fork = early.fork().set('k', 'fork')
     const later = fork.copy().set('b', 'x')
     expect([await main.set('k', 'main').take(fork), main.store]).toEqual([['key k changed'], { a: 'x', k: 'main' }])
-    expect([early, fork, later].map((copy) => hasReceipt(main, copy))).toEqual([leavesReceipts, leavesReceipts, false])
+    expect([early, fork, later].map((copy) => hasReceipt(main, copy))).toEqual([hasMailbox, hasMailbox, false])
   })
 
   it('outlasts the remembered deletions, and a merge by a peer that leaves none', async () => {

@@ -24,8 +24,6 @@ export interface Look {
 }
 
 export abstract class Lookout {
-  /** True under `partition: 'reopen'`. The page is `joining` during each look then. */
-  abstract readonly reopens: boolean
   /** When the last look began, ms of the monotonic clock. `Infinity` if there was none. */
   lookedAt: number = Number.POSITIVE_INFINITY
   /** True once the page has been ready since then. */
@@ -33,7 +31,7 @@ export abstract class Lookout {
   protected readonly context: HostContext
   protected look: Look | null = null
   /** Until when an election is expected, ms of the monotonic clock. */
-  #electingUntil = Number.NEGATIVE_INFINITY
+  #electingUntil = 0
 
   constructor(context: HostContext) {
     this.context = context
@@ -49,10 +47,7 @@ export abstract class Lookout {
   }
 
   /** True while the page must not become ready, since a merge is near. */
-  get expectsMerge(): boolean {
-    return false
-  }
-
+  abstract readonly expectsMerge: boolean
   /** The host has had no turn since then. */
   abstract paused(since: Instant): void
   abstract tick(): void

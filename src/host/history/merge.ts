@@ -120,7 +120,7 @@ export class HistoryMerge {
 
   heard(stranger: Stranger, claim: HistoryClaim): void {
     const { peerId, lineage } = stranger
-    const { raft, machine, lookout, now } = this.#context
+    const { raft, machine, lookout, reopens, now } = this.#context
     lookout?.judged?.(peerId, claim.hasQuorum)
     const mine = this.#lineage()
     if (!mine || machine.successor) return
@@ -134,7 +134,7 @@ export class HistoryMerge {
     if (!givesWay && !yieldsTo(own, other)) return
     // N12: a page that only reads must not reset the counters and phases of one that has worked.
     const sinceLook = now.monotonic - (lookout?.lookedAt ?? 0)
-    const isReturning = lookout?.reopens && (lookout.isLooking || (sinceLook >= 0 && sinceLook < holdsOutFor))
+    const isReturning = reopens && lookout && (lookout.isLooking || (sinceLook >= 0 && sinceLook < holdsOutFor))
     if (hasQuorum) this.#end(own, other)
     else if (isReturning && isAhead(worked, other)) lookout.judged?.(peerId, false)
     else this.#leave(own, other)

@@ -100,7 +100,7 @@ export class Recovery {
 
   /** The page calls `recover()`. */
   begin(done: Done, founds: Founding = 'after-search'): void {
-    const { raft, self, now, lookout, peers } = this.#context
+    const { raft, self, now, lookout, reopens, peers } = this.#context
     if (raft.hasQuorum) {
       done(refused('the room has its quorum: there is nothing to recover'))
       return
@@ -110,7 +110,7 @@ export class Recovery {
       return
     }
     // N12: a new tab has found the room if the log of a closed tab has it.
-    const hasLog = lookout?.reopens && peers.all().some(({ resident, founded }) => resident && founded)
+    const hasLog = reopens && peers.all().some(({ resident, founded }) => resident && founded)
     const isOutside = raft.configuration.voters.length === 0 && !hasLog
     if (isOutside && founds !== 'at-once' && elapsedAtMost(this.#begunAt, now) < foundAnewAfter) {
       done(refused(`this peer has not reached the room yet, and looks for it for ${foundAnewAfter} ms`))

@@ -8,7 +8,7 @@ import { lookWithin } from './limits.js'
 import { Lookout } from './lookout.js'
 
 export class RollCall extends Lookout {
-  readonly reopens = false
+  readonly expectsMerge = false
   readonly #continueAfter: number
 
   /** `continueAfter`: the page's option, ms. After a shorter sleep the others have not gone on. */

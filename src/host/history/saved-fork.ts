@@ -24,8 +24,7 @@ export function forkSaved(
   const ended = records && savedStateOf(records.current)
   if (!ended?.state || ended.state.index <= context.raft.lastIndex) return null
   // Otherwise the page would wait a lease for the locks that it has held itself, or that absent pages hold (N12).
-  const isGone = (peerId: string): boolean =>
-    Boolean(context.lookout?.reopens || records?.current.archived?.includes(peerId))
+  const isGone = (peerId: string): boolean => Boolean(context.reopens || records?.current.archived?.includes(peerId))
   return forkState(context, { ...ended, ...ended.state }, records, randomText, isGone)
 }
 

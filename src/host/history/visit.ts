@@ -16,8 +16,6 @@ import { Lookout } from './lookout.js'
 const mergeWithin = 5_000
 
 export class Visit extends Lookout {
-  readonly reopens = true
-  readonly #hasMailbox: boolean
   readonly #lookEnded: () => void
   /** The strangers whose histories have no quorum, by their last claims. */
   readonly #stranded = new Set<PeerId>()
@@ -26,11 +24,10 @@ export class Visit extends Lookout {
   /** When signaling first answered in this look, and until when a merge is expected: ms of the monotonic clock. */
   #answeredAt: number | null = null
   #mergingUntil: number | null = null
-  #awaitsMail = false
+  #awaitsMail: boolean | undefined
 
-  constructor(context: HostContext, hasMailbox: boolean, lookEnded: () => void) {
+  constructor(context: HostContext, lookEnded: () => void) {
     super(context)
-    this.#hasMailbox = hasMailbox
     this.#lookEnded = lookEnded
     // A log that has had no leader yet was just founded, after a search for members.
     if (context.raft.term > 1) this.begin()
@@ -93,7 +90,7 @@ export class Visit extends Lookout {
   protected override begin(): void {
     if (this.context.raft.configuration.voters.length === 0) return
     this.#shown = this.#answeredAt = this.#mergingUntil = null
-    this.#awaitsMail = this.#hasMailbox
+    this.#awaitsMail = this.context.hasMailbox
     this.#stranded.clear()
     super.begin()
   }

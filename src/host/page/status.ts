@@ -51,9 +51,9 @@ export class RoomStatus {
 
   /** True if this peer has caught up with the room, or has a copy of it and no quorum to ask. */
   get hasRoom(): boolean {
-    const { machine, lookout, now } = this.#context
+    const { machine, lookout, reopens, now } = this.#context
     // N12: a long look does not keep the last known state from the page.
-    const isSlow = lookout?.reopens === true && now.monotonic >= lookout.lookedAt + noQuorumAfter
+    const isSlow = !!(reopens && lookout) && now.monotonic >= lookout.lookedAt + noQuorumAfter
     return machine.settings !== null && (this.#phase() !== 'joining' || isSlow)
   }
 
@@ -119,8 +119,7 @@ export class RoomStatus {
     const history = lineage ? `${lineage.roomId} ${lineage.forkId}` : undefined
     const isLooking = this.#context.lookout?.isLooking || undefined
     // N6: the silence of the others counts from when this peer woke up. N12: from the end of the look.
-    if (isLooking ? !this.#status?.isLooking || this.#context.lookout?.reopens : raft.hasQuorum)
-      this.#quorumSeenAt = now
+    if (isLooking ? !this.#status?.isLooking || this.#context.reopens : raft.hasQuorum) this.#quorumSeenAt = now
     const phase = this.#phase()
     const { leader, term, role } = raft
     const missing = phase === 'no-quorum' ? this.#missing() : []
@@ -161,8 +160,8 @@ export class RoomStatus {
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, peers, now, lookout, mail, continueAfter = Number.POSITIVE_INFINITY } = this.#context
-    if (lookout?.reopens && lookout.isLooking) {
+    const { raft, peers, now, lookout, reopens, mail, continueAfter = Number.POSITIVE_INFINITY } = this.#context
+    if (reopens && lookout?.isLooking) {
       this.#wasReady = false
       return 'joining'
     }
@@ -177,7 +176,7 @@ export class RoomStatus {
     if (elapsedAtMost(this.#quorumSeenAt, now) >= (member ? patience : foundAnewAfter)) return 'no-quorum'
     // N6: after stalls or over slow links, the core notices a silent leader late.
     const isHeard = (peerId: string): number => Number(peers.silenceOf(peerId) < continueAfter)
-    if (member && lookout && !lookout.reopens && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard))
+    if (member && lookout && !reopens && !lookout.expectsQuorum && !quorumValue(raft.configuration, isHeard))
       return 'no-quorum'
     return this.#wasReady ? (this.#status?.phase ?? 'ready') : 'joining'
   }
