@@ -47,6 +47,8 @@ beforeAll(async () => {
   await copyReactStarter(app)
   app.write('src/types.ts', types)
   app.write('src/diagram.tsx', diagram)
+  // With the mailbox, people who come in turn would not work apart.
+  app.write('src/room.ts', app.read('src/room.ts').replace(/.*(comity\/mailbox|mailbox: mailbox).*\n/g, ''))
   const page = app.read('src/app.tsx').replace('<Note />', '<Diagram /><Note />')
   app.write('src/app.tsx', `import { Diagram } from './diagram.tsx'\n${page}`)
   app.write(
