@@ -1,9 +1,10 @@
 /** One page, whose user logs out. */
+import { once } from 'node:events'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { peerOf } from '../client/entry-peer.js'
 import { createSignalingServer } from '../signaling/index.js'
 import { temporaryPath } from '../storage/lmdb/test-directories.js'
-import { createSecret, type NodeJoinOptions, RemovedError, RoomAuthError } from './index.js'
+import { createSecret, type NodeJoinOptions, RemovedError, type Room, RoomAuthError } from './index.js'
 import { createNodeRooms } from './rooms.js'
 import { ignore, name, Office, pass, until } from './test-office.js'
 
@@ -63,9 +64,10 @@ it.each<[string, () => string | Promise<string>]>([
   ['never comes', () => new Promise(ignore)],
 ])('[W5] a join right after the call of leave() is authorized anew if its token %s', async (_, first) => {
   const { join } = await startApp()
-  void (await join(() => 'ann')).leave()
+  const ann = await join(() => 'ann')
+  void ann.leave()
   const token = vi.fn<typeof first>(() => 'eve').mockImplementationOnce(first)
-  await expect(join(token).then((room) => room.leave())).rejects.toBeInstanceOf(RoomAuthError)
+  expect(await refusalOf(join(token), ann)).toBe('RoomAuthError')
 })
 
 /** The token is constant. `login` stands for a cookie, and the server refuses `eve`. */
@@ -101,18 +103,25 @@ async function startCookieApp(more: NodeJoinOptions = {}) {
   return { server, cookie, openPage, join: openPage() }
 }
 
+/** The name of a new peer's error. The only voter can be ready from its disk before the server answers. */
+function refusalOf(joined: Promise<Room>, earlier: Room): Promise<string> {
+  const hear = async (room: Room) => {
+    expect(peerOf(room) === peerOf(earlier)).toBe(false)
+    const [{ detail }] = await once(room as EventTarget, 'error')
+    await room.leave()
+    return detail.name
+  }
+  return joined.then(hear, ({ name }: Error) => name)
+}
+
 it.each(['server', 'any'] as const)(
   '[W5] a barred login behind the same token is refused: admission %s',
   async (admission) => {
     const { cookie, join } = await startCookieApp({ admission })
-    await (await join()).leave()
+    const first = await join()
+    await first.leave()
     cookie.login = 'eve'
-    const joins = [join(), join()].map((joined) =>
-      joined.then(
-        ({ status }) => status,
-        ({ name }: Error) => name,
-      ),
-    )
+    const joins = [join(), join()].map((joined) => refusalOf(joined, first))
     expect(await Promise.all(joins)).toEqual(['RoomAuthError', 'RoomAuthError'])
   },
 )
