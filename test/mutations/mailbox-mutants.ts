@@ -31,7 +31,7 @@ export const mailboxMutants: readonly RoomMutant[] = [
   },
   {
     file: 'host/mail/order.ts',
-    tests: weeks,
+    tests: story('apart', 'undoes no vote'),
     name: 'only the store decides between a log and a copy',
     find: 'return isOnWay && ',
     replace: 'return true || isOnWay && ',
