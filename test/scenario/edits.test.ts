@@ -65,11 +65,15 @@ describe.each(faults)('[S18] an edit with `resume`, through %s', (fault) => {
     expect(shown).toEqual(typed)
   })
 
-  it.each(instants)("is lost to another page's change, and keeps the text: %i ms", async (instant) => {
-    const { isSaved, typed, stored, edit, listed } = await typeThrough(instant, 'k')
-    expect([isSaved, edit.state, stored]).toEqual([false, 'lost', 'of Ben'])
-    expect(edit.draft ?? listed[0]?.value).toBe(typed.at(-1))
-  })
+  // At 80 ms her last write is saved, and she learns that together with Ben's change.
+  it.each([...new Set([...instants, 80])])(
+    "is lost to another page's change, and keeps the text: %i ms",
+    async (instant) => {
+      const { isSaved, typed, stored, edit, listed } = await typeThrough(instant, 'k')
+      expect([isSaved, edit.state, stored]).toEqual([false, 'lost', 'of Ben'])
+      expect(edit.draft ?? listed[0]?.value).toBe(typed.at(-1))
+    },
+  )
 })
 
 describe('[S18] an edit', () => {
