@@ -130,6 +130,10 @@ export class History<S, A> {
   /** Whether no action has come between those that the writer saw and those of the batch. */
   #isInPlace({ saw: [chain, hash], actions, result }: StoredBatch, fresh: readonly Played[]): boolean {
     if (!result || (this.#options.points.get(chain)?.hash ?? hash) !== hash) return false
+    // Each page that sends an action from before the load gives it a time. The first batch has decided that time.
+    const repeated = actions.slice(0, -fresh.length)
+    const timeOf = (i: number): number | undefined => this.game.recent.at(i - repeated.length)?.time
+    if (repeated.some(({ time }, i) => time !== (timeOf(i) ?? time))) return false
     return actions.reduce(chainAfter, chain) === fresh.reduce(chainAfter, this.game.chain)
   }
 
@@ -142,7 +146,8 @@ export class History<S, A> {
 
   #originOf({ saw: [chain, hash] }: StoredBatch): Point<S> | null {
     const point = this.#options.points.get(chain)
-    return point?.hash === hash ? point : null
+    // A page that has missed the beginning of the game has its first point without the game's seed.
+    return point?.hash === hash ? { ...point, seed: this.game.point.seed } : null
   }
 
   #run(from: Point<S>, actions: readonly Played[]): Result<S>[] {
