@@ -190,8 +190,7 @@ it('the cost of a set does not grow with the number of sets in its task', async 
     return cpuUsage(began).user
   }
   const ratios: number[] = []
-  // Garbage collection disturbs single rounds. A quadratic cost gives about 100 in each.
-  while (ratios.length < 10 && Math.min(...ratios.slice(1)) > 12)
-    ratios.push((10 * (await cost(4_000))) / (await cost(400)))
-  expect(Math.min(...ratios.slice(1))).toBeLessThanOrEqual(12)
+  while (ratios.length < 7) ratios.push((await cost(4_000)) / (await cost(400)))
+  // Garbage collection disturbs single rounds. The median is about 1.3, and 2.8 if each set searches the earlier ones.
+  expect(ratios.sort((a, b) => a - b)[3]).toBeLessThan(2)
 })
