@@ -30,22 +30,24 @@ export interface LeavingParts {
 export class Leaving {
   readonly #context: HostContext
   readonly #parts: LeavingParts
-  #since: Instant
+  /** When `begin` was called. */
+  #since!: Instant
   /** The last term with a known leader, and since when this peer has waited for that leader. */
-  #led: { readonly term: number; readonly since: Instant }
+  #ledTerm = 0
+  #ledSince!: Instant
   #done: (() => void) | null = null
+  /** The applied index when the room first needed this peer no more. */
+  #upTo: number | undefined
 
   constructor(context: HostContext, parts: LeavingParts) {
     this.#context = context
     this.#parts = parts
-    this.#since = context.now
-    this.#led = { term: 0, since: context.now }
   }
 
-  /** Calls `done` once, within a turn, when the room needs this peer no more or the time is over. */
+  /** Calls `done` once, within a turn, when this peer is not needed and has stored its log, or the time is over. */
   begin(done: () => void): void {
     this.#since = this.#context.now
-    this.#led = { term: 0, since: this.#since }
+    this.#ledSince = this.#context.now
     this.#done = done
     // In this order. A leader that ends the session then knows that it must not promote this peer.
     this.#parts.conditions.leave()
@@ -55,9 +57,16 @@ export class Leaving {
   /** Called at the end of each turn. */
   review(): void {
     const done = this.#done
-    if (!done || (this.#isNeeded() && !this.#isLate())) return
+    if (!done || ((this.#isNeeded() || this.#isWriting()) && !this.#isLate())) return
     this.#done = null
     done()
+  }
+
+  /** Other voters can commit a write without this peer's disk, which its next visit and a merge read. */
+  #isWriting(): boolean {
+    const { raft, machine } = this.#context
+    this.#upTo ??= machine.appliedIndex
+    return raft.stableIndex < this.#upTo
   }
 
   #isNeeded(): boolean {
@@ -83,9 +92,12 @@ export class Leaving {
    */
   #isLate(): boolean {
     const { now, patience, peers, raft } = this.#context
-    if (raft.leader !== null && raft.term !== this.#led.term) this.#led = { term: raft.term, since: now }
+    if (raft.leader !== null && raft.term !== this.#ledTerm) {
+      this.#ledTerm = raft.term
+      this.#ledSince = now
+    }
     if (elapsedAtLeast(this.#since, now) >= leaveWithinMax) return true
-    if (elapsedAtLeast(this.#led.since, now) < leaveWithinElections * patience) return false
+    if (elapsedAtLeast(this.#ledSince, now) < leaveWithinElections * patience) return false
     const isElecting = raft.leader === null && raft.mayBeVoter
     if (isElecting && this.#hasMajority((peerId) => peers.isReachable(peerId, absentAfter))) return false
     return !peers.all().some(({ peerId }) => peers.isTransferring(peerId, patience))

@@ -244,7 +244,7 @@ export class HostParts {
     const failed = this.#diskFailed
     const proof = new LifeProof(storage, clock, failed)
     const writeQueue = new WriteQueue(proof, clock, {
-      lingerFor: () => (this.#isVoter ? 0 : learnerLingers),
+      lingerFor: () => (this.#isVoter || this.members.conditions.isLeaving ? 0 : learnerLingers),
       together: (run) => this.turns.run(run),
       durable: (_group, ready) => this.outputs.durable(ready),
       failed,

@@ -68,6 +68,31 @@ describe('[M8] leave()', () => {
     await write(story, others[0])
   })
 
+  it.each([
+    ['voter', 1],
+    ['voter', 300],
+    ['learner', 1],
+    ['learner', 300],
+  ])('of a %s whose disk takes %i ms: its next visit reads its last write offline', async (role, stallMs) => {
+    const { story, leader, others } = await gather('own write', [1, 1, 1, 1])
+    const roleOf = ({ page }: SimTab) => leader.page.members.find(({ peerId }) => peerId === page.peerId)?.role
+    const tab = others.find((one) => roleOf(one) === role) as SimTab
+    for (const disk of tab.browser.disks.values()) disk.condition.stallMs = stallMs
+    for (let i = 0; i <= 3; i++) await story.settle(tab.page.room.store.set('key', i))
+    await story.settle(tab.page.room.leave(), 1_000)
+    for (const other of [leader, ...others]) if (other !== tab) other.crash()
+    tab.reload()
+    expect(await story.settle(tab.page.room.store.get('key', { consistency: 'local' }))).toMatchObject({ value: 3 })
+  })
+
+  it('ends within its bound if its own disk stands still', async () => {
+    const { story, leader, others } = await gather('own disk', [1, 1, 1])
+    for (const disk of others[0].browser.disks.values()) disk.condition.stallMs = 60_000
+    await story.settle(others[0].page.room.store.set('own', 1))
+    await story.settle(others[0].page.room.leave(), 6_000)
+    await write(story, leader)
+  })
+
   it('shows the other pages one departure', async () => {
     const { story, leader, others } = await gather('members', [1, 1])
     const sizes: number[] = []
