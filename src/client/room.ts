@@ -351,7 +351,8 @@ export interface Room<P = DeclaredState, S = DeclaredPresence>
    * quorum, or up to 15 s while it reopens. Later calls reject with `RoomLeftError`. The peer itself
    * leaves `linger` ms after the last handle of the page. It first gives up its vote, so that the
    * other members keep their quorum. With `linger: 0` the promise waits for that: a few round trips,
-   * about 5 s if a member does not answer, and 36 s at most. It never rejects. A second `leave()` does nothing.
+   * about 5 s if a member or the disk does not answer, and 36 s at most. It never rejects.
+   * A second `leave()` does nothing.
    */
   leave(): Promise<void>
   addEventListener<K extends keyof RoomEventMap>(
