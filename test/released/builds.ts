@@ -27,6 +27,7 @@ export const releases = {
   '0.8.0': { commit: '3431cf3b7120042f973a85aac5053e0262ff91be', machineVersion: 6, wire: 7 },
   '0.9.0': { commit: 'd673b514e9815f9fe0d87ca3303aec079a10b2f0', machineVersion: 7, wire: 7 },
   '0.10.0': { commit: 'c3dbe2c442d4519638e74e648a111ec3670b51fb', machineVersion: 7, wire: 7 },
+  '0.11.0': { commit: 'f41d03ae7c16807640795ef96f08c59c67c2bbd0', machineVersion: 7, wire: 7 },
 } as const
 
 export type Release = keyof typeof releases
