@@ -106,8 +106,10 @@ export class SqlBoxes implements BoxStore {
         pieces.push(...rows.map((row) => row.id))
       }
       this.#deletePieces(free)
-      kept.push({ id, bytes: bytes.length, pieces })
-      this.#run('REPLACE INTO boxes VALUES (?, ?, ?)', box, Date.now(), JSON.stringify(kept))
+      // A repeated copy keeps its place in the order of arrival (X7).
+      const all = new Map(copies.filter((copy) => copy.id === id || kept.includes(copy)).map((copy) => [copy.id, copy]))
+      all.set(id, { id, bytes: bytes.length, pieces })
+      this.#run('REPLACE INTO boxes VALUES (?, ?, ?)', box, Date.now(), JSON.stringify([...all.values()]))
     })
   }
 

@@ -48,7 +48,9 @@ export async function post(
   const kept = copy && keptAlive + body.length <= keepaliveQuota ? body.length : 0
   // `authorize` and `origins` get the same cookies and origin as from the page's WebSocket.
   const init = { method: 'POST', credentials: 'include', referrerPolicy: 'origin', signal: stop.signal } as const
-  const send = (keepalive: boolean): Promise<Response> => fetch(url, { ...init, body: body as BodyInit, keepalive })
+  // Chromium copies an array for an attached debugger, in one long task. A closing page hands its few bytes over directly.
+  const sent = body.length > keepaliveQuota ? new Blob([body as BlobPart]) : (body as BodyInit)
+  const send = (keepalive: boolean): Promise<Response> => fetch(url, { ...init, body: sent, keepalive })
   keptAlive += kept
   try {
     // The server may just have closed an idle socket, or the app's own beacons may have used up the quota.

@@ -48,7 +48,7 @@ describe('[X5] a put', () => {
   test('calls fetch at once, with keepalive while the quota of the page lasts', async () => {
     const storage = open({ token: async () => 't'.repeat(2_000) })
     await storage.list(box)
-    const put = (): Promise<void> => storage.put(box, id, new Uint8Array(keepaliveMax), Array(32).fill(id))
+    const put = (): Promise<unknown> => storage.put(box, id, new Uint8Array(keepaliveMax), Array(32).fill(id))
     const both = [put(), put()]
     expect(fetch).toHaveBeenCalledTimes(3)
     await Promise.all(both)
@@ -56,6 +56,21 @@ describe('[X5] a put', () => {
     fetch.mockRejectedValueOnce(new TypeError('Failed to fetch'))
     await put()
     expect(fetch.mock.calls.map(([, { keepalive }]) => keepalive)).toEqual([false, true, false, true, false])
+  })
+
+  test.each<[AnswerHead, unknown]>([
+    [{ ids: [id] }, [id]],
+    [{}, undefined],
+    [{ ids: ['..'] }, undefined],
+  ])('[X7] that is answered with %j resolves with %j', async (head, result) => {
+    fetch.mockResolvedValue(answer(head))
+    expect(await open().put(box, id, new Uint8Array(1), [])).toEqual(result)
+  })
+
+  test('sends a large copy as a Blob without a type, which would need a preflight', async () => {
+    await open().put(box, id, new Uint8Array(100_000).fill(65), [])
+    const body = fetch.mock.lastCall?.[1].body as Blob
+    expect([body.type, (await body.text()).split('\n')[1]]).toEqual(['', 'A'.repeat(100_000)])
   })
 
   test("uploads nothing above the server's limit, until that is raised", async () => {

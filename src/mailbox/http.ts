@@ -22,7 +22,8 @@ export interface HttpStorageOptions {
 
 /**
  * Its calls reject only with `MailboxError`. Once one has had a token, each calls `fetch` before it returns, since the
- * page may be closing. Throws TypeError for a bad URL.
+ * page may be closing. `put` resolves with the box's list after it, or with undefined if the server sends none.
+ * Throws TypeError for a bad URL.
  */
 export function httpStorage({ url, address, token, onProgress }: HttpStorageOptions): MailboxStorage {
   const server = String(parseSignalingUrls(url)[0]).replace(/^ws/, 'http')
@@ -56,8 +57,7 @@ export function httpStorage({ url, address, token, onProgress }: HttpStorageOpti
   async function list(box: string): Promise<string[]> {
     const { head } = await ask({ type: 'list', box })
     const { ids } = head
-    if (!Array.isArray(ids) || !ids.every((id) => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id)))
-      throw new MailboxError('unreachable', 'expected a list of copies from the mailbox')
+    if (!areIds(ids)) throw new MailboxError('unreachable', 'expected a list of copies from the mailbox')
     copyBytes = head.copyBytes ?? copyBytes
     return ids
   }
@@ -70,9 +70,14 @@ export function httpStorage({ url, address, token, onProgress }: HttpStorageOpti
       // The operator may have raised the limit meanwhile.
       if (bytes > copyBytes) await list(box)
       if (bytes > copyBytes) throw new MailboxError('too-large', tooLargeMessage(bytes, copyBytes))
-      await ask({ type: 'put', box, id, bytes, replaces }, copy)
+      const { ids } = (await ask({ type: 'put', box, id, bytes, replaces }, copy)).head
+      return (areIds(ids) ? ids : undefined) as undefined
     },
   }
+}
+
+function areIds(ids: unknown): ids is string[] {
+  return Array.isArray(ids) && ids.every((id) => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id))
 }
 
 function newToken(token: NonNullable<Joining['token']>): Promise<string> {

@@ -49,8 +49,9 @@ export const mailboxRefusals = {
 export type RefusalName = keyof typeof mailboxRefusals
 
 export interface AnswerHead {
-  /** Of `list`: the box's copies, and the most bytes that the server takes for one. */
+  /** Of `list` and `put`: the box's copies, in the order of arrival. A server of 0.11.0 has no order, and none for `put`. */
   readonly ids?: readonly string[]
+  /** Of `list`: the most bytes that the server takes for a copy. */
   readonly copyBytes?: number
   /** Of `get`: the length of the copy that follows. Absent if the box has no such copy. */
   readonly bytes?: number

@@ -184,6 +184,24 @@ function itKeepsCopies(start: Start): void {
     expect(await storage.get(box, one.id)).toBeUndefined()
   })
 
+  it('[X7] lists copies in the order of arrival, in the answer of a put and after a restart', async () => {
+    const { url, restart } = await start()
+    const storage = storageAt(url)
+    const [a, b, c, d] = [one, two, three, copyOf('four')].sort((x, y) => (x.id < y.id ? 1 : -1)) as [
+      Copy,
+      Copy,
+      Copy,
+      Copy,
+    ]
+    for (const copy of [a, b]) await put(storage, copy)
+    expect(await put(storage, c)).toEqual([a.id, b.id, c.id])
+    expect(await put(storage, a)).toEqual([a.id, b.id, c.id])
+    expect(await put(storage, d, b)).toEqual([a.id, c.id, d.id])
+    expect(await put(storage, b)).toEqual([a.id, c.id, d.id, b.id])
+    await restart()
+    await expect.poll(() => storage.list(box), { timeout: 10_000 }).toEqual([a.id, c.id, d.id, b.id])
+  })
+
   it('stores a copy of 8 MiB, and refuses one more byte and a torn copy by name', async () => {
     const storage = storageAt((await start()).url)
     const copy = randomCopy(largest)

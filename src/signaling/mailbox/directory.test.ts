@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { DirectoryStore } from './directory.js'
@@ -86,6 +86,52 @@ describe.each(['an error', 'a kill', 'a loss of power'])('[X5] %s at each step o
     },
     30_000,
   )
+})
+
+describe('[X7] the order of arrival', () => {
+  const [a, b, c] = [old, next, copyOf('third')].sort((x, y) => (x.id < y.id ? 1 : -1)) as [Copy, Copy, Copy]
+  const add = (store: DirectoryStore, { id, bytes }: Copy): Promise<void> => store.put(box, id, bytes, [])
+
+  test('outlives a restore that gives the files other times', async () => {
+    const folder = newFolder()
+    const store = await open(folder)
+    for (const copy of [a, b, c]) await add(store, copy)
+    for (const [days, { id }] of [a, b, c].entries()) age(join(folder, box, id), days)
+    expect(await (await open(folder)).list(box)).toEqual([a.id, b.id, c.id])
+  })
+
+  test('goes by the time of the files that a server of 0.11.0 has written, before and after an upgrade', async () => {
+    const folder = newFolder()
+    const writeAsReleased = ({ id, bytes }: Copy, days: number): void => {
+      mkdirSync(join(folder, box), { recursive: true })
+      writeFileSync(join(folder, box, id), bytes)
+      age(join(folder, box, id), days)
+    }
+    writeAsReleased(a, 2)
+    writeAsReleased(b, 1)
+    const store = await open(folder)
+    expect(await store.list(box)).toEqual([a.id, b.id])
+    await add(store, a)
+    writeAsReleased(c, 3)
+    expect(await store.list(box)).toEqual([a.id, b.id, c.id])
+  })
+
+  test('outlives a loss of power at each step of a put', async () => {
+    for (let step = 0, isConfirmed = false; !isConfirmed; step++) {
+      const [folder, failing] = [newFolder(), new FailingDisk(true)]
+      const store = await open(folder, failing.disk)
+      for (const copy of [a, b]) await add(store, copy)
+      age(join(folder, box, b.id), 1)
+      failing.stepsLeft = step
+      isConfirmed = await add(store, c).then(
+        () => true,
+        () => false,
+      )
+      failing.losePower()
+      const ids = await (await open(folder)).list(box)
+      expect(ids).toEqual([a.id, b.id, c.id].slice(0, isConfirmed ? 3 : Math.max(2, ids.length)))
+    }
+  })
 })
 
 test('[X5] no listing reads a folder while a put changes it', async () => {

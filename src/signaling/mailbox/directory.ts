@@ -1,6 +1,7 @@
 /**
  * Boxes as folders, and copies as files that are named by their ids. A copy is flushed under a temporary name and then
  * renamed. The copies that it replaces are removed only after that name is flushed too, so no crash empties a box.
+ * A box with several copies also has the file `order`, with their ids in the order of arrival (X7).
  */
 import { randomUUID } from 'node:crypto'
 import { join, resolve } from 'node:path'
@@ -14,6 +15,9 @@ const sweepEveryMs = 3_600_000
 const firstSweepMs = 1_000
 /** The least that a file or folder takes of a usual disk, bytes. Without it, tiny copies could fill the disk uncounted. */
 const blockBytes = 4_096
+
+/** The name of the file that has a box's ids, one a line. A server of 0.11.0 ignores it. */
+const orderName = 'order'
 
 const isName = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
 const isTemporary = (name: string): boolean => /^[0-9a-f-]{36}\.tmp$/.test(name)
@@ -84,13 +88,17 @@ export class DirectoryStore implements BoxStore {
       const temporary = join(folder, `${randomUUID()}.tmp`)
       try {
         await this.#write(box, temporary, bytes)
+        const hadOrder = (this.#boxes.get(box)?.size ?? 0) > 1
+        const sizes = new Map(this.#boxes.get(box)).set(id, bytes.length)
+        const hasOrder = [...sizes.keys()].some((one) => one !== id && !replaces.includes(one))
+        if (hasOrder) await this.#writeOrder(folder, [...sizes.keys()])
         await this.#disk.rename(temporary, join(folder, id))
         await this.#disk.flushFolder(folder)
-        const sizes = new Map(this.#boxes.get(box)).set(id, bytes.length)
         for (const old of replaces.filter((one) => one !== id)) {
           await this.#disk.remove(join(folder, old)).catch(unlessMissing)
           sizes.delete(old)
         }
+        if (hadOrder && !hasOrder) await this.#disk.remove(join(folder, orderName)).catch(unlessMissing)
         this.#note(box, sizes)
       } catch (error) {
         await Promise.allSettled([this.#disk.remove(temporary), this.#read(box)])
@@ -129,6 +137,17 @@ export class DirectoryStore implements BoxStore {
     await this.#disk.writeFlushed(file, bytes)
   }
 
+  async #writeOrder(folder: string, ids: readonly string[]): Promise<void> {
+    const temporary = join(folder, `${randomUUID()}.tmp`)
+    try {
+      await this.#disk.writeFlushed(temporary, Buffer.from(`${ids.join('\n')}\n`))
+      await this.#disk.rename(temporary, join(folder, orderName))
+    } catch (error) {
+      await this.#disk.remove(temporary).catch(() => {})
+      throw error
+    }
+  }
+
   async #sweepBox(box: string): Promise<void> {
     const folder = join(this.#path, box)
     if (await this.#isOlder(folder, this.#options.unusedMs)) return this.#erase(box)
@@ -159,10 +178,18 @@ export class DirectoryStore implements BoxStore {
   async #read(box: string, known?: readonly string[]): Promise<ReadonlyMap<string, number>> {
     const folder = join(this.#path, box)
     const names = known ?? (await this.#disk.names(folder).catch(unlessMissing)) ?? []
-    const sizes = new Map<string, number>()
-    // A file that has just gone stays in the list, so that the page lists again and finds its successor.
-    for (const id of names.filter(isName))
-      sizes.set(id, (await this.#disk.stat(join(folder, id)).catch(unlessMissing))?.size ?? 0)
+    const ids = names.filter(isName).sort()
+    const text = ids.length > 1 ? await this.#disk.read(join(folder, orderName)).catch(unlessMissing) : undefined
+    const order = new TextDecoder().decode(text).split('\n')
+    const files: { id: string; size: number; place: number; mtimeMs: number }[] = []
+    for (const id of ids) {
+      // A file that has just gone stays in the list, so that the page lists again and finds its successor.
+      const { size = 0, mtimeMs = 0 } = (await this.#disk.stat(join(folder, id)).catch(unlessMissing)) ?? {}
+      // A server of 0.11.0 notes no order. Its copies came after those that are noted, and only their times tell more.
+      files.push({ id, size, mtimeMs, place: order.includes(id) ? order.indexOf(id) : order.length })
+    }
+    files.sort((a, b) => a.place - b.place || a.mtimeMs - b.mtimeMs)
+    const sizes = new Map(files.map(({ id, size }) => [id, size]))
     this.#note(box, sizes)
     return sizes
   }
@@ -180,7 +207,9 @@ export async function hasBoxes(path: string): Promise<boolean> {
 }
 
 function spaceOf(sizes: ReadonlyMap<string, number> | undefined): number {
-  return sizes?.size ? [...sizes.values()].reduce((sum, size) => sum + Math.max(size, blockBytes), blockBytes) : 0
+  if (!sizes?.size) return 0
+  const folderAndOrder = sizes.size > 1 ? 2 * blockBytes : blockBytes
+  return [...sizes.values()].reduce((sum, size) => sum + Math.max(size, blockBytes), folderAndOrder)
 }
 
 function unlessMissing(error: NodeJS.ErrnoException): undefined {

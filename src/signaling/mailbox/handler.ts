@@ -103,8 +103,8 @@ export class MailboxHandler {
     const bytes = await body.copy(head.bytes)
     if (sha256(bytes) !== head.id) throw new MailboxRefusal('damaged', "expected the copy's SHA-256 as its id")
     if (performance.now() - admittedAt > admittedForMs) await this.#admit(request, head)
-    await this.#quotas.put(request.address, { box, id: head.id, bytes, replaces: head.replaces })
-    return {}
+    const ids = await this.#quotas.put(request.address, { box, id: head.id, bytes, replaces: head.replaces })
+    return ids ? { ids } : {}
   }
 
   /** A damaged copy is served as it is. The page then reports and replaces it. */

@@ -196,7 +196,7 @@ describe('[X5] sockets', () => {
       text(session.request({ ':method': 'POST', ':path': `/signal?${mailboxQuery}` }).end(headLine(head) + copy))
     const copy = 'x'.repeat(600_000)
     const id = sha256(copy)
-    expect(await ask({ ...listing, type: 'put', id, bytes: copy.length, replaces: [] }, copy)).toBe('{}\n')
+    expect(await ask({ ...listing, type: 'put', id, bytes: copy.length, replaces: [] }, copy)).toContain(id)
     const [got, listed] = await Promise.all([ask({ ...listing, type: 'get', id }), ask(listing)])
     expect([sha256(got.split('\n')[1] ?? ''), ...JSON.parse(listed).ids]).toEqual([id, id])
   })
@@ -236,6 +236,16 @@ describe("[X5] an app's own storage", () => {
     vi.spyOn(storage, 'list').mockResolvedValueOnce([])
     expect(await one.list(box)).toEqual([second.id])
     expect(await one.get(box, second.id)).toEqual(second.bytes)
+  })
+
+  test('[X7] gives a put its list, or none if the listing fails', async () => {
+    const storage = new MemoryStore()
+    const client = clientOf(await start({ mailbox: { storage } }))
+    await put(client, second)
+    expect(await put(client, first)).toEqual([second.id, first.id])
+    vi.spyOn(storage, 'list').mockResolvedValueOnce([]).mockRejectedValueOnce(new Error('down'))
+    expect(await put(client, third)).toBeUndefined()
+    expect(await client.list(box)).toEqual([second.id, first.id, third.id])
   })
 
   test('does not block its box by a put that hangs', async () => {

@@ -35,9 +35,15 @@ export class Quotas {
     this.#limits = limits
   }
 
-  /** Rejects with `MailboxRefusal` at a limit, and with the store's error. */
-  put(address: string, upload: Upload): Promise<void> {
-    return this.#turns.run(upload.box, () => this.#put(address, upload))
+  /**
+   * Resolves with the box's list after the write (X7), or with undefined if only that listing has failed. Rejects with
+   * `MailboxRefusal` at a limit, and with the store's error.
+   */
+  put(address: string, upload: Upload): Promise<string[] | undefined> {
+    return this.#turns.run(upload.box, async () => {
+      await this.#put(address, upload)
+      return this.#store.list(upload.box).catch(() => undefined)
+    })
   }
 
   async #put(address: string, { box, id, bytes, replaces }: Upload): Promise<void> {

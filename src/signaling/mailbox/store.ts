@@ -2,8 +2,9 @@ import type { MailboxStorage } from '../../shared/mailbox.js'
 
 /**
  * Where a server keeps its boxes. A box's name has 64 hex digits here: `prefixOf` its room, and then the page's box.
- * `put` overwrites a copy of the same id, which may be damaged. A `list` during a `put` shows the old copies, the new
- * one, or both. The store itself deletes the boxes that have had no `list` or `put` for the limit `unusedMs`.
+ * `list` has the order of arrival (X7). `put` overwrites a copy of the same id, which may be damaged, and leaves it its
+ * place. A `list` during a `put` shows the old copies, the new one, or both.
+ * The store itself deletes the boxes that have had no `list` or `put` for the limit `unusedMs`.
  */
 export interface BoxStore extends MailboxStorage {
   /** The bytes of all copies. */
