@@ -1,20 +1,13 @@
 import { checkMembers } from '../client/arguments.js'
 import { endWithBlock } from '../client/disposal.js'
 import { ComityError } from '../client/errors.js'
-import { type Joining, localNameOf } from '../client/options.js'
-import { keysOf } from '../client/secret.js'
-import type { RoomKeys } from '../shared/secret.js'
-import { DeviceClock, epoch } from '../simulation/doubles/clock.js'
-import { SimGuests } from '../simulation/doubles/guests.js'
-import { SimMailbox } from '../simulation/doubles/mailbox.js'
-import { Thread } from '../simulation/doubles/thread.js'
+import { epoch } from '../simulation/doubles/clock.js'
 import { World } from '../simulation/doubles/world.js'
+import { Doubles } from './doubles.js'
 import { checkDuration } from './duration.js'
 import { requireGlobals } from './globals.js'
-import { MemoryPage, type PageSurroundings } from './page.js'
 import type { TestPage } from './page-type.js'
 import { unrestOf } from './rest.js'
-import { type Surroundings, TestRoom } from './room.js'
 import { VirtualTime } from './time.js'
 
 export interface NetworkOptions {
@@ -35,6 +28,17 @@ export interface TestNetwork extends AsyncDisposable {
   partition(...groups: (readonly string[])[]): void
   /** Ends the partition. */
   heal(): void
+  /**
+   * The browser of that name loses its network, and knows it. Its pages, also later ones, reach neither signaling, nor
+   * the mailbox, nor other browsers. Its tabs still reach each other. It need not have a page yet. Throws `TypeError`.
+   */
+  goOffline(browser: string): void
+  /** Gives that browser its network back. Throws `TypeError`, and `RangeError` for a name that is unknown. */
+  goOnline(browser: string): void
+  /** Stops the server that has signaling and the mailbox. Links between browsers stay, and no new one comes up. */
+  stopServer(): void
+  /** Starts that server again, with the copies that it had. Pages find it within 10 virtual seconds. */
+  startServer(): void
   /**
    * The network answers for each `mailbox(url)`, from memory. This cuts all pages off from that mailbox, which keeps
    * its copies. `partition` and `heal` do not affect it.
@@ -79,36 +83,14 @@ export function createNetwork(options: NetworkOptions = {}): TestNetwork {
 class MemoryNetwork implements TestNetwork {
   readonly #world: World
   readonly #time: VirtualTime
-  readonly #surroundings: Surroundings & PageSurroundings
-  /** The ids of browsers, by their names. */
-  readonly #browsers = new Map<string, string>()
-  readonly #pages: MemoryPage[] = []
-  /** By local name, so that each secret has its own. */
-  readonly #rooms = new Map<string, TestRoom>()
-  /** By the id of a browser, its group. The rest is group 0. */
-  #groups = new Map<string, number>()
-  /** Settles after the last derivation of keys, which takes real time. */
-  #derived: Promise<unknown> = Promise.resolve()
+  readonly #doubles: Doubles
 
   constructor(seed: string, latency: number) {
     this.#world = new World(seed)
-    const surroundings: Surroundings = {
-      world: this.#world,
-      mailbox: new SimMailbox(this.#world, () => latency),
-      clock: { rate: 1, wallOffset: Date.now() - epoch, countsSleep: true },
-      latency,
-      groupOf: (id) => this.#groups.get(id) ?? 0,
-    }
-    this.#surroundings = {
-      ...surroundings,
-      guests: new SimGuests(surroundings),
-      keysOf: (name, secret) => this.#keysOf(name, secret),
-      roomOf: (joining) => this.#roomOf(joining),
-      seats: () => [...this.#rooms.values()].flatMap(({ seats }) => seats),
-    }
+    this.#doubles = new Doubles(this.#world, latency, Date.now() - epoch, this)
     this.#time = new VirtualTime(
       this.#world,
-      () => [...this.#rooms.values()].some(({ hasNewcomer }) => hasNewcomer),
+      () => [...this.#doubles.rooms.values()].some(({ hasNewcomer }) => hasNewcomer),
       // The test may be waiting for a call that can no longer settle.
       (error) => console.error('comity: the test network has stopped.', error),
     )
@@ -123,15 +105,7 @@ class MemoryNetwork implements TestNetwork {
 
   page(browser: string = this.#unusedName()): TestPage {
     this.#requireOpen()
-    if (typeof browser !== 'string') throw new TypeError(`browser: expected a string, got ${typeof browser}`)
-    const browserId = this.#browsers.get(browser) ?? this.#world.prng.fork(`id of ${browser}`).text()
-    this.#browsers.set(browser, browserId)
-    const device = new DeviceClock(this.#world, this.#surroundings.clock)
-    const name = `page ${this.#pages.length + 1} (${browser})`
-    const thread = new Thread(this.#world, name, device, performance.now())
-    const page = new MemoryPage(this.#surroundings, browser, { browserId, thread })
-    this.#pages.push(page)
-    return page
+    return this.#doubles.page(checkBrowser(browser), performance.now())
   }
 
   partition(...groups: (readonly string[])[]): void {
@@ -141,42 +115,62 @@ class MemoryNetwork implements TestNetwork {
       if (!Array.isArray(group) || group.some((name) => typeof name !== 'string'))
         throw new TypeError(`groups[${i}]: expected an array with names of browsers, such as [page.browser]`)
       for (const name of group) {
-        const id = this.#browsers.get(name)
+        const id = this.#doubles.browsers.get(name)
         if (id === undefined) throw new RangeError(`groups[${i}]: no page has the browser ${JSON.stringify(name)}`)
         if ((next.get(id) ?? i + 1) !== i + 1)
           throw new RangeError(`groups[${i}]: the browser ${JSON.stringify(name)} is in an earlier group too`)
         next.set(id, i + 1)
       }
     }
-    this.#groups = next
-    for (const room of this.#rooms.values()) room.regroup()
-    this.#surroundings.guests.regroup()
+    this.#doubles.partition(next)
   }
 
   heal(): void {
     this.partition()
   }
 
+  readonly goOffline = (browser: string): void => {
+    this.#requireOpen()
+    this.#doubles.setLine(checkBrowser(browser), 'offline')
+  }
+
+  readonly goOnline = (browser: string): void => {
+    this.#requireOpen()
+    if (!this.#doubles.browsers.has(checkBrowser(browser)))
+      throw new RangeError(`browser: no browser has the name ${JSON.stringify(browser)}`)
+    this.#doubles.setLine(browser, 'up')
+  }
+
+  readonly stopServer = (): void => {
+    this.#requireOpen()
+    this.#doubles.internet.setServer('stopped')
+  }
+
+  readonly startServer = (): void => {
+    this.#requireOpen()
+    this.#doubles.internet.setServer('up')
+  }
+
   readonly cutMailbox = (): void => {
-    this.#surroundings.mailbox.passes = () => false
+    this.#doubles.mailbox.passes = () => false
   }
 
   readonly healMailbox = (): void => {
-    this.#surroundings.mailbox.passes = () => true
+    this.#doubles.mailbox.passes = () => true
     // As the return of signaling does, which usually has the same server.
-    for (const { peer, thread } of this.#surroundings.seats())
+    for (const { peer, thread } of this.#doubles.seats())
       thread.post(0, 'mailbox is back', () => peer.mailbox?.start.answered())
   }
 
   async advance(ms: number): Promise<void> {
     checkDuration(ms, 'ms')
     this.#requireOpen()
-    await this.#derived
+    await this.#doubles.derived
     await this.#time.pass(ms)
   }
 
   async settle(): Promise<void> {
-    const quiet = quietFor + quietTrips * this.#surroundings.latency
+    const quiet = quietFor + quietTrips * this.#doubles.latency
     const start = this.#world.now
     const end = start + settleWithin
     await this.advance(quiet)
@@ -190,39 +184,31 @@ class MemoryNetwork implements TestNetwork {
   async close(): Promise<void> {
     if (this.#time.isStopped) return
     const stopped = this.#time.stop()
-    for (const page of this.#pages) page.discard()
+    for (const page of this.#doubles.pages) page.discard()
     await stopped
     if (this.#world.violation) throw this.#world.violation
   }
 
   #unrest(quiet: number, start: number): string | null {
-    for (const room of this.#rooms.values()) {
+    for (const room of this.#doubles.rooms.values()) {
       const unrest = unrestOf(room, quiet)
       if (unrest) return `the room ${JSON.stringify(room.name)} is not at rest: ${unrest}`
     }
-    return this.#surroundings.guests.unrest(quiet, this.#world.now - start)
-  }
-
-  #keysOf(name: string, secret: string): Promise<RoomKeys> {
-    const keys = keysOf(name, secret)
-    this.#derived = keys.catch(() => {})
-    return keys
-  }
-
-  #roomOf(joining: Joining): TestRoom {
-    const name = localNameOf(joining)
-    const room = this.#rooms.get(name) ?? new TestRoom(this.#surroundings, joining.room, this.#rooms.size + 1)
-    this.#rooms.set(name, room)
-    return room
+    return this.#doubles.guests.unrest(quiet, this.#world.now - start)
   }
 
   #unusedName(): string {
-    let number = this.#browsers.size + 1
-    while (this.#browsers.has(`browser ${number}`)) number += 1
+    let number = this.#doubles.browsers.size + 1
+    while (this.#doubles.browsers.has(`browser ${number}`)) number += 1
     return `browser ${number}`
   }
 
   #requireOpen(): void {
     if (this.#time.isStopped) throw new ComityError('room-left', 'this test network is closed')
   }
+}
+
+function checkBrowser(browser: unknown): string {
+  if (typeof browser !== 'string') throw new TypeError(`browser: expected a string, got ${typeof browser}`)
+  return browser
 }

@@ -3,6 +3,7 @@ import { type forget, installed, type join } from '../client/join.js'
 import { disposable, type Subscription } from '../client/observable.js'
 import type { Joining } from '../client/options.js'
 import { createRooms, type PageRooms, type RoomsPlatform } from '../client/page-rooms.js'
+import type { PageCondition } from '../contract/messages.js'
 import type { VisitOptions } from '../guests/guest/types.js'
 import { visitOn } from '../guests/guest/visit.js'
 import { type GuestPlatform, installed as installedForGuests } from '../guests/platform.js'
@@ -86,6 +87,23 @@ export class MemoryPage implements TestPage {
     this.#network.world.after(ms, `${this.#thread.name} thaws`, () => {
       for (const thread of threads) thread.thaw()
     })
+  }
+
+  /** Not public: the events `visibilitychange`, `freeze` and `resume`. They do not stop the page. */
+  setCondition(condition: PageCondition): void {
+    this.#thread.post(0, 'condition', () => {
+      for (const { listener: peer } of this.#seats.map(({ platform }) => platform)) {
+        if (condition.frozen) peer?.freeze()
+        else peer?.resume()
+        peer?.connection.setCondition(condition)
+        if (condition.visible) peer?.reconnect()
+      }
+    })
+  }
+
+  /** Not public. */
+  get thread(): Thread {
+    return this.#thread
   }
 
   /** Ends the page with its network. */

@@ -13,12 +13,28 @@ export function unrestOf(room: TestRoom, quietFor: number): string | null {
   const isBusy = room.world.now - room.lastNewsAt < quietFor
   const seats = room.seats.filter(({ thread }) => !thread.isFrozen)
   const hosts = room.hosts.filter(({ thread }) => !thread.isFrozen)
-  for (const group of new Set(seats.map(({ browser }) => room.groupOf(browser)))) {
-    const isIn = ({ browser }: Seat | HostRecord): boolean => room.groupOf(browser) === group
+  for (const { room: own, page, browserId, works, isUnsure } of room.internet.sockets) {
+    if (own !== room || page.isFrozen || !room.internet.serves(browserId)) continue
+    if (!works || isUnsure) return `${page.name} is waiting for the signaling server`
+  }
+  const groupOf = room.internet.server === 'up' ? (id: string) => room.groupOf({ id }) : linkedGroups(hosts)
+  for (const group of new Set(seats.map(({ browser }) => groupOf(browser.id)))) {
+    const isIn = ({ browser }: Seat | HostRecord): boolean => groupOf(browser.id) === group
     const unrest = unrestOfGroup(room, seats.filter(isIn), hosts.filter(isIn), isBusy)
     if (unrest) return unrest
   }
   return isBusy ? 'its pages keep writing, sending or asking' : null
+}
+
+/** Without the server no new link comes up. Returns a function that is equal for the browsers that links connect. */
+function linkedGroups(hosts: readonly HostRecord[]): (browserId: string) => string {
+  const parents = new Map<string, string>()
+  const rootOf = (id: string): string => (parents.has(id) ? rootOf(parents.get(id) ?? id) : id)
+  for (const { from, to } of hosts.flatMap(({ network }) => [...network.links])) {
+    const [a, b] = [rootOf(from.browser), rootOf(to.browser)]
+    if (a !== b) parents.set(a, b)
+  }
+  return rootOf
 }
 
 function unrestOfGroup(

@@ -7,8 +7,9 @@ import { defaultSnapshotSizes } from '../host/log/state-machine.js'
 import type { Value } from '../shared/value.js'
 import { SimBrowser } from '../simulation/doubles/browser.js'
 import type { DeviceClockOptions } from '../simulation/doubles/clock.js'
+import type { SimInternet } from '../simulation/doubles/internet.js'
 import type { SimMailbox } from '../simulation/doubles/mailbox.js'
-import { Ether } from '../simulation/doubles/network.js'
+import { Ether, type Station } from '../simulation/doubles/network.js'
 import { SimPlatform } from '../simulation/doubles/platform.js'
 import { SimRegistrar } from '../simulation/doubles/registrar.js'
 import type { OpenPage, Stage, StageOptions } from '../simulation/doubles/stage.js'
@@ -20,12 +21,14 @@ import { MemoryLeftovers } from './leftovers.js'
 /** What the rooms of a network share. */
 export interface Surroundings {
   readonly world: World
+  readonly internet: SimInternet
   readonly mailbox: SimMailbox
+  readonly keepsDocuments: boolean
   readonly clock: DeviceClockOptions
   /** Between two browsers, in one direction, ms. */
   readonly latency: number
-  /** The number of the browser's group in the present partition. */
-  groupOf(browserId: string): number
+  /** Is equal for browsers that reach each other. */
+  groupOf(browserId: string): number | string
 }
 
 /** A page, as its rooms see it. */
@@ -51,6 +54,8 @@ interface Site {
 const tabDelay = 0.1
 /** The longest time until a peer notices a broken link, ms. WebRTC takes seconds, which tests need not wait for. */
 const lostWithin = 100
+/** The same on a realistic internet, where a link also takes several round trips to open. */
+const realistic = { lostWithin: 5_000, connectTrips: 4 } as const
 /** How long a page counts as a newcomer, ms. A join takes a few heartbeats, unless it waits for other peers. */
 const joinedWithin = 500
 /** Messages between page and worker that also flow in a room at rest. */
@@ -62,6 +67,7 @@ export class TestRoom implements Stage {
   readonly world: World
   readonly ether: Ether
   readonly registrar: SimRegistrar
+  readonly internet: SimInternet
   readonly mailbox: SimMailbox
   readonly options: StageOptions = { goodbyeLost: 0, snapshotSizes: defaultSnapshotSizes, idleAfter: null, surgery: {} }
   /** When a page and its worker last had news for each other, virtual ms. */
@@ -78,14 +84,27 @@ export class TestRoom implements Stage {
 
   /** `number` tells this room from the others of its network, also from private ones of the same name. */
   constructor(surroundings: Surroundings, name: string, number: number) {
-    const { world, latency } = surroundings
+    const { world, latency, internet } = surroundings
+    const links = internet.isRealistic
+      ? { connect: 2 * realistic.connectTrips * latency, lostWithin: realistic.lostWithin }
+      : { connect: latency, lostWithin }
+    const isConnected = ({ browser }: Station): boolean => internet.device(browser).isConnected
+    const hasSignaling = ({ thread }: Station): boolean =>
+      [...internet.sockets].every((socket) => socket.worker !== thread || socket.works)
     this.name = name
     this.world = world
-    this.ether = new Ether(world, { tabDelay, remoteDelay: latency, connect: latency, lostWithin })
+    this.ether = new Ether(world, { tabDelay, remoteDelay: latency, ...links })
+    this.ether.signaling = (a, b) => hasSignaling(a) && hasSignaling(b)
+    this.ether.isSilent = (a, b) => a.browser !== b.browser && !(isConnected(a) && isConnected(b))
+    this.internet = internet
     this.registrar = new SimRegistrar(world, latency)
     this.mailbox = surroundings.mailbox
     this.#surroundings = surroundings
     this.#number = number
+  }
+
+  get keepsDocuments(): boolean {
+    return this.#surroundings.keepsDocuments
   }
 
   /** The peers of open pages. */
@@ -105,7 +124,7 @@ export class TestRoom implements Stage {
     return this.seats.some((seat) => isNew(seat) && seat.peer.connection.status?.phase !== 'ready')
   }
 
-  groupOf({ id }: SimBrowser): number {
+  groupOf({ id }: Pick<SimBrowser, 'id'>): number | string {
     return this.#surroundings.groupOf(id)
   }
 
@@ -148,6 +167,11 @@ export class TestRoom implements Stage {
     return hadRoom
   }
 
+  /** The browser, which has no open page, has lost its storage. */
+  lose(browserId: string): void {
+    this.#sites.delete(browserId)
+  }
+
   /** Cuts and mends links, so that they follow the present partition. */
   regroup(): void {
     const browsers = [...this.#sites.values()].map(({ browser }) => browser)
@@ -155,6 +179,7 @@ export class TestRoom implements Stage {
       for (const b of browsers.slice(i + 1)) {
         if (this.groupOf(a) === this.groupOf(b)) this.ether.reconcile(a.id, b.id)
         else this.ether.estrange(a.id, b.id)
+        if ([a, b].every(({ id }) => this.internet.device(id).isConnected)) this.ether.flush(a.id, b.id)
       }
     }
   }
@@ -164,7 +189,7 @@ export class TestRoom implements Stage {
   }
 
   createThread(name: string, browser: SimBrowser): Thread {
-    return new Thread(this.world, name, browser.clock)
+    return this.internet.device(browser.id).run(new Thread(this.world, name, browser.clock))
   }
 
   hostStarted(record: HostRecord): void {
@@ -183,7 +208,10 @@ export class TestRoom implements Stage {
   #siteOf(browserId: string): Site {
     const known = this.#sites.get(browserId)
     if (known) return known
-    const browser = new SimBrowser(this.world, browserId, this.#surroundings.clock)
+    const device = this.internet.device(browserId)
+    const clock = { ...this.#surroundings.clock, countsSleep: device.countsSleep }
+    const browser = new SimBrowser(this.world, browserId, clock)
+    device.wind(browser.clock)
     const site = { browser, leftovers: new MemoryLeftovers() }
     this.#sites.set(browserId, site)
     this.regroup()

@@ -2,7 +2,7 @@ import { ObservableV2 } from 'lib0/observable'
 import { Awareness, applyAwarenessUpdate } from 'y-protocols/awareness'
 import { applyUpdate, Doc, encodeStateAsUpdate, encodeStateVector } from 'yjs'
 import { checkMembers, checkSignal, checkText } from '../client/arguments.js'
-import type { OpenDocument, Updates } from '../client/documents/documents.js'
+import type { OpenCopy, OpenDocument, Updates } from '../client/documents/documents.js'
 import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import { ComityError, RoomLeftError, StorageError } from '../client/errors.js'
 import { report } from '../client/observable.js'
@@ -71,7 +71,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #room: AnyRoom
   readonly #peer: EntryPeer
   readonly #name: string
-  readonly #copy: StoredCopy | null
+  readonly #copy: OpenCopy | null
   readonly #ownsAwareness: boolean
   /** What `room.export()` and `room.import()` use. */
   readonly #forBackup: OpenDocument
@@ -246,8 +246,16 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     return [...(connectedOf.get(this.#peer) ?? [])].filter((one) => one !== this && one.#name === this.#name)
   }
 
-  #openCopy(): StoredCopy {
+  #openCopy(): OpenCopy {
     this.#peer.documents.checkCopy(this.#name)
+    const simulated = this.#peer.platform.openCopy?.({
+      name: this.#name,
+      doc: this.doc,
+      state: encodeStateAsUpdate(this.doc),
+      apply: (updates, origin) => applyUpdate(this.doc, mergeUpdates([...updates]), origin),
+      countUnsaved: () => this.#peer.connection.unsaved.add(),
+    })
+    if (simulated) return simulated
     return new StoredCopy(this.#database, this.doc, this.#peer, ({ message, reason }) => {
       const text = `the Yjs document ${JSON.stringify(this.#name)} goes on in memory only: ${message}`
       this.#fail(new StorageError(text, reason))

@@ -7,11 +7,11 @@ import type { Room } from '../../src/client/room.js'
 import { keysOf } from '../../src/client/secret.js'
 import { replicate } from '../../src/reducer/index.js'
 import { SimBrowser } from '../../src/simulation/doubles/browser.js'
-import { SimMailbox } from '../../src/simulation/doubles/mailbox.js'
 import { SimPlatform } from '../../src/simulation/doubles/platform.js'
 import type { OpenPage } from '../../src/simulation/doubles/stage.js'
 import type { Thread } from '../../src/simulation/doubles/thread.js'
 import type { World } from '../../src/simulation/doubles/world.js'
+import { Doubles } from '../../src/testing/doubles.js'
 import { MemoryLeftovers } from '../../src/testing/leftovers.js'
 import { TestRoom } from '../../src/testing/room.js'
 import type { Release } from './builds.js'
@@ -44,7 +44,7 @@ export class MixedRoom extends TestRoom {
 
   /** `latency`: between two browsers, in one direction, ms. */
   constructor(world: World, latency: number) {
-    super({ world, clock, latency, mailbox: new SimMailbox(world, () => latency), groupOf: () => 0 }, 'mixed', 1)
+    super(new Doubles(world, latency, clock.wallOffset), 'mixed', 1)
   }
 
   /** Opens a page in the browser of this user. No other page may have its name. */

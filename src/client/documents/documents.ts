@@ -26,6 +26,26 @@ export interface DocumentCopies {
   deleted?(name: string): void
 }
 
+/** A provider's document, as a simulated disk gets it. */
+export interface CopiedDocument {
+  readonly name: string
+  readonly doc: Record<'on' | 'off', (event: 'update', listener: (update: Uint8Array, origin: unknown) => void) => void>
+  /** What the document has at first. */
+  readonly state: Uint8Array
+  apply(updates: Updates, origin: unknown): void
+  /** Counts in `room.unsaved`, until the result is called. */
+  countUnsaved(): () => void
+}
+
+/** What a provider needs of its stored copy. `StoredCopy` of `comity/yjs` explains the members. */
+export interface OpenCopy {
+  readonly loaded: Promise<void>
+  readonly origin: object
+  edited(): void
+  save(): Promise<void>
+  close(): void
+}
+
 export class PageDocuments {
   /** Each provider adds and removes its own entry. */
   readonly open = new Set<OpenDocument>()

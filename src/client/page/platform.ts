@@ -4,7 +4,7 @@ import type { WorkerPort } from '../../bridge/client.js'
 import type { Goodbye } from '../../contract/messages.js'
 import type { Claimed, Proposal } from '../../contract/protocol.js'
 import type { Clock } from '../../shared/instant.js'
-import type { DocumentCopies } from '../documents/documents.js'
+import type { CopiedDocument, DocumentCopies, OpenCopy } from '../documents/documents.js'
 import type { Timelines } from '../holds/metrics.js'
 import type { Joining } from '../options.js'
 import type { Batons } from '../variables/batons.js'
@@ -41,8 +41,10 @@ export type TextStorage = Pick<Storage, 'length' | 'key' | 'getItem' | 'setItem'
 
 export interface PagePlatform {
   readonly clock: Clock
-  /** The stored Yjs documents of a room, by its local name. Absent if the disk is a simulated one. */
+  /** The stored Yjs documents of a room, by its local name. Absent if a simulated disk keeps none. */
   documentCopies?(room: string): DocumentCopies
+  /** Stands in for `y-indexeddb` if the browser is a simulated one. */
+  openCopy?(document: CopiedDocument): OpenCopy
   readonly timelines: Timelines | null
   /** Whether the browser has promised to keep the storage. `check` finds out, `persist` asks. */
   readonly siteStorage: { readonly isPersisted: boolean; check(): Promise<unknown>; persist(): Promise<boolean> }

@@ -11,6 +11,7 @@ import type { CleanupStore, Remains } from '../../tabs/cleanup.js'
 import { DeviceClock, type DeviceClockOptions } from './clock.js'
 import { copyOf } from './copy.js'
 import { SimDisk, type WriteListener } from './disk.js'
+import { SimDocuments } from './documents.js'
 import { SimLocks } from './locks.js'
 import { SimNotes } from './notes.js'
 import type { Prng } from './prng.js'
@@ -33,6 +34,7 @@ export class SimBrowser {
   variables = new MemoryVariables()
   readonly notes = new SimNotes()
   readonly textStorage = new SimTextStorage()
+  readonly documents = new SimDocuments()
   roomId: string | null = null
   /** The browser id of the original, while this is a copy of its profile that has not noticed that (N10). */
   copiedId: string | null = null
@@ -138,6 +140,7 @@ export class SimBrowser {
     this.archived.clear()
     this.notes.stored.clear()
     this.textStorage.stored.clear()
+    this.documents.stored.clear()
     this.variables = new MemoryVariables()
     this.roomId = null
     this.merges = this.mailboxCopy = undefined

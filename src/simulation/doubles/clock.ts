@@ -23,6 +23,8 @@ export class DeviceClock {
   #drifted = { device: 0, at: 0 }
   #slept = 0
   #asleepSince: number | null = null
+  /** Set during a deep sleep. */
+  #whenAwake: (() => void)[] | null = null
 
   constructor(world: World, options: DeviceClockOptions) {
     this.#world = world
@@ -67,12 +69,23 @@ export class DeviceClock {
     this.#wallOffset += ms
   }
 
-  fallAsleep(): void {
+  /** In a deep sleep the timers that wait for this clock cause no events, so it may last for days. */
+  fallAsleep(isDeep = false): void {
     this.#asleepSince ??= this.#world.now
+    if (isDeep) this.#whenAwake ??= []
+  }
+
+  /** Calls `run` now, or at the end of a deep sleep. */
+  whenAwake(run: () => void): void {
+    if (this.#whenAwake) this.#whenAwake.push(run)
+    else run()
   }
 
   wakeUp(): void {
     if (this.#asleepSince !== null) this.#slept += this.#world.now - this.#asleepSince
     this.#asleepSince = null
+    const waiting = this.#whenAwake ?? []
+    this.#whenAwake = null
+    for (const run of waiting) run()
   }
 }

@@ -13,6 +13,8 @@ interface Seat {
   /** The others that it has been told of. */
   readonly sees: Set<Seat>
   deliver(data: string | ArrayBuffer): void
+  /** Tells the page that its socket has closed. */
+  cut(): void
 }
 
 export class GuestServer {
@@ -44,17 +46,19 @@ export class GuestServer {
     const up = (run: () => void): unknown => world.after(latency / 2, 'guest server', run)
     let seat: Seat | undefined
     const close = (): unknown => up(() => seat && this.#seats.delete(seat) && this.regroup())
+    const cut = (): void => emit('close')
     const receive = (data: string | Uint8Array): void => {
       const message = typeof data === 'string' ? (JSON.parse(data) as ClientMessage) : data
       if (message instanceof Uint8Array || message.type !== 'enter') {
-        seat && this.#receive(seat, message)
+        if (seat && this.#serves(visitor)) this.#receive(seat, message)
         return
       }
-      seat = { visitor, enter: message, sees: new Set(), deliver: (data) => emit('message', data) }
-      this.#seat(seat)
+      seat = { visitor, enter: message, sees: new Set(), deliver: (data) => emit('message', data), cut }
+      if (this.#serves(visitor)) this.#seat(seat)
+      else cut()
     }
     visitor.thread.onDeath(close)
-    up(() => emit('open'))
+    up(() => emit(this.#serves(visitor) ? 'open' : 'close'))
     return {
       send: (data) => visitor.thread.isDead || up(() => receive(data)),
       close,
@@ -64,6 +68,7 @@ export class GuestServer {
 
   /** Tells each page of the others that have come or gone, also by a partition. */
   regroup(): void {
+    for (const seat of this.#seats) if (!this.#serves(seat.visitor) && this.#seats.delete(seat)) seat.cut()
     for (const seat of this.#seats) {
       const others = this.#othersOf(seat)
       for (const other of seat.sees)
@@ -74,6 +79,10 @@ export class GuestServer {
         tell(seat, { type: 'peer-entered', ...peerOf(other) })
       }
     }
+  }
+
+  #serves({ browserId }: Visitor): boolean {
+    return this.#ground.internet?.serves(browserId) ?? true
   }
 
   #seat(seat: Seat): void {

@@ -1,6 +1,7 @@
 /** A server's mailboxes in memory. A request takes virtual time in both directions, and arrives also if its page dies. */
 import type { MailboxGround } from '../../client/page/mailbox.js'
 import type { SimBrowser } from './browser.js'
+import type { SimInternet } from './internet.js'
 import type { Thread } from './thread.js'
 import type { World } from './world.js'
 
@@ -9,6 +10,9 @@ export interface MailboxRequest {
   readonly browser: SimBrowser
   readonly thread: Thread
 }
+
+/** A page gives a request up after this long without a byte, ms. */
+const stalledAfter = 15_000
 
 export class SimMailbox {
   /** By the name of a box, its copies by their ids. */
@@ -20,9 +24,12 @@ export class SimMailbox {
   /** The time from a page to the server, ms. */
   delay: () => number
   readonly #world: World
+  readonly #internet: SimInternet | undefined
 
-  constructor(world: World, delay: () => number) {
+  /** With `internet`, a request needs its browser's line and the server. */
+  constructor(world: World, delay: () => number, internet?: SimInternet) {
     this.#world = world
+    this.#internet = internet
     this.delay = delay
   }
 
@@ -56,15 +63,41 @@ export class SimMailbox {
   }
 
   #ask<T>(request: MailboxRequest, run: () => T): Promise<T> {
-    const { thread, call } = request
+    const { thread, call, browser } = request
     return new Promise((resolve, reject) => {
-      this.#world.after(this.delay(), `${thread.name} asks mailbox: ${call}`, () => {
-        const answer = this.passes(request, 'request') && { value: run() }
-        const arrives = answer && this.passes(request, 'answer')
+      const fail = (): void => reject(new Error('the mailbox is cut off'))
+      const arrive = (isSent: boolean): void => {
+        const isServed = isSent && (this.#internet?.server ?? 'up') === 'up'
+        const answer = isServed && this.passes(request, 'request') && { value: run() }
+        const leaves = answer && this.passes(request, 'answer')
         thread.post(this.delay(), `mailbox answers ${call}`, () =>
-          arrives ? resolve(answer.value) : reject(new Error('the mailbox is cut off')),
+          this.#overLine(browser, (passes) =>
+            this.#onPage(thread, () => (leaves && passes ? resolve(answer.value) : fail())),
+          ),
         )
-      })
+      }
+      this.#overLine(browser, (passes) =>
+        this.#world.after(this.delay(), `${thread.name} asks mailbox: ${call}`, () => arrive(passes)),
+      )
     })
+  }
+
+  #onPage(thread: Thread, run: () => void): void {
+    if (this.#world.active === thread) run()
+    else thread.post(0, 'late answer of the mailbox', run)
+  }
+
+  /** Calls `then` at once, or when a silent line has changed. TCP repeats a segment meanwhile, until the page gives up. */
+  #overLine(browser: SimBrowser, then: (passes: boolean) => void): void {
+    const internet = this.#internet
+    const since = this.#world.now
+    const look = (): void => {
+      const line = internet?.device(browser.id).line ?? 'up'
+      if (line === 'silent') return
+      internet?.watchers.delete(look)
+      then(line === 'up' && this.#world.now - since < stalledAfter)
+    }
+    internet?.watchers.add(look)
+    look()
   }
 }

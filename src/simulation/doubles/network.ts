@@ -87,6 +87,8 @@ export class Ether {
   signaling: (a: Station, b: Station) => boolean = () => true
   /** Whether one of two pages of different browsers dials the other. */
   isDialed: (a: Station, b: Station) => boolean = () => true
+  /** Whether the frames between two hosts are held back, until `flush`. */
+  isSilent: (a: Station, b: Station) => boolean = () => false
   /** Called for each frame that a host sends. */
   onframe: ((frame: Uint8Array) => void) | null = null
 
@@ -142,6 +144,11 @@ export class Ether {
   /** Lets these browsers connect again. */
   reconcile(a: string, b: string): void {
     if (this.#strangers.delete(pairOf(a, b))) this.#meetAll()
+  }
+
+  /** Sends the frames between these browsers that `isSilent` has held back. */
+  flush(a: string, b: string): void {
+    for (const wire of this.#wires.values()) if (wire.spans(a, b)) wire.flush()
   }
 
   /** Breaks the links of these peers. They connect again later. */
@@ -269,7 +276,7 @@ export class Ether {
       delay: () => base + prng.tail(typical / 3, typical * 20) + (this.#slow.get(pairOf(a.peerId, b.peerId)) ?? 0),
       enqueue: (end, bytes) => this.#enqueue(end, bytes),
       lostAfter: () => (kind === 'webrtc' ? prng.between(10, lostWithin) : prng.between(0, 20)),
-      isBlocked: (from, to) => this.isBlocked(from.peerId, to.peerId),
+      isBlocked: (from, to) => this.isBlocked(from.peerId, to.peerId) || this.isSilent(from, to),
       sent: (frame) => this.onframe?.(frame),
       loaded: (frames) => {
         this.#load += frames

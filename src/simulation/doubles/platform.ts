@@ -1,3 +1,4 @@
+import type { CopiedDocument, OpenCopy } from '../../client/documents/documents.js'
 import type { NoteStore } from '../../client/page/life/goodbye-note.js'
 import type { MailboxGround } from '../../client/page/mailbox.js'
 import type { PagePeer } from '../../client/page/peer.js'
@@ -7,6 +8,7 @@ import type { Claimed } from '../../contract/protocol.js'
 import type { Clock } from '../../shared/instant.js'
 import { lifeLockName, lifeOf } from '../../shared/life.js'
 import type { SimBrowser } from './browser.js'
+import { overSocket } from './links.js'
 import { SimPort } from './port.js'
 import type { Prng } from './prng.js'
 import type { OpenPage, Stage } from './stage.js'
@@ -35,6 +37,7 @@ export class SimPlatform implements PagePlatform {
   readonly randomAuthor: () => string
   readonly warn: PagePlatform['warn']
   readonly leftovers: PagePlatform['leftovers']
+  readonly documentCopies?: NonNullable<PagePlatform['documentCopies']>
   readonly #stage: Stage
   readonly #place: Place
   readonly #prng: Prng
@@ -54,6 +57,7 @@ export class SimPlatform implements PagePlatform {
     this.randomAuthor = () => authors.text()
     this.warn = place.warn
     this.leftovers = place.leftovers
+    if (stage.keepsDocuments) this.documentCopies = () => place.browser.documents.of(thread)
   }
 
   /** The port to the present worker, or null if none runs. */
@@ -89,6 +93,10 @@ export class SimPlatform implements PagePlatform {
     return this.#place.browser.textStorage.of(this.#place.thread)
   }
 
+  openCopy(document: CopiedDocument): OpenCopy {
+    return this.#place.browser.documents.open(this.#place.thread, document)
+  }
+
   mailboxGround(): MailboxGround {
     return this.#stage.mailbox.groundOf(this.#place.browser, this.#place.thread)
   }
@@ -108,7 +116,12 @@ export class SimPlatform implements PagePlatform {
     page.onDeath(() => thread.die())
     const port = new SimPort(this.#stage, browser, page, thread)
     this.#lastPort = port
-    const links = Promise.resolve<OpenLinks>((_joining, { peerId }) => this.#linksOf(thread, peerId))
+    const links = Promise.resolve<OpenLinks>((...opening) => {
+      const [stage, plain] = [this.#stage, this.#linksOf(thread, opening[1].peerId)]
+      const { internet } = stage
+      if (!internet) return plain
+      return overSocket({ stage, internet, browser, page, worker: thread, peer: this.#peer }, plain, ...opening)
+    })
     return new Promise((resolve) => page.post(0, 'worker runs', () => resolve({ port, links })))
   }
 

@@ -15,6 +15,7 @@ import type { Late } from '../../shared/late.js'
 import type { Storage } from '../../storage/storage.js'
 import type { LockService } from '../../tabs/browser.js'
 import type { SimBrowser } from './browser.js'
+import type { SimInternet } from './internet.js'
 import type { SimMailbox } from './mailbox.js'
 import type { SimMesh } from './mesh.js'
 import type { Ether } from './network.js'
@@ -65,6 +66,10 @@ export interface Stage {
   readonly ether: Ether
   readonly registrar: SimRegistrar | null
   readonly mailbox: SimMailbox
+  /** Absent if pages have no sockets, and reach the registrar whenever it is up. */
+  readonly internet?: SimInternet
+  /** True if the disks of browsers keep Yjs documents. */
+  readonly keepsDocuments?: boolean
   /** Absent if all pairs of browsers are linked. */
   readonly mesh?: SimMesh | undefined
   readonly options: StageOptions

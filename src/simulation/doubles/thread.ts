@@ -127,7 +127,7 @@ export class Thread {
       const late = grain > 0 ? grain - ((this.#world.now + wait) % grain) : this.#prng.between(0, 0.5)
       this.#world.after(wait + late, `${this.name} timer`, () => {
         // The monotonic clock stood still during sleep, so the timer is not due yet.
-        if (!task.cancelled && this.#device.now.monotonic < due - 1) plan()
+        if (!task.cancelled && this.#device.now.monotonic < due - 1) this.#device.whenAwake(plan)
         else this.#arrive('timer', task)
       })
     }
