@@ -1,8 +1,6 @@
 /** Weighs what an app with one lock downloads until it holds that lock, as Vite builds it from `dist/`. */
-import { join } from 'node:path'
-import { build, normalizePath, type Rolldown } from 'vite'
-import { root } from '../../scripts/tree.js'
-import { gzippedBytes } from './budgets.js'
+import type { Rolldown } from 'vite'
+import { builtModule, chunksOf, weigh } from './app-chunks.js'
 
 /** The modules that an open room does not wait for. Any other `import()` counts, so that a new one is not missed. */
 const notAwaited = [
@@ -14,9 +12,8 @@ const notAwaited = [
 /** The module that only a room with signaling loads. */
 const network = 'client/page/network/network.js'
 
-const appId = '\0one-lock'
 const app = `
-import { join } from ${JSON.stringify(normalizePath(join(root, 'dist/index.js')))}
+import { join } from ${builtModule('index.js')}
 const room = await join('room', { signaling: location.hash.slice(1) || [] })
 await room.locks.request('lock', () => console.log('held'))
 `
@@ -29,20 +26,7 @@ export interface FirstLockBytes {
 
 /** Rejects if Vite makes a chunk of modules that other chunks share. */
 export async function firstLockBytes(): Promise<FirstLockBytes> {
-  const { output } = (await build({
-    root,
-    configFile: false,
-    logLevel: 'error',
-    plugins: [
-      {
-        name: 'one-lock',
-        resolveId: (id) => (id === 'one-lock' ? appId : null),
-        load: (id) => (id === appId ? app : null),
-      },
-    ],
-    build: { write: false, rolldownOptions: { input: 'one-lock' } },
-  })) as Rolldown.RolldownOutput
-  const chunks = output.filter((file) => file.type === 'chunk')
+  const chunks = await chunksOf(app)
   refuseShared(chunks)
   return {
     'among tabs': weigh(loaded(chunks, [...notAwaited, network])),
@@ -71,8 +55,4 @@ function loaded(chunks: readonly Rolldown.OutputChunk[], skipped: readonly strin
     }
   }
   return [...reached]
-}
-
-function weigh(chunks: readonly Rolldown.OutputChunk[]): number {
-  return gzippedBytes(chunks.map(({ code }) => code))
 }

@@ -33,6 +33,7 @@ export {
   type DeadlockStep,
   type DeleteChange,
   type Edit,
+  type EditOptions,
   type EditState,
   type Election,
   type ElectionOptions,
