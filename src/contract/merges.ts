@@ -21,7 +21,10 @@ export interface EndedStore {
    * into its commands as they are. Absent if such a tab has saved the store.
    */
   readonly narrow?: ReadonlyMap<string, Narrow>
-  /** Those of these keys whose last fence was the lock of the same name. Absent if release 0.10.0 has saved the store. */
+  /**
+   * The keys that have a fence. If release 0.11.0 has saved the store, only the narrow ones whose fence has their name.
+   * Absent if release 0.10.0 has saved it.
+   */
   readonly edited?: ReadonlySet<string>
   /** True if its history had the larger limit of keys. Absent if release 0.9.0 has saved the store. */
   readonly isLarge?: boolean

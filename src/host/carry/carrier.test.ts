@@ -5,6 +5,7 @@ import { encodeInstruction } from '../../machine/instruction.js'
 import { currentToken } from '../../machine/lock/fence.js'
 import { applyEntry, createMachine, decodeMachine, encodeMachine } from '../../machine/machine.js'
 import { defaultSettings } from '../../machine/settings.js'
+import type { FenceCheck } from '../../machine/store/command.js'
 import { deletionsMax, dotsMax, lastChange } from '../../machine/store/origins.js'
 import { lock } from '../../machine/test-script.js'
 import { versionNeeded } from '../../machine/version.js'
@@ -660,6 +661,77 @@ describe("[N4] a write with merge: 'keys'", () => {
   })
 
   const comparing = { compare: [anyValue('open')] }
+  const edits: [string, (fork: History) => History][] = [
+    ['sets the key', (fork) => fork.edit('k', 'hers')],
+    ['deletes the key', (fork) => fork.edit('k', null)],
+    ['compares another key', (fork) => fork.edit('k', 'hers', comparing)],
+    ["has merge: 'store'", (fork) => underLock(fork, (fence) => fork.run(wideWrite(fence)))],
+    [
+      'follows a write under a later lock',
+      (fork) =>
+        underLock(fork, (fence) =>
+          fork.update({ k: '1' }, { fence: fork.hold('till').fence }).update({ k: '2' }, { fence }),
+        ),
+    ],
+  ]
+  const wideWrite = (fence: FenceCheck): Command => ({
+    type: 'store.transact',
+    compare: [],
+    success: [writeOf('k', 'hers')],
+    failure: [],
+    fence,
+  })
+  function underLock(history: History, write: (fence: FenceCheck) => unknown): History {
+    const { fence, release } = history.hold('k')
+    write(fence)
+    release()
+    return history
+  }
+
+  describe.each([1, 2, 3])("under its key's lock, in its merge number %i", (merges) => {
+    it.each(edits)("waits for the room's holder, and is listed once that has saved, if it %s", async (_what, write) => {
+      const main = History.found(7).set('k', 'old')
+      let ended = write(main.fork().byOther())
+      for (let merge = 1; merge < merges; merge++) {
+        const next = main.fork()
+        expect(await next.take(ended)).toEqual([])
+        ended = next
+      }
+      const { fence, release } = main.hold('k')
+      const browser = newBrowser()
+      expect([await main.take(ended, browser), main.store]).toEqual([
+        [expect.stringContaining('k pending')],
+        { k: 'old' },
+      ])
+      main.update({ k: 'of the holder' }, { fence })
+      release()
+      expect(await main.take(ended, browser)).toEqual([expect.stringContaining('k changed')])
+    })
+  })
+
+  it("waits for its key's lock if it continues an edit that a merge has brought", async () => {
+    const { main, fork } = split()
+    await fork.take(fork.fork().byOther().edit('k', '1'))
+    main.hold('k')
+    expect(await main.take(fork.update({ k: '2' }))).toEqual(['key k pending'])
+  })
+
+  it('that is conditional and waits for its key holds up the later conditional writes, which may rely on it', async () => {
+    const main = History.found(7)
+    const fork = main.fork().edit('k', 'x', comparing).book('order').set('plain', 'x')
+    const browser = newBrowser()
+    const { release } = main.hold('k')
+    expect(await main.take(fork, browser)).toEqual(['key k pending', 'key order pending'])
+    release()
+    expect([await main.take(fork, browser), main.store]).toEqual([[], fork.store])
+  })
+
+  it("does not wait for its key's lock if the key has never had a fence", async () => {
+    const { main, fork } = split()
+    main.hold('k')
+    expect([await main.take(fork.update({ k: 'fork' })), main.store['k']]).toEqual([[], 'fork'])
+  })
+
   it.each<[string, (fork: History) => History]>([
     ['compares another key', (fork) => fork.edit('k', 'x', comparing)],
     ['writes another key', (fork) => fork.edit('k', 'x', { success: [writeOf('k', 'x'), writeOf('b', 'x')] })],

@@ -60,6 +60,8 @@ export class Judge {
   #differences: { readonly index: number; readonly keys: Map<string, Origin> } = { index: 0, keys: new Map() }
   /** The places of the revisions that were pending when they were last judged. No receipt follows them. */
   readonly #pending = new Set<number>()
+  /** The first of those places with a conditional write. Later conditions may rely on that write, so they wait too. */
+  #heldUpAt = Number.POSITIVE_INFINITY
 
   constructor(ended: EndedStore, machine: MachineState, { unmerged, bases }: Merges, leavesReceipts = false) {
     const { origins } = machine.store
@@ -110,10 +112,11 @@ export class Judge {
     let at = from
     for (; at < this.#revisions.length; at++) {
       this.#pending.delete(at)
+      if (this.#heldUpAt >= at) this.#heldUpAt = Number.POSITIVE_INFINITY
       const revision = this.#revisions[at] ?? []
       const all = revision
         .filter((change) => !this.#isKnown(machine, change) && !(this.#pending.size > 0 && isReceipt(change.dots[0])))
-        .map((change) => withRule(machine, change, this.#narrowOf(change.key), this.#ended.edited?.has(change.key)))
+        .map((change) => withRule(machine, change, this.#narrowOf(change.key), this.#mayBeEdited(change)))
       const unknown = all.filter((change) => this.#isOpen(change))
       // Equal results are no agreement if one is narrow: two sales from a stock of 100 both write 99.
       const isNarrow = all.some(({ key }) => this.#narrowOf(key) ?? originOf(store.origins, key)?.narrow)
@@ -127,16 +130,19 @@ export class Judge {
       for (const change of machine.version >= originsSince ? revision : [])
         if (this.#isKnown(machine, change)) twins.push(...passedOn(store, change))
       const writes = news.filter((change) => !hasResult(store, change))
-      const held = writes.flatMap(({ guard }) => (typeof guard === 'object' ? [guard.lock] : []))
+      const held = writes.flatMap((change) => this.#lockOf(change) ?? [])
+      const isConditional = writes.some(({ guard }) => guard === 'condition')
       const after = fillAfter(store, fill, writes)
       // An older log of this browser has listed a part of the revision.
       const isTorn = all.some((change) => !this.#isOpen(change) && !hasResult(store, change))
       let reason = isTorn || all.some(clashes) ? 'conditional' : this.#objection(machine, writes, isUntouched)
       if (!reason && overfull(after, machine.version)) reason = 'limit'
-      const waits = !reason && (machine.version < originsSince || held.some((name) => isLocked(machine, name)))
+      const isHeldUp = held.some((name) => isLocked(machine, name)) || (isConditional && this.#heldUpAt < at)
+      const waits = !reason && (machine.version < originsSince || isHeldUp)
       if (waits) {
         reason = 'pending'
         this.#pending.add(at)
+        if (isConditional) this.#heldUpAt = Math.min(this.#heldUpAt, at)
       }
       if (!round.add(reason ? twins : [...twins, ...news])) break
       if (waits) locks.push(...held)
@@ -188,6 +194,19 @@ export class Judge {
 
   #narrowOf(key: string): Narrow | undefined {
     return this.#ended.narrow?.get(key)
+  }
+
+  /** The lock that has to be free for this write, since its holder may have read the key and would overwrite it. */
+  #lockOf(change: CarriedChange): string | undefined {
+    const { key, guard } = change
+    if (typeof guard === 'object') return guard.lock
+    return guard === 'condition' && this.#mayBeEdited(change) ? key : undefined
+  }
+
+  /** Whether the key may have been written under its own lock. Neither a deletion nor a carry leaves its fence. */
+  #mayBeEdited({ key, value, dots }: CarriedChange): boolean {
+    const { edited, clock } = this.#ended
+    return !value || edited?.has(key) || dots.some((dot) => !clockCovers(clock, dot))
   }
 
   /** Whether the room has had this write. It may have replaced it since. */
