@@ -251,6 +251,11 @@ export class Raft {
     onApplied(this.#state, index)
   }
 
+  /** The newest snapshot. The log has all entries after it. */
+  get snapshot(): Snapshot | null {
+    return this.#state.log.snapshot
+  }
+
   /**
    * Stores a snapshot that the caller made of its machine at `snapshot.meta.index`. This entry has
    * to be applied and durable. Entries before `keepFrom` are dropped; the remaining ones serve slow

@@ -3,21 +3,32 @@ import { describe, expect, it } from 'vitest'
 import type { Room } from '../../src/client/room.js'
 import { editKey } from '../../src/client/store/edit.js'
 import type { SimTab } from '../../src/simulation/tab.js'
-import { abroad, allInOne, night, ready, set, storeOf, visit } from './apart.js'
+import { abroad, allInOne, lease, night, ready, set, storeOf, visit } from './apart.js'
 import { listOf } from './gates.js'
-import { Story } from './story.js'
+import { Story, withLease } from './story.js'
 
 const invited = { defaults: '2027-01', create: false } as const
 
-/** Three voters that have a key `text`. `back` opens a new tab in the browser of an earlier one. */
-async function openBoard(seed: string) {
-  const story = new Story(seed, abroad)
+/** Three voters that have a key `text`, unless there is `no command`. `back` opens a new tab in the browser of an earlier one. */
+async function openBoard(seed: string, before: 'a write' | 'no command' | 'a snapshot' = 'a write') {
+  const story = new Story(
+    seed,
+    before === 'a snapshot'
+      ? { ...abroad, ...withLease(lease, 20), snapshotSizes: { tailEntries: 1, chunkBytes: 65_536 } }
+      : abroad,
+  )
   const open = (user: string) => ready(story, visit(story, { ...invited, user, create: user === 'ann' }))
-  const [ann, ben, cat] = [await open('ann'), await open('ben'), await open('cat')]
+  const [ann, ben] = [await open('ann'), await open('ben')]
+  if (before === 'a snapshot') {
+    await set(story, ann, 'text', 'old')
+    // Visitors fill the log with entries that are no commands.
+    for (let i = 0; i < 8; i++) await story.settle((await open('visitor')).page.room.leave())
+  }
+  const cat = await open('cat')
   await story.until(() =>
     [ann, ben, cat].every((tab) => story.hostOf(tab).host.status.configuration.voters.length === 3),
   )
-  await set(story, ann, 'text', 'old')
+  if (before === 'a write') await set(story, ann, 'text', 'old')
   await story.pass(500)
   const back = (tab: SimTab) => ready(story, story.sim.openTab(tab.browser))
   /** The people return in this order, and the last one acts. Resolves with the store and the list that she has then. */
@@ -72,6 +83,25 @@ describe('[N4] edits on different days', () => {
     await story.until(() => listOf(his).length === 0)
     expect(await storeOf(story, holder)).toEqual({ text: 'his' })
   })
+
+  it('wait for that page at a second merge too, and are listed once it has saved', async () => {
+    const { story, ann, ben, cat, back, day } = await openBoard('twice')
+    await night(story, ann, ben, cat)
+    await day([ann], (room) => type(room, 'text', 'of Ann'))
+    await day([ben], (room) => room.store.set('other', 1))
+    expect(await day([ben, ann])).toEqual([{ text: 'of Ann', other: 1 }, []])
+    const holder = await back(cat)
+    const { store } = holder.page.room
+    const fence = await story.acquire(holder, 'text')
+    const read = await story.settle(store.get('text'))
+    const his = await back(ben)
+    await allInOne(story, [holder, his])
+    await story.settle(store.set('text', `${read?.value}, and of Cat`, { fence }))
+    await story.settle(fence.release())
+    await story.pass(1_000)
+    expect(await storeOf(story, his)).toEqual({ text: 'old, and of Cat', other: 1 })
+    expect(his.page.room.unmerged.current).toMatchObject([{ key: 'text', value: 'of Ann', reason: 'changed' }])
+  })
 })
 
 describe('[N12] the lock of an absent holder is free when the room is ready', () => {
@@ -121,34 +151,41 @@ describe('[N12] a page that only takes a place at a barrier returns first', () =
   const barrierOf = ({ page }: SimTab) => page.room.barrier('round', { parties: 1, count: 'users', timeout: Infinity })
 
   it.each([
-    ['first', 'last'],
-    ['first', 'first'],
-    ['last', 'last'],
-    ['last', 'first'],
-  ])('it has left %s, and the worker that left %s comes next: round and counter stay', async (viewerLeft, next) => {
-    const { story, ann, ben, cat, back } = await openBoard(`${viewerLeft} ${next}`)
-    await night(story, ...(viewerLeft === 'first' ? [cat, ann, ben] : [ann, ben, cat]))
-    const workers = [await back(ben), await back(ann)] as const
-    await story.settle(barrierOf(workers[0]).join())
-    for (let round = 1; round < 6; round++) await story.settle(barrierOf(workers[0]).wait())
-    await story.settle(workers[1].page.room.counter('done').add(5))
-    await story.pass(3_000)
-    await night(story, ...workers)
+    ['a write', 'first', 'last'],
+    ['a write', 'first', 'first'],
+    ['a write', 'last', 'last'],
+    ['a write', 'last', 'first'],
+    ['no command', 'first', 'last'],
+    ['no command', 'last', 'last'],
+    ['no command', 'last', 'first'],
+    ['a snapshot', 'last', 'last'],
+  ] as const)(
+    'after %s it has left %s, and the worker that left %s comes next: round and counter stay',
+    async (before, viewerLeft, next) => {
+      const { story, ann, ben, cat, back } = await openBoard(`${viewerLeft} ${next}`, before)
+      await night(story, ...(viewerLeft === 'first' ? [cat, ann, ben] : [ann, ben, cat]))
+      const workers = [await back(ben), await back(ann)] as const
+      await story.settle(barrierOf(workers[0]).join())
+      for (let round = 1; round < 6; round++) await story.settle(barrierOf(workers[0]).wait())
+      await story.settle(workers[1].page.room.counter('done').add(5))
+      await story.pass(3_000)
+      await night(story, ...workers)
 
-    const viewer = await back(cat)
-    // React's strict mode takes the place twice.
-    const place = await story.settle(barrierOf(viewer).join())
-    await story.settle(place.release())
-    await story.settle(barrierOf(viewer).join())
-    const tabs = [viewer]
-    for (const worker of next === 'first' ? [ben, ann] : [ann, ben]) {
-      const tab = await back(worker)
-      tabs.push(tab)
-      await story.settle(tab.page.room.store.set('here', tab.name))
-    }
-    await allInOne(story, tabs)
-    const view = barrierOf(viewer).observe()
-    await story.settle(view.loaded)
-    expect([view.current.phase, await story.settle(viewer.page.room.counter('done').get())]).toEqual([6, 5])
-  })
+      const viewer = await back(cat)
+      // React's strict mode takes the place twice.
+      const place = await story.settle(barrierOf(viewer).join())
+      await story.settle(place.release())
+      await story.settle(barrierOf(viewer).join())
+      const tabs = [viewer]
+      for (const worker of next === 'first' ? [ben, ann] : [ann, ben]) {
+        const tab = await back(worker)
+        tabs.push(tab)
+        await story.settle(tab.page.room.store.set('here', tab.name))
+      }
+      await allInOne(story, tabs)
+      const view = barrierOf(viewer).observe()
+      await story.settle(view.loaded)
+      expect([view.current.phase, await story.settle(viewer.page.room.counter('done').get())]).toEqual([6, 5])
+    },
+  )
 })
