@@ -157,3 +157,30 @@ describe("[S15] a write in a visit's first seconds outlasts `leave()`", () => {
     expect([await get(story, next, 'ticked'), await get(story, next, 'k')]).toEqual([true, '>!'])
   })
 })
+
+describe('[S15] `leave()` after a minute in which the room has not opened', () => {
+  async function waitLong(who: string) {
+    const { story, ann, ben, cy } = await meet(who)
+    await night(story, ann, cy, ben)
+    if (who !== 'a newcomer') story.sim.registrar?.goDown()
+    const { room } = visit(story, { ...defaults, create: false }, who === 'a newcomer' ? undefined : ann).page
+    const write = story.watch(room.store.set('seen', true))
+    await story.pass(60_000)
+    return { story, room, write }
+  }
+
+  it.each(['a newcomer', 'a member without signaling'])('ends at once for %s', async (who) => {
+    const { story, room, write } = await waitLong(who)
+    await story.settle(room.leave(), 1_500)
+    expect(write.error).toMatchObject({ name: 'RoomLeftError', outcomeUnknown: false })
+  })
+
+  it('waits for the write if signaling has just come back', async () => {
+    const { story, room, write } = await waitLong('a member')
+    story.sim.registrar?.comeUp(false)
+    await story.pass(2_000)
+    expect(write.at).toBe(null)
+    await story.settle(room.leave(), 20_000)
+    expect(write.error).toBe(undefined)
+  })
+})

@@ -47,6 +47,8 @@ interface WaitingCall {
 export class WaitingCalls {
   /** True from the start of a visit until the room is ready. */
   isKeeping = false
+  /** When the visit began, or since when signaling answers: ms of monotonic time. The room may reopen soon after. */
+  dueSince = 0
   /** Set from the start of a visit until the room is ready or has no quorum. */
   look: Timer | undefined
   readonly #connection: RoomConnection
@@ -69,6 +71,7 @@ export class WaitingCalls {
   /** A visit begins. */
   keep(): void {
     this.isKeeping = true
+    this.dueSince = this.#connection.clock.now().monotonic
     this.look ??= this.#connection.clock.after(lookWithin, () => this.resume('look'))
   }
 

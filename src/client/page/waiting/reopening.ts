@@ -63,14 +63,15 @@ export class Reopening implements VisitStart {
     const { connection, surroundings } = this.#options
     const { answer, shown } = surroundings()
     if (!answer) return
-    this.#answeredAt ??= this.#now
+    connection.calls.dueSince = this.#answeredAt ??= this.#now
     connection.notify({ type: 'shown', peerIds: answer === 'server' ? shown : null })
   }
 
   review(why: Waiting, surroundings: Surroundings): Waiting {
     const { connection, goOn } = this.#options
     const now = this.#now
-    this.#answeredAt = surroundings.answer ? (this.#answeredAt ?? now) : null
+    if (surroundings.answer) connection.calls.dueSince = this.#answeredAt ??= now
+    else this.#answeredAt = null
     if (this.#answeredAt === null || !connection.keepsCalls || !this.hasRoom || knowsKeeper(surroundings)) return why
     if (why.reason === 'loading') return why
     if (now >= Math.max(this.#answeredAt + reopenAfter, this.#retryAt)) {
