@@ -1,6 +1,7 @@
 /** `room.export()` and `room.import()`. The worker writes and checks the bytes (`host/backup`). */
 
 import type { ImportCommand, NamedValues } from '../contract/backup.js'
+import { deletedPrefix } from '../shared/reducer-copy.js'
 import { decodeValue, encodeValue, type Value } from '../shared/value.js'
 import type { PageDocuments } from './documents/documents.js'
 import { LimitExceededError } from './errors.js'
@@ -13,7 +14,7 @@ import type { VariableMap } from './variables/map.js'
 export interface ImportResult {
   /** The number of keys, counters, variables and Yjs documents that were written. */
   readonly written: number
-  /** The names of those that existed, and were left as they are. */
+  /** The names of those that existed, and were left as they are. The room's own list of deleted games is not named. */
   readonly skipped: readonly string[]
 }
 
@@ -89,7 +90,7 @@ export async function importRoom(
     }),
   )
   for (const [name, updates] of documents) await yjs.merge(name, updates)
-  return { written: written + documents.size, skipped }
+  return { written: written + documents.size, skipped: skipped.filter((name) => !name.startsWith(deletedPrefix)) }
 }
 
 /** The variables, once this page is in touch with the room and has those of its linked peers. */

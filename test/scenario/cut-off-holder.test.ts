@@ -33,7 +33,9 @@ async function holder(hold: keyof typeof holds) {
   const { story, leader: ann, followers } = await distantRoom(hold, [4, roundTrip], withLease(lease))
   const [ben, cy] = followers as [SimTab, SimTab]
   await story.settle(ann.page.room.queue('tasks/').push('task'))
-  const held = await story.settle<{ readonly signal: AbortSignal }>(holds[hold](cy.page.room))
+  const held = await story.settle<{ readonly signal: AbortSignal; release(): Promise<unknown> }>(
+    holds[hold](cy.page.room),
+  )
   const cutOff = (): void => {
     for (const other of [ann, ben]) {
       story.sim.ether.block(story.peerOf(cy), story.peerOf(other), true)
@@ -110,6 +112,21 @@ describe('[S2] a holder that is cut off', () => {
     await takeOver()
     story.heal()
     expect(await story.settle(sums, 30_000)).toEqual(keys.map((_, i) => i + 1))
+  })
+
+  it.each(['after its release', 'as updates'])('has unrelated writes applied that it makes %s', async (how) => {
+    const { story, cy, held, cutOff, takeOver, refusals } = await holder('a lock')
+    const { store } = cy.page.room
+    cutOff()
+    await takeOver()
+    if (how === 'after its release') void held.release()
+    const write = (key: string): Promise<unknown> =>
+      how === 'as updates' ? store.update(key, () => 1) : store.set(key, 1)
+    const calls = keys.map((key) => story.watch(write(`own ${key}`)))
+    await story.pass(lease)
+    story.heal()
+    expect(await refusals(calls)).toBe(0)
+    expect(await story.settle(store.entries('own '))).toHaveLength(keys.length)
   })
 
   it('overwrites nothing after a time in the back/forward cache', async () => {

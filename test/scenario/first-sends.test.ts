@@ -22,9 +22,10 @@ it('5,000 sends right after join all arrive, in order', async () => {
   expect(heard).toEqual(values)
 })
 
-it('a send to the known peers does not wait for a frozen page', async () => {
+it.each(['frozen', 'crashed'])('a send to the known peers does not wait for a %s page', async (how) => {
   const { network, page, bob } = await twoPages()
-  page.freeze(20_000)
+  if (how === 'frozen') page.freeze(20_000)
+  else page.crash()
   const channel = bob.channel('news')
   let sent: unknown
 

@@ -196,3 +196,16 @@ it('[G9] 40 games that a page deletes at once take one transaction each, and are
   expect(await table.run(room.store.entries('reducer/w'))).toEqual([])
   expect((await table.run(readList(room.store))).deletions.map(({ name }) => name).sort()).toEqual(words(40).sort())
 })
+
+it('an import does not name the list of deleted games in `skipped`', async () => {
+  const table = new Table()
+  const { room, game } = await table.open('ada', list)
+  await table.play({ game }, ['x'])
+  for (let round = 0; round < 2; round++) {
+    const backup = await table.run(room.export())
+    await table.run(game.delete())
+    expect((await table.run(room.import(backup))).skipped).toEqual([])
+    await table.network.settle()
+    expect(game.current).toEqual(['x'])
+  }
+})
