@@ -30,7 +30,15 @@ export type MailCall =
       readonly consistency: 'local'
       readonly letters: readonly (readonly [id: string, letter: Uint8Array])[]
       readonly isAlone: boolean
+      /** Signaling answers, so that the page's next life could go on from a letter. */
+      readonly isOnline: boolean
+      /** The ids of all copies in the box, the leading one first (X7). */
+      readonly order: readonly string[]
     }
+  /** The page has tried the read that the host wants. `hasCopy`: that has succeeded, and the box is not empty. */
+  | { readonly type: 'mail.checked'; readonly consistency: 'local'; readonly hasCopy: boolean }
+  /** `ids`: the taken letters that are ahead of the page's own copy. */
+  | { readonly type: 'mail.leads'; readonly consistency: 'local'; readonly ids: readonly string[] }
   | { readonly type: 'mail.follow'; readonly consistency: 'local'; readonly mayFork: boolean }
   | { readonly type: 'mail.mark'; readonly consistency: 'local' }
   | { readonly type: 'mail.write'; readonly consistency: 'local'; readonly marks: readonly MailMark[] }
@@ -39,10 +47,13 @@ export type MailCall =
 export interface MailAnswers {
   /** The ids of the letters that this release cannot read. */
   'mail.take': readonly string[]
+  'mail.checked': null
+  /** True if this peer's history has written all those letters. Null while it may be about to end in a merge. */
+  'mail.leads': boolean | null
   /** True if the visit has to go on from a letter. With `mayFork` the host does that, unless a linked peer goes first. */
   'mail.follow': boolean
   /** Null while a letter would not be whole. */
   'mail.mark': MailMark | null
-  /** Null while this peer has no room, or is between two histories. */
-  'mail.write': WrittenLetter | null
+  /** Null while this peer has no room, or is between two histories. `behind`: its history has to end for the leading letter. */
+  'mail.write': WrittenLetter | 'behind' | null
 }

@@ -267,8 +267,8 @@ export type HostEvent =
    * and confirm that, since the host is about to send such a write.
    */
   | { readonly type: 'traces'; readonly traces: readonly (readonly [id: number, trace: WriteTrace])[] | null }
-  /** The room has changed since the page's last `mail.mark` or `mail.write`. */
-  | { readonly type: 'mail' }
+  /** The room has changed since the page's last `mail.mark` or `mail.write`. With `wantsRead` the page has to read the box instead, and call `mail.checked` (X7). */
+  | { readonly type: 'mail'; readonly wantsRead?: true }
   | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'status'; readonly status: HostStatus }
   | { readonly type: 'settings'; readonly settings: RoomSettings }

@@ -6,20 +6,32 @@ import { planTrip, TestStorage } from './test-trip.js'
 
 const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
 
-/** Ann and Ben have gone on from the same copy, and each has saved a move. */
+/** Ann and Ben have gone on from the same copy. Her move is saved, and his has come second before he lost the box. */
 async function afterPlayingApart() {
   const storage = new TestStorage()
   const trip = await planTrip(storage)
-  const { visit, enter, done, network } = trip
+  const { visit, enter, done, network, until } = trip
   await visit('ann', ({ room }) => done(replicate(room, 'chess', rules).dispatch('first')))
   network.partition(['ann'])
-  const people = [await enter('ann'), await enter('ben')]
-  for (const [i, { room, saved }] of people.entries()) {
+  const ofBen = Object.assign(new TestStorage(), { copies: storage.copies })
+  const [ann, ben] = [await enter('ann'), await enter('ben', { mailbox: mailbox(ofBen) })]
+  const people = [ann, ben]
+  await network.settle()
+  const play = async ({ room }: typeof ann, move: string) => {
     const game = replicate(room, 'chess', rules)
-    await done(game.dispatch(`move ${i}`))
-    await saved()
+    await done(game.dispatch(move))
     game.close()
   }
+  await play(ann, 'move 0')
+  await ann.saved()
+  const put = ofBen.put.bind(ofBen)
+  ofBen.put = async (...call) => {
+    await put(...call)
+    ofBen.before = () => Promise.reject(new Error('down'))
+    throw new Error('down')
+  }
+  await play(ben, 'move 1')
+  await until(() => ben.status.current.state === 'unreachable')
   expect(storage.copies.size).toBe(2)
   const movesOf = (name: string) =>
     visit(name, async ({ room }) => {
@@ -103,7 +115,7 @@ describe('[X1][X3] histories that have parted', () => {
   })
 })
 
-it("[X3] a copy's write leaves the list when its carrier's own history ends for that copy's", async () => {
+it('[X7] a longer history that was cut off from the box ends for the saved one, and lists its own write', async () => {
   const storage = new TestStorage()
   const { enter, network, done } = await planTrip(storage)
   let isCut = false
@@ -117,15 +129,14 @@ it("[X3] a copy's write leaves the list when its carrier's own history ends for 
   await ann.set('day', 'Tuesday')
   await network.settle()
   await done(bob.room.recover({ acceptDataLoss: true }))
-  // His history is the longer one, so he carries her copy. Hers is the original, so it wins when they meet.
   for (let i = 0; i < 10; i++) await bob.set('day', 'Friday')
   await done(bob.room.unmerged.loaded)
   const listed = () => bob.room.unmerged.current.map(({ value }) => value)
   await network.advance(1_000)
   isCut = false
   await bob.saved()
-  expect(listed()).toEqual(['Tuesday'])
+  expect([await bob.store(), listed()]).toEqual([{ day: 'Tuesday' }, ['Friday']])
   network.heal()
   await network.advance(8_000)
-  expect([await bob.store(), listed()]).toEqual([{ day: 'Tuesday' }, ['Friday']])
+  expect([await bob.store(), await ann.store(), listed()]).toEqual([{ day: 'Tuesday' }, { day: 'Tuesday' }, ['Friday']])
 })

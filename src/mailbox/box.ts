@@ -21,7 +21,7 @@ export interface Copy {
 }
 
 export class Box {
-  /** By id: the result of the last read, and this page's later puts. */
+  /** By id, in the order of their arrival: the result of the last read, and this page's later puts. */
   copies: Map<string, Copy | Flaw> = new Map()
   /** A copy that the box has had, and has lost without a replacement. */
   lost: Copy | undefined
@@ -61,12 +61,17 @@ export class Box {
     return [...this.copies.values()].filter((copy) => typeof copy !== 'string')
   }
 
+  /** The first one leads: it has the highest generation, and of equal ones it has arrived first (X7). */
+  get ranked(): Copy[] {
+    return this.sound.concat(this.lost ?? []).sort((one, other) => other.content.generation - one.content.generation)
+  }
+
   idsWith(flaw: Flaw): string[] {
     return [...this.copies].flatMap(([id, copy]) => (copy === flaw ? id : []))
   }
 
-  /** Lists, and loads the copies that this browser lacks. Rejects with `MailboxError`. */
-  async read(): Promise<void> {
+  /** Lists, and loads the copies that this browser lacks. `listed`: the list of a `put` just now. Rejects with `MailboxError`. */
+  async read(listed?: readonly string[]): Promise<void> {
     this.#name = (await this.#keys).box
     // Another tab may cache a later copy at any time. After the list, that copy would look lost.
     await this.#cached
@@ -76,7 +81,7 @@ export class Box {
       try {
         const step = ++this.#steps.begun
         const before = this.#last
-        const ids = await this.#ground.storage.list(this.#name)
+        const ids = (tries === 1 && listed) || (await this.#ground.storage.list(this.#name))
         hasList = true
         this.listed = ids.length
         this.#onListed()
@@ -101,16 +106,20 @@ export class Box {
     throw new MailboxError('too-large', `the room has more than the ${contentBytesMax} bytes that a copy can hold`)
   }
 
-  /** Call it after a read. The storage is called at once, since the page may be closing. Resolves with the replaced ids. */
-  async put(copy: Copy, needless: readonly string[]): Promise<string[]> {
-    const replaces = needless.slice(0, replacesMax)
-    await this.#ground.storage.put(this.#name, copy.id, copy.bytes, replaces)
+  /**
+   * Call it after a read. The storage is called at once, since the page may be closing. Resolves with the replaced ids,
+   * and with the box's list if the storage has added it and no read has begun meanwhile.
+   */
+  async put(copy: Copy, needless: readonly string[]): Promise<{ replaces: string[]; listed: string[] | undefined }> {
+    const [replaces, { begun }] = [needless.slice(0, replacesMax), this.#steps]
+    const answer = await this.#ground.storage.put(this.#name, copy.id, copy.bytes, replaces)
+    const listed = begun === this.#steps.begun && Array.isArray(answer) ? (answer as string[]) : undefined
     this.#steps.shown = this.#steps.put = ++this.#steps.begun
     for (const id of replaces) this.copies.delete(id)
     this.copies.set(copy.id, copy)
     this.lost = undefined
     this.#remember(copy)
-    return replaces
+    return { replaces, listed }
   }
 
   #show(step: number, copies: Map<string, Copy | Flaw>, before: Copy | undefined): void {

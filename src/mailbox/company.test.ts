@@ -125,7 +125,7 @@ describe('[X4] pages that are online together', () => {
     await network.advance(60_000)
     expect(storage.calls).toEqual(before)
     for (let i = 0; i < 100; i++) await Promise.all([ben.room.store.set('text', i), network.advance(100)])
-    expect(storage.calls).toMatchObject({ list: before.list, get: before.get })
+    expect(storage.calls).toMatchObject({ list: before.list + storage.calls.put - before.put, get: before.get })
     expect([5, 6]).toContain(storage.calls.put - before.put)
   })
 })

@@ -22,7 +22,9 @@ export function groundOf(
   const address = joining.keys?.address ?? joining.room
   return {
     storage:
-      typeof url === 'string' ? httpStorage({ url, address, token, onProgress }) : guarded(url, connection.clock),
+      typeof url === 'string'
+        ? httpStorage({ url, address, token, onProgress })
+        : guarded(url, connection.clock, url !== where),
     // After its end the room may have been deleted by `forget()`.
     cache: { read: cache.read, write: async (bytes) => (connection.ended ? undefined : cache.write(bytes)) },
     outside: simulated?.outside ?? ((work) => work),

@@ -8,6 +8,7 @@ import { knowsKeeper, type Surroundings, type Waiting } from '../client/page/wai
 import type { Progress } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
 import type { Box } from './box.js'
+import type { MailboxError } from './error.js'
 import { type Reader, VisitRecord } from './reader.js'
 
 /** Time between two looks that no event causes, ms. People do not notice a delay of that length. */
@@ -20,6 +21,10 @@ const answerWithinIfBehind = 15_000
 const sleptAfter = 10_000
 /** A fork that a member's answer has prevented is tried again after this long, ms, since each try sends probes. */
 const probeEvery = 3_000
+/** While signaling answers, a failing box is tried for this long, ms: a deploy, or the restart of a server (X7). */
+const failingFor = 15_000
+/** The pause between those tries, ms. Each is three requests. */
+const readAgainAfter = 500
 
 interface Read {
   /** What signaling showed before the read began. Empty if it had not answered. */
@@ -53,6 +58,8 @@ export class Opening implements VisitStart {
   /** Null once the room has been ready in this visit. */
   #start: Start | null = null
   #linked: readonly string[] = []
+  /** Since when signaling answers a page that is not ready, ms of monotonic time. It outlasts a second start of the worker. */
+  #triesSince: number | null = null
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
@@ -86,6 +93,7 @@ export class Opening implements VisitStart {
     this.#reader.visit = new VisitRecord()
     this.#box.listed = null
     this.#linked = []
+    if (hasSlept) this.#triesSince = null
     this.#start = {
       since,
       trustedFrom,
@@ -118,7 +126,8 @@ export class Opening implements VisitStart {
     }
     if (dialing.length > 0 && start.read.isDone) return { reason: 'unreachable', missing: dialing, ...obstacle }
     if (start.probeAt > 0 && why.reason !== 'loading') return why
-    return { reason: 'loading', missing: [], ...(this.progress && !start.read.isDone && { progress: this.progress }) }
+    const [progress, message] = [!start.read.isDone && this.progress, this.#reader.error?.message]
+    return { reason: 'loading', missing: [], ...(progress && { progress }), ...(message && { message }) }
   }
 
   /** As in `OpenMailbox`. */
@@ -135,6 +144,7 @@ export class Opening implements VisitStart {
     if (!connection.keepsCalls || suspended) this.#start = null
     const start = this.#start
     if (!start) {
+      this.#triesSince = null
       this.#timer?.cancel()
       this.#answerFounders()
       return
@@ -144,12 +154,20 @@ export class Opening implements VisitStart {
     if (this.#lookedAt && elapsedAtMost(this.#lookedAt, connection.clock.now()) > sleptAfter) start.read.view = ''
     this.#lookLater()
     start.answeredAt = answer ? (start.answeredAt ?? now) : null
+    this.#triesSince ??= start.answeredAt
     const isLate = now >= (start.answeredAt ?? start.since) + answerWithin
     const isOffline = !answer && isLate && this.#box.listed === null
     const isKept = knowsKeeper(surroundings)
-    if (this.#box.listed !== null || start.read.isDone || isOffline || isKept) this.#answerFounders()
+    const mayRecover = start.read.isDone && this.#mayRecover
+    // A page that signaling shows may have the room, and must not wait for the box.
+    const hasTried = start.read.isDone && (!mayRecover || shown.length > 0)
+    if (this.#box.listed !== null || hasTried || isOffline || isKept) this.#answerFounders()
     if (isKept || isOffline) {
       this.#pass(start.read)
+      return
+    }
+    if (mayRecover && answer) {
+      if (now >= this.#reader.readAt + readAgainAfter) start.read = this.#read(start.read.view)
       return
     }
     const view = this.#viewOf(start, surroundings)
@@ -163,6 +181,13 @@ export class Opening implements VisitStart {
       start.isActing = false
     }
     this.#act(start, isLate, hasAll && shown.length === 0 && !this.#reader.error).then(done, done)
+  }
+
+  /** Whether the last read has failed, and it is too early to go on without the box. */
+  get #mayRecover(): boolean {
+    const reason = (this.#reader.error as MailboxError | undefined)?.reason
+    if (reason !== 'unreachable' && reason !== 'limit') return false
+    return this.#triesSince === null || this.#now < this.#triesSince + failingFor
   }
 
   /** `isLate`: the shown peers have had their time. `isLast`: the box was read after a server had shown no peer. */

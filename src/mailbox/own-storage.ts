@@ -1,6 +1,6 @@
 /** Makes an app's own storage behave as a server's does: each call ends in time, and rejects only with `MailboxError`. */
 import type { Clock } from '../shared/instant.js'
-import type { MailboxStorage } from '../shared/mailbox.js'
+import type { ListingStorage } from '../shared/mailbox.js'
 import { MailboxError } from './error.js'
 
 /** A call fails after this long, ms: as long as a request to a server may stall. */
@@ -8,7 +8,8 @@ const answerWithin = 15_000
 /** A `put` gets one more ms for so many bytes: the speed of a bad mobile line. */
 const slowBytesPerMs = 10
 
-export function guarded(storage: MailboxStorage, clock: Clock): MailboxStorage {
+/** `isServer`: the storage stands in for a server. Otherwise the result of its `put` has no meaning. */
+export function guarded(storage: ListingStorage, clock: Clock, isServer = false): ListingStorage {
   /** By id, a download that has taken too long. It shows no progress, so it may still arrive during the next try. */
   const slow = new Map<string, Promise<Uint8Array | undefined>>()
 
@@ -48,6 +49,6 @@ export function guarded(storage: MailboxStorage, clock: Clock): MailboxStorage {
         'put',
         () => storage.put(box, id, bytes, replaces),
         () => true,
-      ),
+      ).then((result) => (isServer ? result : undefined)),
   }
 }

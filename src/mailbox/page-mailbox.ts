@@ -21,8 +21,6 @@ import type { MailboxStatus } from './status.js'
 const retryAfter = { first: 1_000, most: 30_000 } as const
 /** The longest wait of `flush`, ms: as long as `leave()` waits for writes. */
 const flushWithin = 5_000
-/** The longest wait for a merge with a page that is online, ms: a new socket, a link, and the claims of both. */
-const meetWithin = 5_000
 /** A document that is opened this long after the last read causes another one, ms: the least time between two copies. */
 const freshFor = 2_000
 
@@ -130,7 +128,8 @@ export class PageMailbox implements OpenMailbox {
     peer.onpeerchange(() => peer.suspended && sendSealed())
     connection.listen({
       status: () => this.#sender.changed(),
-      mail: () => this.#sender.changed(),
+      // The read fails only if the room has ended.
+      mail: (wantsRead) => (wantsRead ? void this.#readForHost().catch(() => {}) : this.#sender.changed()),
       members: this.#wake,
       clocks: () => {
         if (wasVisible && !connection.isVisible) {
@@ -188,8 +187,8 @@ export class PageMailbox implements OpenMailbox {
       this.#wantsRead = false
       if (isDue) await reader.read()
       if (reader.error) throw reader.error
-      await this.#letHistoriesMeet()
       await reader.take()
+      if (this.#box.lost) this.#sender.changed()
       return 0
     }
     if (visit.stage === 'taken' && connection.status?.phase === 'ready')
@@ -206,20 +205,12 @@ export class PageMailbox implements OpenMailbox {
     return at
   }
 
-  /** After an outage, a new copy may be that of a page that is online. Carrying it as well would list its conflicts twice. */
-  async #letHistoriesMeet(): Promise<void> {
-    const { peer, surroundings } = this.#parts
-    const { visit } = this.#reader
-    const until = this.#now + meetWithin
-    const mayMeet = (): boolean => {
-      const { answer, isUnsure, shown, others } = surroundings()
-      return (
-        !answer || isUnsure || shown.some((id) => !others.some(({ peerId, connected }) => peerId === id && connected))
-      )
-    }
-    if (this.#failures === 0 || this.#box.sound.every(({ id }) => visit.taken.has(id) || visit.own.has(id))) return
-    while (this.#now < until && visit === this.#reader.visit && !peer.connection.ended && mayMeet())
-      await new Promise<void>((resolve) => peer.connection.clock.after(sendAfter, resolve))
+  /** X7: the host has met another history, and makes no claim until it has the box's letters. */
+  async #readForHost(): Promise<void> {
+    const reader = this.#reader
+    if (!this.#isUnused) await reader.read().then(() => reader.take())
+    const hasCopy = !this.#isUnused && !reader.error && this.#box.sound.length > 0
+    await this.#parts.peer.connection.call({ type: 'mail.checked', consistency: 'local', hasCopy })
   }
 
   /** An earlier page of this browser may have ended before its edits were sent. */

@@ -1,7 +1,8 @@
 /** Brings the box's copies into the room: their letters to the host, and their documents to the providers (X2). */
 import { type ComityError, IncompatiblePeerError } from '../client/errors.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
-import type { Box } from './box.js'
+import { knowsKeeper } from '../client/page/waiting/waiting.js'
+import type { Box, Copy } from './box.js'
 import type { MailedDocuments } from './documents.js'
 import { MailboxError } from './error.js'
 import { contentBytesMax } from './seal.js'
@@ -32,6 +33,8 @@ export class Reader {
   readonly #box: Box
   readonly #documents: MailedDocuments
   readonly #changed: () => void
+  /** The copies whose documents the page has. */
+  readonly #opened = new WeakSet<Copy>()
 
   constructor(parts: MailboxParts, box: Box, documents: MailedDocuments, changed: () => void) {
     this.#parts = parts
@@ -40,16 +43,30 @@ export class Reader {
     this.#changed = changed
   }
 
-  /** Reads the box. Never rejects: `error` has the result. */
-  read(): Promise<void> {
+  /** The copies that the host has not got, in the order of their rank. */
+  get untaken(): Copy[] {
+    const { taken, own } = this.visit
+    return this.#box.ranked.filter(({ id }) => !taken.has(id) && !own.has(id))
+  }
+
+  /** True if the leading copy is among them. */
+  get lacksLead(): boolean {
+    const [first] = this.untaken
+    return first !== undefined && first === this.#box.ranked[0]
+  }
+
+  /** Reads the box. `listed`: as for `Box.read`. Never rejects: `error` has the result. */
+  read(listed?: readonly string[]): Promise<void> {
     const { visit } = this
     const end = (error?: ComityError): void => {
       if (!error && visit.stage === 'begun') visit.stage = 'listed'
+      // A document belongs to no history, so it does not wait for signaling and for the list that counts.
+      if (!error && !knowsKeeper(this.#parts.surroundings())) this.#takeDocuments()
       if (reading === this.reading) this.error = error
       this.readAt = this.#parts.peer.connection.clock.now().monotonic
       this.#judge()
     }
-    const reading = this.#box.read().then(() => end(), end)
+    const reading = this.#box.read(listed).then(() => end(), end)
     this.reading = reading
     return reading
   }
@@ -59,20 +76,28 @@ export class Reader {
     const { peer, surroundings } = this.#parts
     const [{ visit }, box] = [this, this.#box]
     if (visit.stage === 'begun') return
-    const copies = box.sound.concat(box.lost ?? []).filter(({ id }) => !visit.taken.has(id) && !visit.own.has(id))
-    for (const { content } of copies)
-      for (const [name, updates] of content.documents) this.#documents.take(name, updates, false)
-    if (copies.length > 0) {
+    const [copies, order] = [this.untaken, box.ranked.map(({ id }) => id)]
+    this.#takeDocuments()
+    if (order.length > 0) {
       const { answer, shown, isUnsure } = surroundings()
       const isAlone = answer === 'server' && shown.length === 0 && !isUnsure
       const letters = copies.map(({ id, content }) => [id, content.letter] as const)
-      const unread = await peer.connection.call({ type: 'mail.take', consistency: 'local', letters, isAlone })
+      const found = { letters, order, isAlone, isOnline: Boolean(answer) }
+      const unread = await peer.connection.call({ type: 'mail.take', consistency: 'local', ...found })
       // The seal of such a copy is sound, so a member has written it.
       for (const id of unread) if (box.copies.has(id)) box.copies.set(id, 'newer')
       for (const { id } of copies) visit.taken.add(id)
     }
     if (visit.stage === 'listed') visit.stage = 'taken'
     this.#judge()
+  }
+
+  #takeDocuments(): void {
+    for (const copy of this.untaken) {
+      if (this.#opened.has(copy)) continue
+      this.#opened.add(copy)
+      for (const [name, updates] of copy.content.documents) this.#documents.take(name, updates, false)
+    }
   }
 
   #judge(): void {

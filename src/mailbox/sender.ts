@@ -4,6 +4,7 @@ import type { MailboxParts } from '../client/page/mailbox.js'
 import type { Box, Copy } from './box.js'
 import { type Ask, Company } from './company.js'
 import type { MailedDocuments } from './documents.js'
+import { MailboxError } from './error.js'
 import { keepaliveMax } from './http.js'
 import { Pace, pauseFor, sendAfter } from './pace.js'
 import type { Reader, VisitRecord } from './reader.js'
@@ -32,6 +33,7 @@ export class Sender {
   /** Why the last copy has not arrived. */
   error: ComityError | undefined
   readonly #peer: MailboxParts['peer']
+  readonly #surroundings: MailboxParts['surroundings']
   readonly #box: Box
   readonly #reader: Reader
   readonly #documents: MailedDocuments
@@ -54,9 +56,15 @@ export class Sender {
   #question: { readonly to: string; readonly isUrgent: boolean; until: number } | null = null
   /** Another page has been the sender since this page's last read. */
   #hasFollowed = false
+  /** The box needs another copy, also of the same state, since the last one has not taken the lead. */
+  #owesCopy = false
+  /** Settles when the last copy is judged. A copy that is sealed before could pass one that this page has not seen. */
+  #sending: Promise<unknown> = Promise.resolve()
 
   /** `wake` asks for a `step`. */
-  constructor({ peer }: MailboxParts, box: Box, reader: Reader, documents: MailedDocuments, wake: () => void) {
+  constructor(parts: MailboxParts, box: Box, reader: Reader, documents: MailedDocuments, wake: () => void) {
+    const { peer } = parts
+    this.#surroundings = parts.surroundings
     this.#peer = peer
     this.#box = box
     this.#reader = reader
@@ -111,15 +119,24 @@ export class Sender {
 
   /** Puts what is sealed, within this call. Rejects with `MailboxError`. */
   async send(): Promise<void> {
-    const parcel = this.#parcel
-    if (!parcel) return
+    if (!this.#parcel) return
+    const sent = this.#send(this.#parcel)
+    this.#sending = sent.catch(() => {})
+    await sent
+  }
+
+  async #send(parcel: Parcel): Promise<void> {
     const { copy, visit } = parcel
     this.#parcel = null
     this.#unsentSince = this.#unsealedSince
     if (copy) {
+      this.#owesCopy = true
       visit.own.add(copy.id)
       this.#pace.sent(this.#now, copy.bytes.length)
-      for (const id of await this.#box.put(copy, parcel.replaces)) visit.own.delete(id)
+      const { replaces, listed } = await this.#box.put(copy, parcel.replaces)
+      for (const id of replaces) visit.own.delete(id)
+      if (!(await this.#leads(copy, visit, listed))) return
+      this.#owesCopy = false
     }
     this.#changes.saved = Math.max(this.#changes.saved, parcel.changes)
     this.#savedDocuments = Math.max(this.#savedDocuments, parcel.documents)
@@ -137,6 +154,7 @@ export class Sender {
 
   /** Does what is due, and resolves with the time of the next step. Rejects with `MailboxError`. */
   async step(): Promise<number> {
+    await this.#sending
     const { sender } = this.#company
     const changes = this.#changes
     const isUrgent = changes.urgent > changes.saved
@@ -160,6 +178,26 @@ export class Sender {
     return changes.made > changes.sealed ? sealAt : this.#parcel ? dueAt : never
   }
 
+  /** X7: a copy is saved only if a list after its `put` has no copy of another history ahead of it. */
+  async #leads(copy: Copy, visit: VisitRecord, listed: readonly string[] | undefined): Promise<boolean> {
+    const [reader, { connection }] = [this.#reader, this.#peer]
+    if (connection.ended || this.#peer.suspended) return false
+    await reader.read(listed)
+    if (reader.error) throw reader.error
+    if (visit !== reader.visit) return false
+    const order = this.#box.ranked.map(({ id }) => id)
+    const ahead = order.includes(copy.id) ? order.slice(0, order.indexOf(copy.id)) : order
+    const ids = ahead.filter((id) => !visit.own.has(id))
+    // A copy behind this one is left to its writer. If both carried it, each would lack the other's receipt for ever.
+    if (ids.length > 0) await reader.take()
+    const leads = await connection.call({ type: 'mail.leads', consistency: 'local', ids })
+    if (leads && visit === reader.visit && !this.#box.lost) return true
+    this.changed()
+    // At the same pace the other history would always come first.
+    if (leads === false) this.hurry()
+    return false
+  }
+
   async #readAgain(): Promise<void> {
     await this.#reader.read()
     if (this.#reader.error) throw this.#reader.error
@@ -176,15 +214,24 @@ export class Sender {
     const written = await this.#peer.connection.call({ type: 'mail.write', consistency: 'local', marks })
     // Another host may have answered, which lacks what the last one has put.
     if (!written || visit !== this.#reader.visit) return
+    if (written === 'behind') return this.#awaitEnd()
+    // The new copy would stand above one that the host has not judged.
+    if (this.#reader.lacksLead) return this.#reader.take().then(() => this.changed())
     const { letter, stamp, covered, isWhole, reached } = written
     const listed = [...covered, ...own].filter((id) => box.copies.has(id))
     const replaces = [...new Set([...listed, ...box.idsWith('damaged'), ...own.reverse()])]
     const documents = this.#documents.version
     const isThere = box.sound.some(({ id, content }) => content.stamp === stamp && replaces.every((one) => one === id))
-    const isNeeded = !isThere || documents !== this.#savedDocuments || box.lost !== undefined
+    const isNeeded = !isThere || documents !== this.#savedDocuments || box.lost !== undefined || this.#owesCopy
     const copy = isNeeded ? await box.seal({ stamp, letter, documents: this.#documents.all() }) : null
     const settled = { changes, documents, work: isWhole ? work : 0, asks: asks.filter((_, i) => reached[i]) }
     this.#parcel = { visit, copy, replaces, ...settled }
+  }
+
+  /** The page's history ends for the leading copy, which it can do only while signaling answers. */
+  #awaitEnd(): void {
+    if (this.#surroundings().answer) return
+    throw new MailboxError('unreachable', 'the box has later work, and no signaling server answers')
   }
 
   #saved(work: number): void {

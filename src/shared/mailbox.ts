@@ -5,7 +5,7 @@
  * digits, so a copy never changes. Each call rejects if the storage does not answer.
  */
 export interface MailboxStorage {
-  /** The ids of the box's copies, in any order. Empty for an unknown box. */
+  /** The ids of the box's copies, in the order of their arrival (X7). Empty for an unknown box. */
   list(box: string): Promise<string[]>
   /** Undefined if the box has no such copy, for example since another has replaced it. */
   get(box: string, id: string): Promise<Uint8Array | undefined>
@@ -14,6 +14,11 @@ export interface MailboxStorage {
    * would outlive a crash.
    */
   put(box: string, id: string, bytes: Uint8Array, replaces: string[]): Promise<void>
+}
+
+/** A storage whose `put` may resolve with the box's list as of then, as a server's does. The page then saves a `list` (X7). */
+export interface ListingStorage extends Omit<MailboxStorage, 'put'> {
+  put(box: string, id: string, bytes: Uint8Array, replaces: string[]): Promise<unknown>
 }
 
 /** The most copies that one `put` names. Their ids fit into a URL of 4 KiB, which proxies accept. */

@@ -1,5 +1,5 @@
 /** What a page's peer and `comity/mailbox` know of each other. This file has only types, so the core loads nothing of it. */
-import type { MailboxStorage } from '../../shared/mailbox.js'
+import type { ListingStorage } from '../../shared/mailbox.js'
 import type { Updates } from '../documents/documents.js'
 import type { PagePeer } from './peer.js'
 import type { VisitStart } from './waiting/reopening.js'
@@ -56,7 +56,7 @@ export interface CopyCache {
 
 /** What a simulated browser has in place of a server, a database and real time. */
 export interface MailboxGround {
-  readonly storage: MailboxStorage
+  readonly storage: ListingStorage
   readonly cache: CopyCache
   /** Settles as `work` does, which takes real time, in a task of the page. */
   outside<T>(work: Promise<T>): Promise<T>

@@ -68,6 +68,8 @@ export class HistoryMerge {
    * not ahead: places at barriers then count as other commands do (N12).
    */
   readonly #aheadSince = new WeakMap<Stranger, number | null>()
+  /** The logs of closed tabs that have to end for this history, whatever they have agreed on (X7). */
+  readonly #outranked = new WeakSet<Stranger>()
 
   constructor(context: HostContext, lineage: () => Lineage | null, actions: HistoryMergeActions) {
     this.#context = context
@@ -120,13 +122,15 @@ export class HistoryMerge {
 
   heard(stranger: Stranger, claim: HistoryClaim): void {
     const { peerId, lineage } = stranger
-    const { raft, machine, lookout, reopens, now } = this.#context
+    const { raft, machine, lookout, reopens, now, mail } = this.#context
     lookout?.judged?.(peerId, claim.hasQuorum)
     const mine = this.#lineage()
     if (!mine || machine.successor) return
     const hasQuorum = raft.hasQuorum && !this.#isLooking
     const isReady = hasQuorum ? !this.#isEnding && (raft.committedInTerm || this.#known === mine) : this.#isAlone
-    if (!isReady) return
+    if (!isReady || (hasQuorum && stranger.resident && !this.#mayClaim(stranger))) return
+    if (hasQuorum && mail?.meeting.outranks(stranger, claim)) this.#outranked.add(stranger)
+    if (hasQuorum && this.#outranked.has(stranger)) return
     const own: History = { lineage: mine, claim: this.#claim(hasQuorum), isDeserted: this.#isDeserted() }
     const other: History = { lineage, claim }
     const worked: History = { ...own, claim: this.#claimFor(stranger, own.claim) }
@@ -143,6 +147,8 @@ export class HistoryMerge {
   /** N12: the claim that this stranger is told. It ends with the last work while the stranger may be ahead. */
   #claimFor(stranger: Stranger, claim: HistoryClaim): HistoryClaim {
     const { reopens, raft, machine } = this.#context
+    // N2: the elder founding goes on.
+    if (this.#outranked.has(stranger)) return { ...claim, foundedAt: Math.max(0, claim.foundedAt - 1) }
     const mayBeAhead = reopens && stranger.lineage.roomId === machine.roomId && this.#aheadSince.get(stranger) !== null
     return mayBeAhead ? { ...claim, lastCommand: lastWork(raft, claim) } : claim
   }
@@ -218,12 +224,20 @@ export class HistoryMerge {
     if (isTaken && raft.role === 'leader') this.#ending = { term: raft.term, index: raft.lastIndex }
   }
 
+  /** X7. The first call of the page's mailbox makes `mail`, and a page that has begun offline has made none. */
+  #mayClaim(stranger: Stranger): boolean {
+    const { mail, hasMailbox } = this.#context
+    if (hasMailbox && !mail) this.#context.emit({ type: 'mail', wantsRead: true })
+    return mail?.mayClaim(stranger) ?? !hasMailbox
+  }
+
   #tell(hasQuorum: boolean): void {
     const { peers } = this.#context
     const claim = this.#claim(hasQuorum)
     const peerIds = this.#actions.archived()
     for (const stranger of peers.strangers()) {
       const { peerId } = stranger
+      if (hasQuorum && !this.#mayClaim(stranger)) continue
       if (peerIds.length > 0) peers.sendToStranger(peerId, { type: 'archived', peerIds })
       peers.sendToStranger(peerId, { type: 'claim', claim: this.#claimFor(stranger, claim) })
     }

@@ -1,10 +1,11 @@
 /**
- * The host's side of a mailbox (X3). A peer that is alone goes on from the best letter, in a fork. Each other letter
- * is carried as the store of an ended history is (N4). It is part of the late code.
+ * The host's side of a mailbox (X3, X7). A visit goes on from the leading letter, in a fork, and a history that lacks
+ * its work ends for it. Each other letter is carried as the store of an ended history is (N4). It is part of the late code.
  */
-import type { MailAnswers, MailCall, MailMark, WrittenLetter } from '../../contract/mail.js'
+import type { MailAnswers, MailCall } from '../../contract/mail.js'
 import type { Tie, UnmergedRecord } from '../../contract/merges.js'
 import type { Reply } from '../../contract/messages.js'
+import { encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { lastChange } from '../../machine/store/origins.js'
 import type { Dot } from '../../replica/batch.js'
@@ -24,10 +25,15 @@ import { partsAt } from '../history/compare.js'
 import { forkState } from '../history/saved-fork.js'
 import type { HostParts } from '../parts.js'
 import { sameLineage } from '../wire/frame.js'
-import { contains, covers, descends, isBehind, outweighs } from './order.js'
+import type { Stranger } from '../wire/peers.js'
+import { fitsInto } from './fit.js'
+import { Meeting } from './meeting.js'
+import { contains, covers, descends, isBehind, lacksWork } from './order.js'
 
 /** A peer without a log lets a linked peer fork first for this long, ms: that peer's look, and a slow disk. */
 const rivalWithin = 5_000
+/** The entry that ends this history is proposed again after this long, ms: as often as claims are repeated. */
+const yieldEvery = 1_000
 
 /** Stored in mailboxes, as CBOR. */
 export interface Letter {
@@ -43,6 +49,10 @@ export interface Letter {
 
 interface Taken extends Letter {
   readonly machine: MachineState
+  /** Its own id, and those of the letters that it covers. */
+  readonly ids: string[]
+  /** The result of `fitsInto` for this peer's machine with that last command. Judging a large store takes long. */
+  fit?: { readonly index: number; readonly fits: boolean }
 }
 
 /** Answers a call of the page's mailbox, in a turn of its own. */
@@ -58,10 +68,11 @@ function isGame({ id, reason }: UnmergedRecord): boolean {
 }
 
 export class Mail {
+  readonly meeting: Meeting
   readonly #parts: HostParts
   /** By id, the machine of each taken letter. Null once the room covers it, which it then does for this whole life. */
   readonly #taken = new Map<string, MachineState | null>()
-  /** The letters that are still to be forked or carried, the best first. None covers another. */
+  /** The letters that are still to be forked or carried, in the order of the box. None covers another. */
   #heads: Taken[] = []
   /** The letters whose games this browser has yet to store. They include `#heads`. */
   readonly #fresh: Taken[] = []
@@ -73,20 +84,37 @@ export class Mail {
   #rivalUntil: number | undefined
   /** `#progress` at the page's last question. Null once the page knows of a change. */
   #told: string | null = null
+  /** As in the last `mail.take`. */
+  #order: readonly string[] = []
+  #isOnline = false
+  /** By id, the histories of the taken letters that are still in the box. */
+  readonly #writers = new Map<string, Lineage>()
+  /** The earliest time of the next entry that ends this history, ms of the monotonic clock. */
+  #yieldAt = 0
 
   constructor(parts: HostParts) {
     this.#parts = parts
+    this.meeting = new Meeting(parts.context, () => parts.histories.history.merge.value?.met())
   }
 
   /** True until the room has all taken letters. The page does not become ready meanwhile. */
   get isBusy(): boolean {
-    return this.#fresh.length + this.#saving > 0 || this.#parts.pageSide.page.isCarrying
+    const hasLetters = this.#fresh.length > 0 && (this.#isOnline || !this.#superior)
+    return hasLetters || this.#saving > 0 || this.#parts.pageSide.page.isCarrying
+  }
+
+  /** A history invites no other until the box has shown that it lacks no saved work. */
+  mayClaim(stranger: Stranger): boolean {
+    return this.meeting.isChecked(stranger) && !this.#superior
   }
 
   answer(call: MailCall): MailAnswers[MailCall['type']] {
     if (call.type === 'mail.take') return this.#take(call)
     if (call.type === 'mail.follow') return this.#follow(call.mayFork)
-    return this.#describe(call)
+    if (call.type === 'mail.leads') return this.meeting.isOpen ? null : call.ids.every((id) => this.#isOwn(id))
+    if (call.type !== 'mail.checked') return this.#describe(call)
+    this.meeting.endCheck(call.hasCopy)
+    return null
   }
 
   /** Called in each turn. Hands the carrier the letters that the room lacks, after this browser's own ended stores. */
@@ -96,7 +124,9 @@ export class Mail {
     const [{ lookout }, { page }, { merges }] = [context, pageSide, options]
     if (this.#told && this.#told !== this.#progress) this.#changed()
     if (this.#fresh.length === 0 || !lineage || isBetweenHistories || ending) return
-    if (!page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
+    const superior = this.#superior
+    if (superior) this.#endFor(superior, lineage)
+    if (superior || !page.isCurrent || page.isCarrying || lookout?.isLooking || lookout?.expectsMerge) return
     const [heads, letters] = [this.#heads.splice(0), this.#fresh.splice(0)]
     this.#logged = undefined
     if (!merges) return
@@ -125,10 +155,62 @@ export class Mail {
       )
   }
 
-  #take({ letters, isAlone }: Extract<MailCall, { type: 'mail.take' }>): string[] {
+  /** The leading letter, if it is of another history and this one has to end for it. */
+  get #superior(): Taken | undefined {
+    const { machine, histories } = this.#parts
+    const [[first], { lineage }] = [this.#heads, histories.history]
+    const isRival = first && lineage && this.#placeOf(first) === 0 && !sameLineage(first.lineage, lineage)
+    return isRival && lacksWork(machine, first.machine) && !this.#fits(first, machine) ? first : undefined
+  }
+
+  #fits(letter: Taken, machine: MachineState): boolean {
+    const { options, histories } = this.#parts
+    const [merges, { lineage }, { index }] = [options.merges?.current, histories.history, machine.lastCommand]
+    if (!merges || !lineage) return false
+    if (letter.fit?.index !== index)
+      letter.fit = { index, fits: fitsInto(letter, { machine, lineage, ties: [] }, merges) }
+    return letter.fit.fits
+  }
+
+  #placeOf({ ids }: Taken): number {
+    const place = this.#order.findIndex((id) => ids.includes(id))
+    return place < 0 ? this.#order.length + 1 : place
+  }
+
+  #isOwn(id: string): boolean {
+    const [writer, { lineage }] = [this.#writers.get(id), this.#parts.histories.history]
+    return Boolean(writer && lineage && sameLineage(writer, lineage))
+  }
+
+  /** Ends this history for all its members. Their next lives join that letter's history, or fork the letter. */
+  #endFor(letter: Taken, lineage: Lineage): void {
+    const { context, machine, histories, pageSide } = this.#parts
+    const { raft, now, lookout } = context
+    if (!this.#isOnline || lookout?.isLooking || now.monotonic < this.#yieldAt) return
+    // Without a quorum, the start of a visit forks the letter itself.
+    if (raft.hasQuorum ? !pageSide.page.isCurrent : !lookout?.hasBeenReady || lookout.expectsQuorum) return
+    const at = this.#partsAt(machine, lineage, letter)
+    const { roomId, epoch, forkId, foundation = null } = letter.lineage
+    const to = { roomId, epoch, forkId, foundation, ...(machine.version >= 2 && { partsAt: at }) }
+    this.#yieldAt = now.monotonic + yieldEvery
+    if (raft.hasQuorum) context.submit([encodeInstruction({ type: 'yield', to, lastCommand: null })])
+    else histories.history.leaveFor(letter.lineage, at)
+  }
+
+  #partsAt(own: MachineState, lineage: Lineage, letter: Taken): number {
+    const mine = { lineage, claim: { ...own, hasQuorum: false } }
+    const other = { lineage: letter.lineage, claim: { ...letter.machine, hasQuorum: true } }
+    return partsAt(mine, other, this.#parts.context.raft)
+  }
+
+  #take({ letters, isAlone, isOnline, order }: Extract<MailCall, { type: 'mail.take' }>): string[] {
     const { raft, lookout } = this.#parts.context
     for (const [id, machine] of this.#taken) this.#isCovered(id, machine)
     const unread = letters.flatMap(([id, bytes]) => (this.#read(id, bytes) ? [] : id))
+    this.#order = order
+    this.#isOnline = isOnline
+    for (const id of this.#writers.keys()) if (!order.includes(id)) this.#writers.delete(id)
+    this.#heads.sort((one, other) => this.#placeOf(one) - this.#placeOf(other))
     // This peer has gone on while its mailbox did not answer. A carry would list the counters of the better history.
     if (isAlone && raft.hasQuorum && !lookout?.isLooking) this.#follow(true)
     return unread
@@ -140,12 +222,13 @@ export class Mail {
       const letter = decode(bytes) as Letter
       const machine = decodeMachine(letter.data, context.abilities.canApply)
       if (!options.variables?.receive('', letter.variables)) return false
-      const taken = { ...letter, machine }
+      const taken = { ...letter, machine, ids: [id] }
+      this.#writers.set(id, letter.lineage)
       this.#taken.set(id, machine)
       this.#fresh.push(taken)
-      if (this.#heads.some((head) => covers(head.machine, machine))) return true
+      if (this.#heads.find((head) => covers(head.machine, machine))?.ids.push(id)) return true
+      for (const head of this.#heads) if (covers(machine, head.machine)) taken.ids.push(...head.ids)
       this.#heads = [...this.#heads.filter((head) => !covers(machine, head.machine)), taken]
-      this.#heads.sort((one, other) => outweighs(other.machine, one.machine))
       return true
     } catch {
       return false
@@ -158,14 +241,16 @@ export class Mail {
     const { history, historyActions, inherited } = histories
     const [best] = this.#heads
     const pages = peers.all().filter(({ peerId, resident }) => !resident && peers.isReachable(peerId))
-    // In company a page only carries.
-    if (!best || pages.some(({ joined }) => joined)) return false
+    // In company `serve` decides. Pages that wake together have all heard a leader, but before their sleep.
+    const isLed = raft.lastIndex === 0 || (raft.leader !== null && !lookout?.isLooking)
+    if (!best || (isLed && pages.some(({ joined }) => joined))) return false
     if (history.ending || history.isBetweenHistories) return true
     if (this.#logged?.appliedIndex !== raft.lastIndex) this.#logged = historyActions.logged()
     const own = this.#logged
     const isEmpty = raft.lastIndex === 0
     const saved = isEmpty && options.merges && savedStateOf(options.merges.current)?.state
     if (!isBehind(saved ? decodeMachine(saved.data) : own, best.machine)) return false
+    if (!isEmpty && (this.#placeOf(best) > 0 || this.#fits(best, own))) return false
     if (!mayFork) return true
     // Two peers with logs become strangers by a fork, and wait for their merge. Two without one would both be ready.
     if (isEmpty && pages.some(({ peerId, founded }) => founded || peerId < self.peerId)) {
@@ -182,14 +267,12 @@ export class Mail {
       if (lookout?.isLooking) lookout.end()
     } else if (history.lineage) {
       // The page's next life has no log, gets the same letters, and so takes the branch above.
-      const mine = { lineage: history.lineage, claim: { ...own, hasQuorum: false } }
-      const other = { lineage: best.lineage, claim: { ...best.machine, hasQuorum: true } }
-      history.leaveFor(best.lineage, partsAt(mine, other, raft))
+      history.leaveFor(best.lineage, this.#partsAt(own, history.lineage, best))
     }
     return true
   }
 
-  #describe(call: Extract<MailCall, { type: 'mail.mark' | 'mail.write' }>): MailMark | WrittenLetter | null {
+  #describe(call: Extract<MailCall, { type: 'mail.mark' | 'mail.write' }>): MailAnswers[typeof call.type] {
     const { machine, options, histories, log } = this.#parts
     const { lineage, isBetweenHistories, ending } = histories.history
     const replica = options.variables?.follow(this.#changed)
@@ -200,6 +283,8 @@ export class Mail {
     const [isWhole, games] = [this.#isWhole, this.#games]
     if (call.type === 'mail.mark')
       return isWhole ? { history, index, tips: [...replica.tips], hasGames: games.length > 0 } : null
+    // The copy's generation would put this history in the lead.
+    if (this.#superior) return 'behind'
     const delta = deltaFor(replica, firstOutline(emptyReplica()))
     const letter: Letter = {
       lineage,
@@ -239,9 +324,9 @@ export class Mail {
     return this.#parts.options.merges?.current.unmerged.filter(isGame) ?? []
   }
 
-  /** Changes with each command, with `#isWhole`, and when a game is merged. */
+  /** Changes with each command, with `#isWhole` and `#superior`, and when a game is merged. */
   get #progress(): string {
-    return [this.#parts.machine.lastCommand.index, this.#isWhole, this.#games.length].join()
+    return [this.#parts.machine.lastCommand.index, this.#isWhole, this.#games.length, !this.#superior].join()
   }
 
   readonly #changed = (): void => {

@@ -5,6 +5,7 @@ import type { MachineState } from '../../machine/machine.js'
 import { lastChange, originsSince } from '../../machine/store/origins.js'
 import { clockCovers } from '../../shared/dots.js'
 import { forgottenOf, receiptOf } from '../carry/marks.js'
+import type { HistoryClaim } from '../history/compare.js'
 
 /** Whether `one` has the last change of `other`'s store in its own log. */
 export function descends(one: MachineState, other: MachineState): boolean {
@@ -22,8 +23,8 @@ export function contains(one: MachineState, other: MachineState): boolean {
 }
 
 /** Whether `one` has the commands of `other` up to that index, also those that the store does not show. */
-function hasCommands(
-  one: MachineState,
+export function hasCommands(
+  one: Pick<MachineState, 'roomId' | 'lastCommand'> & Pick<HistoryClaim, 'branches'>,
   { roomId, branches, lastCommand }: MachineState,
   index = lastCommand.index,
 ): boolean {
@@ -42,7 +43,7 @@ export function covers(one: MachineState, other: MachineState): boolean {
 }
 
 /** Positive if more is lost by ending `one` than `other`. */
-export function outweighs(one: MachineState, other: MachineState): number {
+function outweighs(one: MachineState, other: MachineState): number {
   const lengthOf = ({ store }: MachineState): number => lastChange(store.origins)?.[1] ?? 0
   return leadOf(one, other) || lengthOf(one) - lengthOf(other)
 }
@@ -54,7 +55,7 @@ function leadOf(one: MachineState, other: MachineState): number {
 }
 
 /** Whether a barrier of `one` is in a later phase, or has an arrival that `other` never had. A mere place is no vote. */
-function hasVoted(one: MachineState, other: MachineState): boolean {
+export function hasVoted(one: MachineState, other: MachineState): boolean {
   return [...barrier.in(one).values()].some((own) => {
     const ahead = own.phase - (barrier.in(other).get(own.name)?.phase ?? 1)
     if (ahead !== 0) return ahead > 0 && isRemembered(own)
@@ -67,9 +68,16 @@ function hasCounted(one: MachineState, other: MachineState): boolean {
   return [...one.store.origins.counters.values()].some((dot) => !clockCovers(other.store.origins.clock, dot))
 }
 
-/** Whether the room has to go on from `copy` and not from `own`. */
+/** Whether a history that is in use has to end for the leading `copy`. Higher tokens alone do not end it. */
+export function lacksWork(own: MachineState, copy: MachineState): boolean {
+  return (!contains(own, copy) || leadOf(own, copy) < 0) && isBehind(own, copy)
+}
+
+/** Whether a visit has to go on from the leading `copy` and not from `own`. */
 export function isBehind(own: MachineState, copy: MachineState): boolean {
-  if (!covers(own, copy)) return covers(copy, own) || outweighs(copy, own) >= 0
+  // A newcomer may have founded the room again, beside a box that was new or emptied.
+  const isElder = own.roomId !== null && own.roomId !== copy.roomId && own.foundedAt < copy.foundedAt
+  if (!covers(own, copy)) return !isElder || covers(copy, own) || outweighs(copy, own) >= 0
   // The copy has granted higher tokens and written nothing, so the writes of `own` are carried without a conflict.
   const hasGranted = own.roomId === copy.roomId && copy.tokenBase > own.tokenBase && !hasCommands(own, copy)
   return hasGranted && descends(own, copy) && leadOf(own, copy) === 0

@@ -54,12 +54,13 @@ export class SimMailbox {
     }
   }
 
-  #put(name: string, id: string, bytes: Uint8Array, replaces: readonly string[]): void {
+  #put(name: string, id: string, bytes: Uint8Array, replaces: readonly string[]): string[] {
     const box = this.boxes.get(name) ?? new Map<string, Uint8Array>()
     const removed = replaces.flatMap((one) => box.get(one) ?? [])
     for (const one of replaces) box.delete(one)
     this.boxes.set(name, box.set(id, bytes))
     this.onput?.(bytes, removed)
+    return [...box.keys()]
   }
 
   #ask<T>(request: MailboxRequest, run: () => T): Promise<T> {

@@ -51,7 +51,7 @@ export interface ConnectionListener {
   /** `successor` is set if the host has stopped and another one will come. */
   reset?(reset: Reset & { readonly locks: readonly string[] }, successor: Successor | null): void
   testament?(event: Extract<HostEvent, { type: 'testament' }>): void
-  mail?(): void
+  mail?(wantsRead?: true): void
   merges?(merges: Merges): void
   noteUsed?(note: string): void
   signal?(from: string, text: string): void
@@ -463,7 +463,7 @@ export class RoomConnection {
         this.#reset(event.reset, event.successor)
         break
       case 'mail':
-        for (const listener of this.#listeners) listener.mail?.()
+        for (const listener of this.#listeners) listener.mail?.(event.wantsRead)
         break
       case 'merges':
         for (const listener of this.#listeners) listener.merges?.(event.merges)

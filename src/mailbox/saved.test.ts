@@ -1,0 +1,164 @@
+import { describe, expect, it } from 'vitest'
+import type { Waiting } from '../client/page/waiting/waiting.js'
+import { mailbox } from './index.js'
+import { planTrip, TestStorage } from './test-trip.js'
+
+type Trip = Awaited<ReturnType<typeof planTrip>>
+type Person = Awaited<ReturnType<Trip['enter']>>
+
+const ticket = ({ done }: Trip, { room }: Person) => done(room.counter('tickets').add(1))
+const takeSeat = async ({ done }: Trip, { room }: Person, seat: string) =>
+  (await done(room.store.update(seat, (owner) => owner ?? room.user))).value
+
+/** Ann has left last, opens the app offline, and writes one key so many times. */
+async function annWritesOffline(trip: Trip, times: number) {
+  await trip.visit('ann', ({ set }) => set('city', 'Porto'))
+  trip.network.goOffline('ann')
+  const ann = await trip.enter('ann')
+  for (let i = 1; i <= times; i++) await ann.set('note', i)
+  return ann
+}
+
+describe('[X7] saved work never loses to unsent work', () => {
+  it('three saved seats stay when a longer history returns alone', async () => {
+    const trip = await planTrip()
+    const { visit, network } = trip
+    await (await annWritesOffline(trip, 30)).crash()
+    await visit('ben', async (ben) => {
+      for (const seat of ['a', 'b', 'c']) await takeSeat(trip, ben, seat)
+    })
+    network.goOnline('ann')
+    const all = { city: 'Porto', note: 30, a: 'ben', b: 'ben', c: 'ben' }
+    expect(await visit('ann', async ({ store, room }) => [await store(), room.unmerged.current])).toEqual([all, []])
+    await visit('cat', async (cat) => {
+      expect([await takeSeat(trip, cat, 'a'), await cat.store()]).toEqual(['ben', all])
+    })
+  })
+
+  it.each(['in one tab', 'in two tabs, and closes one'])(
+    '20 tickets stay when she has written %s, and reconnects beside him',
+    async (how) => {
+      const trip = await planTrip()
+      const { enter, network } = trip
+      const first = await annWritesOffline(trip, 1)
+      const ann = how === 'in one tab' ? first : await enter('ann')
+      if (ann !== first) await first.crash()
+      const ben = await enter('ben')
+      for (let i = 0; i < 20; i++) await ticket(trip, ben)
+      await ben.saved()
+      let resets = 0
+      ben.room.addEventListener('reset', () => resets++)
+      network.goOnline('ann')
+      await network.advance(3_000)
+      await ann.saved()
+      expect([await ticket(trip, ann), await ben.store(), resets]).toEqual([21, { city: 'Porto', note: 1 }, 0])
+      expect([ann.room.unmerged.current, ben.room.unmerged.current]).toEqual([[], []])
+    },
+  )
+
+  it('the log of a closed tab does not bring the longer history back', async () => {
+    const trip = await planTrip()
+    const { enter, network } = trip
+    const first = await annWritesOffline(trip, 10)
+    await ticket(trip, first)
+    // The next page gets this tab's log, and the first tab's has the only vote.
+    const second = await enter('ann', { role: 'learner' })
+    await network.advance(3_000)
+    for (const { page } of [first, second]) page.crash()
+    const ben = await enter('ben')
+    for (let i = 0; i < 3; i++) await ticket(trip, ben)
+    await ben.saved()
+    let resets = 0
+    ben.room.addEventListener('reset', () => resets++)
+    network.goOnline('ann')
+    const ann = await enter('ann')
+    await network.advance(10_000)
+    expect([await ticket(trip, ann), await ann.store(), resets]).toEqual([4, { city: 'Porto', note: 10 }, 0])
+  })
+
+  it('two that have slept together go on from the work of a third', async () => {
+    const trip = await planTrip()
+    const { enter, visit, network } = trip
+    const [ann, ben] = [await enter('ann'), await enter('ben')]
+    await ticket(trip, ann)
+    await network.settle()
+    for (const { page } of [ann, ben]) page.freeze(40_000)
+    network.partition(['cat'].map((name) => network.page(name).browser))
+    await visit('cat', async (cat) => expect([await ticket(trip, cat), await ticket(trip, cat)]).toEqual([2, 3]))
+    await network.advance(40_000)
+    expect([await ticket(trip, ann), await ticket(trip, ben)]).toEqual([4, 5])
+  })
+
+  it('one saved key is carried into the bookings of a group whose server was down', async () => {
+    const storage = new TestStorage()
+    const trip = await planTrip(storage)
+    const { enter, visit, network } = trip
+    const ofGroup = Object.assign(new TestStorage(), { copies: storage.copies })
+    const [ann] = [await enter('ann', { mailbox: mailbox(ofGroup) }), await enter('ben', { mailbox: mailbox(ofGroup) })]
+    await network.settle()
+    ofGroup.before = () => Promise.reject(new Error('down'))
+    network.partition(['ann', 'ben'])
+    for (let i = 0; i < 5; i++) await ticket(trip, ann)
+    await visit('cat', ({ set }) => set('cat', 1))
+    ofGroup.before = () => {}
+    await ann.saved()
+    expect([await ticket(trip, ann), await ann.store(), ann.room.unmerged.current]).toEqual([6, { cat: 1 }, []])
+  })
+
+  it.each(['its list', 'no list'])(
+    'of two copies that race, one is saved, if a put answers with %s',
+    async (answer) => {
+      const trip = await planTrip(answer === 'no list' ? new TestStorage() : '/signal')
+      const { enter, visit, network, until } = trip
+      await visit('ann', ({ set }) => set('city', 'Porto'))
+      network.partition(['ann'])
+      const people = [await enter('ann'), await enter('ben')]
+      await network.settle()
+      const won = await Promise.all(people.map((one) => takeSeat(trip, one, 'seat')))
+      expect(won).toEqual(['ann', 'ben'])
+      await until(() => people.some(({ room }) => room.unsaved.current === 0))
+      const winner = people.find(({ room }) => room.unsaved.current === 0)?.room.user
+      await network.advance(10_000)
+      await network.settle()
+      for (const { page } of people) page.crash()
+      expect(await visit('cat', ({ store }) => store())).toEqual({ city: 'Porto', seat: winner })
+    },
+  )
+})
+
+describe('[X7] a box that fails', () => {
+  it.each(['a member', 'a newcomer'])(
+    '%s waits through 5 s of failures, hears why, and sees the saved seat',
+    async (who) => {
+      const storage = new TestStorage()
+      const trip = await planTrip(storage)
+      const { visit, open, network } = trip
+      if (who === 'a member') await visit('ben', ({ set }) => set('city', 'Porto'))
+      await visit('ann', (ann) => takeSeat(trip, ann, 'seat'))
+      storage.before = () => Promise.reject(new Error('HTTP 503'))
+      const reasons: Waiting[] = []
+      const ben = await open('ben', { onWaiting: (why) => reasons.push(why) })
+      const seat = ben.room.store.update('seat', (owner) => owner ?? 'ben')
+      await network.advance(5_000)
+      expect(reasons.at(-1)).toMatchObject({ reason: 'loading', message: expect.stringContaining('503') })
+      storage.before = () => {}
+      expect((await trip.done(seat)).value).toBe('ann')
+    },
+  )
+
+  it('an open page fills a box that was wiped', async () => {
+    const storage = new TestStorage()
+    const { enter, visit, network } = await planTrip(storage)
+    const ann = await enter('ann')
+    await ann.set('city', 'Porto')
+    await ann.saved()
+    network.stopServer()
+    storage.copies = new Map()
+    await network.advance(1_000)
+    network.startServer()
+    await network.settle()
+    expect(storage.copies.size).toBe(1)
+    await ann.crash()
+    expect(await visit('ben', ({ store }) => store())).toEqual({ city: 'Porto' })
+  })
+})
