@@ -6,11 +6,12 @@ import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { Room } from '../client/room.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
+import { checkOptions, type MailboxOptions } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
 import type { MailboxStatus } from './status.js'
 
 export { MailboxError, type MailboxReason } from './error.js'
-export type { Mailbox, MailboxStatus, MailboxStorage }
+export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage }
 
 let unused: Observable<MailboxStatus> | undefined
 
@@ -19,14 +20,15 @@ let unused: Observable<MailboxStatus> | undefined
  * `where` is the address of a signaling server that has mailboxes, such as `'/signal'`, or a storage of the app.
  * The call opens nothing, so it may stand inline in a render. Throws `TypeError`.
  */
-export function mailbox(where: string | URL | MailboxStorage): Mailbox {
+export function mailbox(where: string | URL | MailboxStorage, options?: MailboxOptions): Mailbox {
   const storage = where instanceof URL ? where.href : where
   const isUrl = typeof storage === 'string'
   if (isUrl ? !/^(\/|(http|ws)s?:\/\/)/i.test(storage) : !isStorage(storage))
     throw new TypeError(
       `where: expected a path such as '/signal', a server's URL, or an object with list, get and put, got ${isUrl ? JSON.stringify(storage) : typeOf(storage)}`,
     )
-  return { url: isUrl ? storage : null, open: (parts: MailboxParts) => new PageMailbox(parts, storage) }
+  const given = checkOptions(options)
+  return { url: isUrl ? storage : null, open: (parts: MailboxParts) => new PageMailbox(parts, storage, given) }
 }
 
 /**

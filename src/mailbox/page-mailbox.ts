@@ -11,6 +11,7 @@ import { MailedDocuments } from './documents.js'
 import type { MailboxError } from './error.js'
 import { groundOf } from './ground.js'
 import { Opening } from './opening.js'
+import { type MailboxOptions, type MailboxSettings, settingsOf } from './options.js'
 import { sendAfter } from './pace.js'
 import { Reader } from './reader.js'
 import { keysOf } from './seal.js'
@@ -27,6 +28,7 @@ const freshFor = 2_000
 export class PageMailbox implements OpenMailbox {
   readonly status: ObservableValue<MailboxStatus> = new ObservableValue<MailboxStatus>({ state: 'reading' })
   readonly start: Opening
+  readonly settings: MailboxSettings
   readonly #parts: MailboxParts
   readonly #box: Box
   readonly #documents: MailedDocuments
@@ -50,12 +52,13 @@ export class PageMailbox implements OpenMailbox {
   #storedAt: number | undefined
   #hasStored = false
 
-  constructor(parts: MailboxParts, where: string | MailboxStorage) {
+  constructor(parts: MailboxParts, where: string | MailboxStorage, options: MailboxOptions) {
     const { peer } = parts
     const { connection, joining } = peer
     const ground = groundOf(peer, where, (loaded, total) => {
       this.start.progress = { loaded, total }
     })
+    this.settings = settingsOf(options, joining.defaults)
     this.#parts = parts
     this.#box = new Box(ground, keysOf(joining.room, joining.keys?.linkKey), connection.clock, () => this.start.look())
     this.#documents = new MailedDocuments((name, isOwn) => (isOwn ? this.#sender.worked(name) : this.#sender.changed()))
