@@ -1,8 +1,137 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { Doc } from 'yjs'
+import { importRelease } from '../../bench/release.js'
 import { mailbox, observeMailbox } from '../../src/mailbox/index.js'
 import { World } from '../../src/simulation/doubles/world.js'
-import { isInHistory } from './builds.js'
-import { loadPeerCode, MixedRoom, today } from './mixed-room.js'
+import { ComityProvider } from '../../src/yjs/index.js'
+import { isDue, isInHistory, type Release, releasesFrom } from './builds.js'
+import { loadPeerCode, MixedRoom, peerFiles, today } from './mixed-room.js'
+import { rules } from './stored-mailbox.js'
+
+const present = { ...today, ComityProvider, mailbox, observeMailbox }
+type Code = typeof present
+
+/** A room in which each person chooses the code of each visit. A person keeps one browser. */
+function openRoom(seed: string) {
+  const world = new World(seed)
+  const stage = new MixedRoom(world, 10)
+  let pages = 0
+
+  async function until(holds: () => boolean): Promise<void> {
+    for (const end = world.now + 60_000; !holds(); await world.run(50))
+      if (world.now > end) throw new Error(`not within a minute: ${holds}`)
+  }
+
+  async function done<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false
+    void Promise.allSettled([promise]).then(() => {
+      isSettled = true
+    })
+    await until(() => isSettled)
+    return promise
+  }
+
+  async function enter(code: Code, user: string) {
+    const options = {
+      defaults: '2027-01',
+      signaling: 'ws://localhost/signal',
+      mailbox: code.mailbox('/signal'),
+    } as const
+    // The server and the browser have noticed by then that the last page is dead.
+    await world.run(3_000)
+    const page = stage.open(code, user, `${user} ${++pages}`, options)
+    const room = await done(page.joined)
+    const [provider, game] = [new code.ComityProvider(room, 'notes', new Doc()), code.replicate(room, 'chess', rules)]
+    const [text, last] = [provider.doc.getText(), room.variable('last')]
+    await done(Promise.all([provider.loaded, game.loaded, last.loaded]))
+    const status = code.observeMailbox(room)
+    return {
+      /** Adds the word to each kind of state. Resolves with the number of all words. */
+      async add(word: string): Promise<number> {
+        await done(room.store.set(`word/${word}`, 1))
+        await done(game.dispatch(word))
+        await done(last.set(word))
+        text.insert(text.length, word)
+        const count = await done(room.counter('words').add(1))
+        await world.run(1_000)
+        await until(() => room.unsaved.current === 0 && status.current.state === 'current')
+        return count
+      },
+      /** The words have to be letters in alphabetical order. */
+      async expectToHave(words: readonly string[]): Promise<void> {
+        const keys = (await done(room.store.entries('word/'))).map(({ key }) => key.slice('word/'.length))
+        expect([keys, game.current, text.toString(), last.current]).toEqual([
+          words,
+          words,
+          words.join(''),
+          words.at(-1),
+        ])
+        expect([room.unmerged.current, status.current.error]).toEqual([[], undefined])
+      },
+      kill(): void {
+        page.thread.die()
+        provider.destroy()
+      },
+    }
+  }
+
+  const copies = (): number[] => [...stage.mailbox.boxes.values()].map(({ size }) => size)
+  return { enter, copies }
+}
+
+/** In one bundle, since an entry finds only the peers of its own copy of the core. */
+function loadCode(release: Release): Promise<Code> {
+  return importRelease(release, [...peerFiles, 'src/mailbox/index.ts', 'src/yjs/index.ts'])
+}
+
+describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))("pages of %s and today's", (release) => {
+  let loaded: Promise<Code> | undefined
+  const codes = async (first: string): Promise<readonly [Code, Code]> => {
+    loaded ??= loadCode(release)
+    return first === 'older' ? [await loaded, present] : [present, await loaded]
+  }
+
+  it.each(['older', 'newer'])('[X1][X3] take turns in one box, which the %s page has begun', async (first) => {
+    const [one, other] = await codes(first)
+    const { enter, copies } = openRoom(`turns ${first}`)
+    // At the end two browsers return with the code that they did not have before.
+    const visits = [
+      [one, 'ann'],
+      [other, 'ben'],
+      [one, 'ann'],
+      [other, 'cat'],
+      [one, 'dan'],
+      [other, 'ann'],
+      [one, 'ben'],
+    ] as const
+    const words = [...'abcdefg']
+    for (const [i, [code, user]] of visits.entries()) {
+      const page = await enter(code, user)
+      await page.expectToHave(words.slice(0, i))
+      expect(await page.add(words[i] as string)).toBe(i + 1)
+      page.kill()
+      expect(copies()).toEqual([1])
+    }
+  })
+
+  it.each(['older', 'newer'])(
+    '[X4] are online together, with the %s page first, and leave all in the box',
+    async (first) => {
+      const [one, other] = await codes(first)
+      const { enter } = openRoom(`together ${first}`)
+      const [ann, ben] = [await enter(one, 'ann'), await enter(other, 'ben')]
+      expect([await ann.add('a'), await ben.add('b'), await ann.add('c'), await ben.add('d')]).toEqual([1, 2, 3, 4])
+      for (const page of [ann, ben]) await page.expectToHave([...'abcd'])
+      for (const page of [ann, ben]) page.kill()
+      for (const [i, code] of [one, other].entries()) {
+        const page = await enter(code, `newcomer ${i}`)
+        await page.expectToHave([...'abcde'].slice(0, 4 + i))
+        expect(await page.add('ef'.charAt(i))).toBe(5 + i)
+        page.kill()
+      }
+    },
+  )
+})
 
 it.runIf(isInHistory('0.10.0'))('[X4] a follower sends the copy of a room whose leader runs 0.10.0', async () => {
   const world = new World('mixed mailbox')

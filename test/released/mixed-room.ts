@@ -20,13 +20,17 @@ export const today = { createRooms, PagePeer, SimPlatform, replicate }
 
 export type PeerCode = typeof today
 
+/** The files that export a `PeerCode`. */
+export const peerFiles = [
+  'src/client/page-rooms.ts',
+  'src/client/page/peer.ts',
+  'src/simulation/doubles/platform.ts',
+  'src/reducer/index.ts',
+]
+
 /** For 0.5.0 and later. Rejects if git lacks the release's commit, so guard the test with `isInHistory`. */
 export function loadPeerCode(release: Release): Promise<PeerCode> {
-  const files = ['client/page-rooms', 'client/page/peer', 'simulation/doubles/platform', 'reducer/index']
-  return importRelease(
-    release,
-    files.map((file) => `src/${file}.ts`),
-  )
+  return importRelease(release, peerFiles)
 }
 
 export interface MixedPage {

@@ -1,0 +1,50 @@
+/** The HTTP format of mailboxes, between the page of a release and today's server, and the reverse. */
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createToken, requireToken } from '../../src/signaling/index.js'
+import { newFolder } from '../../src/signaling/mailbox/test-mailbox.js'
+import { isDue, isInHistory, releasesFrom } from './builds.js'
+import { loadServerCode, type ServerCode, todaysServers } from './mailbox-code.js'
+import { box, copyOf, idsIn, openRoom, put } from './stored-boxes.js'
+
+const key = 'a key that is long enough for the tokens of this test'
+
+describe.each(releasesFrom('0.11.0').filter(isDue).filter(isInHistory))('[X5] release %s', (release) => {
+  let loaded: Promise<ServerCode> | undefined
+
+  it.each(['page', 'server'])("as the %s stores, replaces and is refused beside today's code", async (side) => {
+    loaded ??= loadServerCode(release)
+    const [pages, servers] = side === 'page' ? [await loaded, todaysServers] : [todaysServers, await loaded]
+    const mailbox = { directory: newFolder(), limits: { copyBytes: 200_000, copies: 2 } }
+    const server = await servers.createSignalingServer({
+      host: '127.0.0.1',
+      port: 0,
+      mailbox,
+      authorize: requireToken(key),
+    })
+    onTestFinished(() => server.close())
+    const storageFor = (room: string) =>
+      pages.httpStorage({
+        url: server.url,
+        address: openRoom,
+        token: async () => createToken({ key, room, ttl: 600_000 }),
+      })
+    const storage = storageFor(openRoom)
+    const [first, second, large] = [copyOf('first'), copyOf('second'), copyOf('large', 200_000)]
+
+    expect(await idsIn(storage)).toEqual([])
+    await put(storage, first)
+    await put(storage, second)
+    await put(storage, large, first)
+    expect(await idsIn(storage)).toEqual([second.id, large.id].sort())
+    expect(await storage.get(box, first.id)).toBeUndefined()
+
+    const reasonOf = (call: Promise<unknown>) => call.catch(({ reason }) => reason)
+    expect([
+      await reasonOf(put(storage, first)),
+      await reasonOf(put(storage, { ...first, id: copyOf('other').id }, second)),
+      await reasonOf(put(storage, copyOf('large', 200_001), large)),
+      await reasonOf(storageFor('another room').list(box)),
+    ]).toEqual(['limit', 'damaged', 'too-large', 'denied'])
+    expect(await idsIn(storage)).toEqual([second.id, large.id].sort())
+  })
+})

@@ -1,0 +1,89 @@
+/**
+ * Records what the servers of a release of `builds.ts` store for mailboxes, for `stored-boxes.test.ts`:
+ * `node scripts/run.mjs test/released/record-boxes.ts VERSION`, with Node 22.13 or later. It never overwrites a recording.
+ */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import process from 'node:process'
+import { gzipSync } from 'node:zlib'
+import { releaseNamed } from '../../bench/release.js'
+import type { MailboxStorage } from '../../src/mailbox/index.js'
+import type { SignalingServerOptions } from '../../src/signaling/index.js'
+import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
+import { loadServerCode } from './mailbox-code.js'
+import {
+  box,
+  copyOf,
+  largeCopy,
+  openObjectStorage,
+  openRoom,
+  privateRoom,
+  put,
+  type RecordedBoxes,
+} from './stored-boxes.js'
+import { startWorker } from './worker-in-node.js'
+
+const release = releaseNamed(process.argv[2] ?? '')
+const code = await loadServerCode(release)
+const folder = mkdtempSync(join(tmpdir(), 'comity-record-'))
+const register = { type: 'register', roomId: 'id of the room', existing: true } as const
+
+async function fill(storageOf: (address: string) => MailboxStorage): Promise<void> {
+  await put(storageOf(openRoom), copyOf('replaced'))
+  await put(storageOf(openRoom), copyOf('ann'), copyOf('replaced'))
+  await put(storageOf(openRoom), copyOf('ben'))
+  await put(storageOf(privateRoom), copyOf('cat'))
+}
+
+/** The server closes while Ann is in the open room. Cat has left the private one. */
+async function serve(options: SignalingServerOptions): Promise<void> {
+  const server = await code.createSignalingServer({ host: '127.0.0.1', port: 0, settleMs: 0, ...options })
+  const bench = new Bench()
+  const [ann, cat] = [
+    await bench.entered(server.url, openRoom, 'ann'),
+    await bench.entered(server.url, privateRoom, 'cat'),
+  ]
+  for (const client of [ann, cat]) client.send(register)
+  cat.send({ type: 'leave' })
+  await ann.settle()
+  await cat.close()
+  if (options.mailbox) await fill((address) => code.httpStorage({ url: server.url, address }))
+  await server.close()
+  await bench.dispose()
+}
+
+const [directory, stateFile, database] = [
+  join(folder, 'boxes'),
+  join(folder, 'state.json'),
+  join(folder, 'object.sqlite'),
+]
+await serve({ mailbox: { directory } })
+await serve({ stateFile })
+
+const storage = openObjectStorage(database)
+const worker = startWorker(code, storage)
+await fill(worker.storageOf)
+await put(worker.storageOf(privateRoom), largeCopy())
+await worker.storageOf(openRoom).list(box)
+await worker.ask([enterMessage(openRoom, 'ann'), register, { type: 'ping' }], 'pong')
+storage.close()
+
+const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
+  statSync(join(directory, path)).isFile(),
+)
+const recorded: RecordedBoxes = {
+  at: Date.now(),
+  directory: Object.fromEntries(
+    files.map((path) => [path.replaceAll('\\', '/'), readFileSync(join(directory, path), 'base64')]),
+  ),
+  stateFile: readFileSync(stateFile, 'utf8'),
+  objectName: [...worker.names].join(),
+  database: readFileSync(database, 'base64'),
+}
+rmSync(folder, { recursive: true })
+writeFileSync(new URL(`boxes-${release}.json.gz`, import.meta.url), gzipSync(JSON.stringify(recorded), { level: 9 }), {
+  flag: 'wx',
+})
+// The object's timers never end while Ann is in its room.
+process.exit()

@@ -1,0 +1,104 @@
+/** What `record-boxes.ts` and the tests of a release's servers share. */
+import { createHash } from 'node:crypto'
+import process from 'node:process'
+import type { ObjectStorage } from '../../src/cloudflare/platform.js'
+import type { MailboxStorage } from '../../src/mailbox/index.js'
+
+export interface RecordedBoxes {
+  /** When it was recorded, ms since 1970. */
+  readonly at: number
+  /** The files of a server with `mailbox.directory` and no state file, in base64, by their paths. */
+  readonly directory: Readonly<Record<string, string>>
+  /** The text of a state file. */
+  readonly stateFile: string
+  /** The name by which the Worker reaches its Durable Object. */
+  readonly objectName: string
+  /** That object's SQLite file, in base64. */
+  readonly database: string
+}
+
+export interface Copy {
+  readonly id: string
+  readonly bytes: Uint8Array
+}
+
+export const box = 'b'.repeat(32)
+/** The addresses of an open room and of a private one. In each recording the browser of `ann` is in the first. */
+export const [openRoom, privateRoom] = ['Café "trip"', 'a'.repeat(32)]
+
+/** A server takes any bytes. These have a line feed, which also ends the head of a request. */
+export function copyOf(text: string, length = 100): Copy {
+  const bytes = new Uint8Array(Buffer.alloc(length, `${text}\n`))
+  return { id: createHash('sha256').update(bytes).digest('hex'), bytes }
+}
+
+/** It takes two rows of a Durable Object. */
+export function largeCopy(): Copy {
+  return copyOf('larger', 2_000_000)
+}
+
+export function put(storage: MailboxStorage, { id, bytes }: Copy, ...replaced: Copy[]): Promise<void> {
+  return storage.put(
+    box,
+    id,
+    bytes,
+    replaced.map(({ id }) => id),
+  )
+}
+
+/** The copies that the box lists, sorted. Each id is computed from the bytes that `get` returns. */
+export async function idsIn(storage: MailboxStorage): Promise<string[]> {
+  const copies = await Promise.all((await storage.list(box)).map((id) => storage.get(box, id)))
+  return copies
+    .map((bytes) =>
+      createHash('sha256')
+        .update(bytes ?? '')
+        .digest('hex'),
+    )
+    .sort()
+}
+
+/** What is used of `DatabaseSync`, which the types of Node 20 lack. */
+interface Database {
+  exec(statements: string): void
+  prepare(statement: string): { all(...values: unknown[]): Record<string, unknown>[] }
+  close(): void
+}
+
+/** Undefined before Node 22.13. */
+const sqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: new (file: string) => Database } | undefined
+
+export const hasSqlite = sqlite !== undefined
+
+/** The storage of a Durable Object in a file of Node's own SQLite. Throws without `hasSqlite`. */
+export function openObjectStorage(file: string): ObjectStorage & { close(): void } {
+  if (!sqlite) throw new Error('expected Node 22.13 or later, which has node:sqlite')
+  const database = new sqlite.DatabaseSync(file)
+  const run = (query: string, values: unknown[] = []) => database.prepare(query).all(...values)
+  return {
+    sql: {
+      get databaseSize() {
+        return Number(
+          run('SELECT page_count * page_size AS size FROM pragma_page_count, pragma_page_size')[0]?.['size'],
+        )
+      },
+      exec(query, ...values) {
+        const statements = query.split(';')
+        const rows = statements.flatMap((statement) => run(statement, values))
+        return { toArray: () => rows }
+      },
+    },
+    transactionSync(work) {
+      database.exec('BEGIN')
+      try {
+        const result = work()
+        database.exec('COMMIT')
+        return result
+      } catch (error) {
+        database.exec('ROLLBACK')
+        throw error
+      }
+    },
+    close: () => database.close(),
+  }
+}
