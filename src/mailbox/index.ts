@@ -1,6 +1,6 @@
 /** `comity/mailbox`: work reaches people who are not online together. See docs/guide/mailbox.md. */
 import { typeOf } from '../client/arguments.js'
-import { peerOf } from '../client/entry-peer.js'
+import { type EntryPeer, peerOf } from '../client/entry-peer.js'
 import { type Observable, ObservableValue } from '../client/observable.js'
 import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
@@ -8,12 +8,15 @@ import type { Room } from '../client/room.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
 import { checkOptions, type MailboxOptions } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
-import type { MailboxStatus } from './status.js'
+import { Saving } from './saving.js'
+import type { MailboxStatus, SavingStatus } from './status.js'
 
 export { MailboxError, type MailboxReason } from './error.js'
-export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage }
+export type { Mailbox, MailboxOptions, MailboxStatus, MailboxStorage, SavingStatus }
 
 let unused: Observable<MailboxStatus> | undefined
+/** For the rooms without a mailbox. */
+const savings = /* @__PURE__ */ new WeakMap<EntryPeer, Saving>()
 
 /**
  * Makes the option `mailbox` of `join`. The room then keeps a sealed copy there, and each visit goes on from it.
@@ -38,6 +41,17 @@ export function mailbox(where: string | URL | MailboxStorage, options?: MailboxO
 export function observeMailbox(room: Pick<Room, 'status'>): Observable<MailboxStatus> {
   unused ??= new ObservableValue({ state: 'unused' })
   return (peerOf(room).mailbox as PageMailbox | undefined)?.status ?? unused
+}
+
+/**
+ * Tells where all of this browser's work in the room is, with or without a mailbox. Each call with a room returns the
+ * same observable. Throws `TypeError` for anything but a result of `join`.
+ */
+export function observeSaving(room: Pick<Room, 'status'>): Observable<SavingStatus> {
+  const peer = peerOf(room)
+  const saving = (peer.mailbox as PageMailbox | undefined)?.saving ?? savings.get(peer) ?? new Saving(peer)
+  savings.set(peer, saving)
+  return saving.status
 }
 
 function isStorage(given: unknown): boolean {

@@ -12,8 +12,10 @@ import type { MailboxError } from './error.js'
 import { groundOf } from './ground.js'
 import { Opening } from './opening.js'
 import { type MailboxOptions, type MailboxSettings, settingsOf } from './options.js'
+import { Outage } from './outage.js'
 import { sendAfter } from './pace.js'
 import { Reader } from './reader.js'
+import { type Confirmation, Saving } from './saving.js'
 import { keysOf } from './seal.js'
 import { Sender } from './sender.js'
 import type { MailboxStatus } from './status.js'
@@ -29,6 +31,8 @@ export class PageMailbox implements OpenMailbox {
   readonly status: ObservableValue<MailboxStatus> = new ObservableValue<MailboxStatus>({ state: 'reading' })
   readonly start: Opening
   readonly settings: MailboxSettings
+  readonly saving: Saving
+  readonly #outage: Outage
   readonly #parts: MailboxParts
   readonly #box: Box
   readonly #documents: MailedDocuments
@@ -61,12 +65,13 @@ export class PageMailbox implements OpenMailbox {
     this.settings = settingsOf(options, joining.defaults)
     this.#parts = parts
     this.#box = new Box(ground, keysOf(joining.room, joining.keys?.linkKey), connection.clock, () => this.start.look())
-    this.#documents = new MailedDocuments((name, isOwn) => (isOwn ? this.#sender.worked(name) : this.#sender.changed()))
+    this.#documents = new MailedDocuments((name, isOwn) => (isOwn ? this.saving.worked(name) : this.#sender.changed()))
     this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
     this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
     this.start = new Opening(parts, this.#box, this.#reader, {
       begun: () => {
         this.#visits += 1
+        this.#outage.begin()
         this.#retryAt = 0
         this.#sender.changed()
       },
@@ -81,7 +86,13 @@ export class PageMailbox implements OpenMailbox {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
       add: (name, updates) => this.#documents.take(name, updates, true),
     }
-    connection.unsaved.onsettle = (write) => write !== this.#unsent && this.#sender.worked()
+    this.#outage = new Outage(parts)
+    this.saving = new Saving(peer, {
+      confirmation: () => (this.#isUnused ? null : this.#confirmation()),
+      counted: () => (this.#uncount ? 1 : 0),
+      worked: (document) => this.#sender.worked(document),
+    })
+    connection.unsaved.onsettle = (write) => write !== this.#unsent && this.saving.worked()
     this.#listen()
   }
 
@@ -153,6 +164,7 @@ export class PageMailbox implements OpenMailbox {
   readonly #wake = (): void => {
     this.#isWoken = true
     this.#count()
+    this.saving.look()
     if (this.#isRunning) return
     this.#isRunning = true
     void Promise.resolve().then(() => this.#run())
@@ -230,6 +242,7 @@ export class PageMailbox implements OpenMailbox {
       this.#documents.take(name, updates ?? [], true)
     }
     this.#hasStored = true
+    if (peer.variables.hadRoom) this.saving.worked()
   }
 
   /** The page may have been offline, so it reads before it writes again. Returns the time of that. */
@@ -263,6 +276,7 @@ export class PageMailbox implements OpenMailbox {
     }
     if (next.state !== current.state || error?.message !== current.error?.message) this.status.set(next)
     this.#count()
+    this.saving.look()
     const isOver = peer.connection.ended || this.#error || this.#isUnused || peer.connection.keepsCalls
     if (isOver || (!this.#sender.isSending && this.#documents.isChecked)) for (const end of this.#flushes) end()
   }
@@ -280,6 +294,15 @@ export class PageMailbox implements OpenMailbox {
         ? 'sending'
         : 'current'
     return { state, ...(loss && { error: loss }) }
+  }
+
+  #confirmation(): Confirmation {
+    const { visit, refusal, loss } = this.#reader
+    const { hasWork, isSending } = this.#sender
+    const isSent = !isSending && this.#hasStored && this.#documents.isChecked && !refusal
+    const stage = visit.stage !== 'applied' ? 'loading' : isSent ? 'confirmed' : 'sending'
+    const outage = this.#outage.offline ?? (visit.stage === 'taken' ? this.#outage.unready : undefined)
+    return { stage, hasWork, loss, obstacle: refusal ?? this.#error ?? outage }
   }
 
   get #error(): ComityError | undefined {

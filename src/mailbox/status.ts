@@ -17,3 +17,19 @@ export interface MailboxStatus {
    */
   readonly error?: ComityError
 }
+
+/** What `observeSaving` tells of all of this browser's work in a room, also that of earlier visits and other tabs. */
+export interface SavingStatus {
+  /**
+   * - `loading`: the page has not read the box yet.
+   * - `saving`: a change is only in memory, or on its way to the box or to a keeper.
+   * - `local`: all is on this browser's disk, and no server confirms it.
+   * - `saved`: the box leads with all of it, or a keeper has acknowledged it.
+   */
+  readonly state: 'loading' | 'saving' | 'local' | 'saved'
+  /**
+   * Why no server confirms the work. It is absent in a room with neither a mailbox nor a keeper. With `loading` and
+   * `saved`: the box had a `damaged` or `lost` copy, so the room may lack the work of an absent person.
+   */
+  readonly error?: ComityError
+}

@@ -73,7 +73,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
   readonly #name: string
   readonly #copy: OpenCopy | null
   readonly #ownsAwareness: boolean
-  /** What `room.export()` and `room.import()` use. */
+  /** What `room.export()`, `room.import()` and `observeSaving` use. */
   readonly #forBackup: OpenDocument
   /** The exports that wait for the answers of other pages. */
   readonly #exports: (() => void)[] = []
@@ -117,15 +117,25 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.awareness = options.awareness ?? new Awareness(doc)
     this.#ownsAwareness = !options.awareness
     this.#shouldConnect = options.connect !== false
-    this.#copy = options.persist !== false && peer.hasDatabases ? this.#openCopy() : null
-    if (this.#edits.made > 0) this.#copy?.edited()
+    const isStored = options.persist !== false && peer.hasDatabases
     this.#forBackup = {
       name,
       read: (isLocal) => this.#read(isLocal),
       check: decodeUpdate,
       merge: (updates) => this.#merge(updates),
+      isStored,
+      keepsDeleted: !doc.gc,
+      isConnected: () => this.#connection !== null,
+      flush: () => this.flush(),
     }
     peer.documents.open.add(this.#forBackup)
+    // Ahead of the copy's listener, so that the mark of unsent work is stored before the edit (X8).
+    doc.on('update', this.#announce)
+    this.#copy = isStored ? this.#openCopy() : null
+    if (this.#edits.made > 0) {
+      this.#copy?.edited()
+      peer.documents.onedit?.(this.#forBackup)
+    }
     const forGuests: YjsForGuests = { ...yjs, applyAwarenessUpdate, whenDestroyed: this.#whenDestroyed }
     Object.defineProperty(this, yjsKey, { get: () => (this.#isDestroyed ? undefined : forGuests) })
     doc.on('update', this.#updated)
@@ -215,6 +225,7 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
     this.#peer.documents.open.delete(this.#forBackup)
     this.#follow()
     this.#copy?.close()
+    this.doc.off('update', this.#announce)
     this.doc.off('update', this.#updated)
     this.doc.off('destroy', this.#destroy)
     statusListenersOf(this.#room).delete(this.#follow)
@@ -278,9 +289,17 @@ export class ComityProvider extends ObservableV2<ProviderEvents> {
 
   readonly #destroy = (): void => this.destroy()
 
+  #isOwn(origin: unknown): boolean {
+    return ![this, this.#copy?.origin ?? this, ...this.#siblings].some((one) => one === origin)
+  }
+
+  readonly #announce = (_update: Uint8Array, origin: unknown): void => {
+    if (this.#isOwn(origin)) this.#peer.documents.onedit?.(this.#forBackup)
+  }
+
   readonly #updated = (update: Uint8Array, origin: unknown): void => {
     const siblings = this.#siblings
-    const isOwn = ![this, this.#copy?.origin ?? this, ...siblings].some((one) => one === origin)
+    const isOwn = this.#isOwn(origin)
     if (isOwn) this.#edits.made += 1
     if (isOwn) this.#copy?.edited()
     if (!this.#connection) return

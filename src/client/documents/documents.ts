@@ -15,6 +15,13 @@ export interface OpenDocument {
   /** Throws if Yjs cannot read the update. */
   check(update: Uint8Array): void
   merge(updates: Updates): void
+  /** False if this browser keeps no copy of it. */
+  readonly isStored: boolean
+  /** True for a document with `gc: false`. */
+  readonly keepsDeleted: boolean
+  isConnected(): boolean
+  /** As that of its provider. */
+  flush(): Promise<{ readonly keepers: readonly string[] }>
 }
 
 /** The copies of documents that a browser has, open or not. Each call rejects with `StorageError`. */
@@ -56,29 +63,31 @@ export class PageDocuments {
   readonly keepers: DocumentKeepers
   /** The documents of the room's mailbox. */
   mailbox?: { all(): KeptContent[]; add(name: string, updates: Updates): void }
-  readonly #copies: () => DocumentCopies | null
+  /** Called when the page edits a document, before the edit is stored. */
+  onedit?: (document: OpenDocument) => void
+  /** Returns null for a room without a disk. */
+  readonly copies: () => DocumentCopies | null
 
-  /** `copies` returns null for a room without a disk. */
   constructor(copies: () => DocumentCopies | null, keepers: DocumentKeepers) {
     this.keepers = keepers
-    this.#copies = copies
+    this.copies = copies
   }
 
   /** Opens the stored copy ahead of `y-indexeddb`, which would not notice a lost one. The provider reports other faults. */
   checkCopy(name: string): void {
-    this.#copies()
+    this.copies()
       ?.add(name, [])
       .catch(() => {})
   }
 
   copyDeleted(name: string): void {
-    this.#copies()?.deleted?.(name)
+    this.copies()?.deleted?.(name)
   }
 
   /** All documents that this page has open or this browser has stored, and unless `isLocal` those of keepers, sorted by name. */
   async export(isLocal: boolean): Promise<NamedValues> {
     const kept = (!isLocal && (await this.keepers.request())) || this.mailbox?.all() || []
-    const copies = this.#copies()
+    const copies = this.copies()
     const stored = copies ? await copies.names() : [...this.imported.keys()]
     const names = new Set([...stored, ...[...this.open, ...kept].map(({ name }) => name)])
     const read = async (name: string): Promise<Updates> => {
@@ -111,7 +120,7 @@ export class PageDocuments {
   async merge(name: string, updates: Updates): Promise<void> {
     const isKept = await this.keepers.request({ name, updates })
     if (this.#named(name).length === 0) {
-      const copies = this.#copies()
+      const copies = this.copies()
       if (copies) await copies.add(name, updates)
       else if (!isKept) this.imported.set(name, [...(this.imported.get(name) ?? []), ...updates])
     }
