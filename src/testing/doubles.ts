@@ -30,6 +30,7 @@ export class Doubles implements Surroundings, PageSurroundings {
   readonly guests: SimGuests
   /** Whether the disks of later pages keep Yjs documents. */
   keepsDocuments = false
+  warn: (text: string) => void = (text) => console.warn(text)
   /** The ids of browsers, by their names. */
   readonly browsers: Map<string, string> = new Map()
   readonly pages: MemoryPage[] = []

@@ -27,6 +27,8 @@ export interface Surroundings {
   readonly clock: DeviceClockOptions
   /** Between two browsers, in one direction, ms. */
   readonly latency: number
+  /** Gets the warnings of pages. */
+  warn(text: string): void
   /** Is equal for browsers that reach each other. */
   groupOf(browserId: string): number | string
 }
@@ -141,7 +143,7 @@ export class TestRoom implements Stage {
       browser,
       thread,
       session,
-      warn: (text) => console.warn(text),
+      warn: (text) => this.#surroundings.warn(text),
       leftovers: () => leftovers.of(thread),
     })
     const peer = new MortalPeer(thread, joining, Object.assign(platform, { guestPlatform: () => guests }), () => {

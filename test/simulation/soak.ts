@@ -11,6 +11,8 @@ import { runNights } from '../../src/simulation/nights/nights.js'
 import { type RunOptions, runSeed } from '../../src/simulation/run.js'
 import { allPrimitives } from '../../src/simulation/users/workload.js'
 import { runVariables } from '../variables/run.js'
+import type { DayOptions } from './days/day.js'
+import { soakDays, soakOneDay } from './days/soak.js'
 import { type Lines, listUnexecuted, mergeLines, watchExecution } from './executed.js'
 
 interface Verdict {
@@ -46,6 +48,10 @@ npm run soak -- --nights --reopens --seeds 1000  pages have partition: 'reopen',
 npm run soak -- --nights --forgets --seeds 1000  browsers call forget() in every week
 npm run soak -- --nights --mailbox --seeds 100   pages have a mailbox, and crash at the steps of its requests
 npm run soak -- --nights --turns --seeds 100     pages have a mailbox, come in turn, and leave once their work is saved
+npm run soak -- --days --seeds 200   days of people with phones and a mailbox, on one core; also with --seed, --from, --minutes
+npm run soak -- --days --party 5     with so many people, from 2 to 5
+npm run soak -- --days --defaults DATE --box NAME,NAME   with that date, and these options of the mailbox switched on
+npm run soak -- --days --drafts      a write that is lost after 'local' fails too, and so does a listed own key
 npm run soak -- --cores 1`
 
 const { values } = readOptions({
@@ -61,6 +67,11 @@ const { values } = readOptions({
     coverage: { type: 'boolean', default: false },
     variables: { type: 'boolean', default: false },
     nights: { type: 'boolean', default: false },
+    days: { type: 'boolean', default: false },
+    party: { type: 'string' },
+    defaults: { type: 'string' },
+    box: { type: 'string' },
+    drafts: { type: 'boolean', default: false },
     'all-primitives': { type: 'boolean', default: false },
     forgets: { type: 'boolean', default: false },
     reopens: { type: 'boolean', default: false },
@@ -73,7 +84,7 @@ const { values } = readOptions({
     /** For child processes only: "1/2" runs every second seed. */
     shard: { type: 'string' },
   },
-  numbers: ['seeds', 'from', 'minutes', 'chaos', 'cores'],
+  numbers: ['seeds', 'from', 'minutes', 'chaos', 'cores', 'party'],
 })
 const cores = Number(values.cores)
 /** The longest soak, minutes. It ends a forgotten one after a day. */
@@ -116,9 +127,21 @@ const count = values.minutes === undefined ? Number(values.seeds) : Number.MAX_S
 const historyFile = values.history
 const deadline = performance.now() + Math.min(minutes, minutesMax) * 60_000
 
-if (values.seed !== undefined) await one(values.seed, values.trace)
+if (values.days) process.exitCode = (await days()) ? 0 : 1
+else if (values.seed !== undefined) await one(values.seed, values.trace)
 else if (values.shard !== undefined) await shard(values.shard)
 else await soak()
+
+function days(): Promise<boolean> {
+  const options: DayOptions = {
+    defaults: values.defaults,
+    box: values.box === undefined ? undefined : Object.fromEntries(values.box.split(',').map((name) => [name, true])),
+    party: values.party === undefined ? undefined : Number(values.party),
+    drafts: values.drafts,
+  }
+  if (values.seed !== undefined) return soakOneDay(values.seed, options, values.trace)
+  return soakDays(first, count, deadline, options)
+}
 
 async function one(seed: string, trace: boolean): Promise<void> {
   if (values.variables || values.nights) {

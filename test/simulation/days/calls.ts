@@ -1,0 +1,121 @@
+/** The call that a person makes for each kind of work. */
+import type { Doc } from 'yjs'
+import { ComityError, ConflictError, editKey, type Room } from '../../../src/index.js'
+import type { Replicated } from '../../../src/reducer/index.js'
+import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import { type Kind, type Work, wordOf } from './work.js'
+
+/** What a page has open. */
+export interface App {
+  readonly room: Room
+  readonly person: string
+  readonly prng: Prng
+  /** All work of the day, from which a person picks a note to delete, or a seat that is near the taken ones. */
+  readonly works: readonly Work[]
+  shows(work: Work): boolean
+  game(): Replicated<string[], string>
+  document(name: string): Promise<Doc>
+}
+
+export const documents = ['plan', 'diary'] as const
+
+/** Sets the work's `key` and `number`. Resolves with false if the seat, slot or lock was taken, or nothing was to do. */
+type Call = (app: App, work: Work) => Promise<boolean>
+
+export const calls: Readonly<Record<Kind, Call>> = {
+  note: (app, work) => set(app, work, `note/${work.id}`),
+  own: (app, work) => set(app, work, `own/${work.browser}`),
+  shared: (app, work) => set(app, work, 'title'),
+
+  async deletion({ room, works, shows, prng }, work) {
+    const [note] = prng.shuffled(works.filter((one) => one.kind === 'note' && !one.isDeleted && shows(one)))
+    if (!note) return false
+    note.isDeleted = true
+    work.key = note.key
+    return room.store.delete(note.key)
+  },
+
+  async list({ room }, work) {
+    work.key = 'list'
+    await room.store.update<string>(work.key, (list = '') => list + wordOf(work.id))
+    return true
+  },
+
+  async edit({ room }, work) {
+    work.key = 'minutes'
+    const edit = editKey<string>(room.store, work.key, { resume: true })
+    edit.update((minutes = '') => minutes + wordOf(work.id))
+    if (await edit.finish()) return true
+    if (edit.state === 'lost') throw new ComityError('conflict', 'the edit is lost')
+    return false
+  },
+
+  async variable({ room, person }, work) {
+    work.key = `mood/${person}`
+    await room.variable(work.key).set(work.id)
+    return true
+  },
+
+  async move({ game }, work) {
+    work.key = 'game'
+    await game().dispatch(work.id)
+    return true
+  },
+
+  async text({ document, prng }, work) {
+    work.key = prng.pick(documents)
+    const text = (await document(work.key)).getText()
+    text.insert(text.length, wordOf(work.id))
+    return true
+  },
+
+  seat(app, work) {
+    work.number = nearTaken(app, 'seat')
+    work.key = `seat/${work.number}`
+    return app.room.store.compareAndSet(work.key, { revision: 0 }, work.id)
+  },
+
+  async booking(app, work) {
+    const start = nearTaken(app, 'booking')
+    work.number = start
+    try {
+      work.key = (await app.room.calendar('hall/').book({ start, end: start + 1 })).key
+      return true
+    } catch (error) {
+      if (error instanceof ConflictError) return false
+      throw error
+    }
+  },
+
+  async ticket({ room }, work) {
+    work.number = await room.counter('tickets').add(1)
+    return true
+  },
+
+  // `saved` speaks of writes, so each of these two writes a key after its grant or phase.
+  token: ({ room }, work) =>
+    room.locks.request('till', async (lock) => {
+      work.key = `till/${work.id}`
+      await room.store.set(work.key, work.id, { fence: lock })
+      work.number = lock.token
+      return true
+    }),
+
+  async phase(app, work) {
+    // A barrier without values would be forgotten with its last party.
+    work.number = (await app.room.barrier('round', { parties: 1 }).wait({ value: work.id })).phase
+    return set(app, work, `round/${work.id}`)
+  },
+}
+
+async function set({ room }: App, work: Work, key: string): Promise<boolean> {
+  work.key = key
+  await room.store.set(key, work.id)
+  return true
+}
+
+/** The last seat or slot that was won, or the next one. So half of the tries meet a taken one. */
+function nearTaken({ works, prng }: App, kind: Kind): number {
+  const taken = works.filter((one) => one.kind === kind && one.doneAt !== undefined).map(({ number = 0 }) => number)
+  return Math.max(0, ...taken) + prng.integer(0, 1)
+}

@@ -1,0 +1,117 @@
+/** One day of people with phones, in a room with a mailbox. Its seed decides everything. */
+import { createSecret, type JoinOptions, type Room } from '../../../src/index.js'
+import { type Mailbox, mailbox } from '../../../src/mailbox/index.js'
+import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import { seedCrypto } from '../../../src/simulation/doubles/seeded-crypto.js'
+import { Trace } from '../../../src/simulation/doubles/trace.js'
+import { World } from '../../../src/simulation/doubles/world.js'
+import type { Figures } from './figures.js'
+import type { Rule } from './judge.js'
+import { type Saving, savingOf } from './saving.js'
+import { Scenes } from './scenes.js'
+import { Town } from './town.js'
+
+export interface DayOptions {
+  /** The option of `join`. Default: `'2027-01'`. */
+  readonly defaults?: string | undefined
+  /** The second argument of `mailbox`. */
+  readonly box?: Readonly<Record<string, unknown>> | undefined
+  /** The number of people, from 2 to 5. Default: the seed chooses 2 or 3. */
+  readonly party?: number | undefined
+  /** As in `JudgeOptions`. */
+  readonly drafts?: boolean | undefined
+  /** Gets each event. */
+  readonly print?: ((line: string) => void) | undefined
+  /** Forges what pages say, to test the judge. */
+  readonly savingOf?: (room: Room) => Saving
+}
+
+export interface DayResult {
+  /** The broken rules, in the order of time. */
+  readonly rules: readonly Rule[]
+  /** The story of the first one, with the command that repeats it. Null if the day has passed. */
+  readonly failure: string | null
+  /** All that people did and were shown. */
+  readonly story: string
+  readonly figures: Figures
+  /** Equal for two runs of one seed. */
+  readonly hash: string
+}
+
+const names = ['Ann', 'Bea', 'Cat', 'Dot', 'Eve']
+/** She opens the room for the first time after all others have gone. */
+const newcomer = 'Zoe'
+
+/** Only one day may run at a time, since it replaces the sources of random numbers. Throws `RangeError` for a wrong party. */
+export async function runDay(seed: number | string, options: DayOptions = {}): Promise<DayResult> {
+  const world = new World(`day ${seed}`, new Trace(options.print))
+  const { defaults = '2027-01', box, drafts = false, party = world.prng.fork('party').pick([2, 3, 3]) } = options
+  if (!Number.isInteger(party) || party < 2 || party > names.length)
+    throw new RangeError(`party: expected 2 to ${names.length} people, got ${party}`)
+  const restore = seedRandomness(world.prng.fork('crypto'))
+  try {
+    const secret = await createSecret('trip')
+    const open: (where: string, options?: never) => Mailbox = mailbox
+    const town = new Town(world, {
+      names: [...names.slice(0, party), newcomer],
+      drafts,
+      joinOptions: () => ({
+        defaults: defaults as JoinOptions['defaults'],
+        secret,
+        signaling: '/signal',
+        mailbox: open('/signal', box as never),
+      }),
+      savingOf: options.savingOf ?? savingOf,
+    })
+    await new Scenes(town).play().catch((error: Error) => town.judge.convict('uncaught', error.stack ?? error.message))
+    for (const page of town.doubles.pages) page.discard()
+    return resultOf(town, commandOf(seed, options))
+  } finally {
+    restore()
+  }
+}
+
+/** The flags of `npm run soak` for these options. */
+export function flagsOf({ defaults, box, party, drafts }: DayOptions): string[] {
+  return [
+    '--days',
+    ...(defaults ? ['--defaults', defaults] : []),
+    ...(box ? ['--box', Object.keys(box).join()] : []),
+    ...(party ? ['--party', String(party)] : []),
+    ...(drafts ? ['--drafts'] : []),
+  ]
+}
+
+function commandOf(seed: number | string, options: DayOptions): string {
+  return `npm run soak -- ${flagsOf(options).join(' ')} --seed ${seed}`
+}
+
+function resultOf({ judge, story, figures, world }: Town, command: string): DayResult {
+  const { verdicts, works, doubleWins } = judge
+  const [first] = verdicts
+  return {
+    rules: verdicts.map(({ rule }) => rule),
+    failure: first ? `${story.of(first)}\nreplay: ${command}` : null,
+    story: story.whole,
+    figures: {
+      days: 1,
+      done: works.filter(({ doneAt }) => doneAt !== undefined).length,
+      saved: works.filter(({ savedAt }) => savedAt !== undefined).length,
+      excused: works.filter(({ isExcused }) => isExcused).length,
+      doubleWinsOfSaved: doubleWins.saved,
+      doubleWinsOfUnsaved: doubleWins.unsaved,
+      ...figures.counts,
+    },
+    hash: world.trace.hash,
+  }
+}
+
+/** Secrets and nonces, and the keys of bookings. */
+function seedRandomness(prng: Prng): () => void {
+  const restore = seedCrypto(prng)
+  Object.defineProperty(crypto, 'randomUUID', { value: () => prng.text(36), configurable: true })
+  return () => {
+    restore()
+    Reflect.deleteProperty(crypto, 'randomUUID')
+  }
+}

@@ -1,0 +1,3 @@
+import { testDays } from './in-ci.js'
+
+testDays(1)

@@ -1,0 +1,264 @@
+/** What people do in a day: scenes in a random order, between a founding and an evening at which all meet. */
+import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import type { Tab } from './tab.js'
+import type { Person, Town } from './town.js'
+import { type Kind, wins, writes } from './work.js'
+
+/** The scenes between the founding and the evening. With so few, a failure has a short story. */
+const sceneCount = 4
+/** A person waits this long for a call, and for "Saved", ms. */
+const patience = { call: 2_500, saved: 12_000 } as const
+/** All pages have to say "Saved" within this time after the last fault, ms: twice the longest pause of a retry, and merges. */
+const settledWithin = 90_000
+/** A page is read for this long, ms: longer than the judge lets a view lag, also that of a game. */
+const readFor = { views: 1_500, game: 6_500 } as const
+const hour = 3_600_000
+
+export class Scenes {
+  readonly #town: Town
+  readonly #prng: Prng
+  /** All kinds once, and a few of them several times, so that people meet at the same keys. */
+  readonly #kinds: readonly Kind[]
+  readonly #people: readonly Person[]
+  /** The person that has left last. Her browser has the majority, so it can also decide without a network. */
+  #last: Person | undefined
+
+  /** The town's last person comes only at the very end. */
+  constructor(town: Town) {
+    this.#town = town
+    this.#prng = town.world.prng.fork('scenes')
+    this.#people = town.people.slice(0, -1)
+    const all = [...wins, ...writes]
+    const favourites = [this.#prng.pick(wins), this.#prng.pick(wins), this.#prng.pick(writes)]
+    this.#kinds = [...all, 'note', 'note', 'own', 'own', ...favourites, ...favourites, ...favourites, ...favourites]
+  }
+
+  async play(): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    const { absence, offline, reunion, company, tunnel, twoTabs, newPhone } = this
+    await this.#found()
+    for (let i = 0; i < sceneCount; i++) {
+      const order = prng.shuffled(this.#people)
+      const [first, second, ...rest] = new Set(this.#last && prng.chance(0.7) ? [this.#last, ...order] : order)
+      if (prng.chance(0.2) && !town.hasOutage) this.#planOutage()
+      const scene = prng.pick([
+        absence,
+        absence,
+        offline,
+        offline,
+        offline,
+        reunion,
+        reunion,
+        reunion,
+        company,
+        tunnel,
+        twoTabs,
+        newPhone,
+      ])
+      if (first && second) await scene(first, second, rest)
+      await this.#pause()
+    }
+    await this.#evening()
+  }
+
+  readonly alone = async (person: Person): Promise<void> => {
+    await this.#work([this.#arrive(person)])
+    await this.#leave(person)
+  }
+
+  /** One or two people sleep through another's whole visit, and then go on. */
+  readonly absence = async (person: Person, other: Person, rest: readonly Person[]): Promise<void> => {
+    const sleepers = [person, ...rest.slice(0, this.#prng.integer(0, 1))]
+    const tabs = await this.#gather(sleepers)
+    await this.#work(tabs, 2)
+    await this.#awaitSaved(tabs)
+    for (const sleeper of sleepers) this.#town.sleep(sleeper)
+    await this.#pause([0, hour])
+    await this.alone(other)
+    await this.#work(await this.#gather(sleepers))
+    await this.#part(sleepers)
+  }
+
+  /** She works without a network, and puts her phone away. Another person comes and goes, and then she returns. */
+  readonly offline = async (person: Person, other: Person): Promise<void> => {
+    await this.#workOffline(person)
+    await this.#leave(person)
+    await this.#pause([0, hour])
+    await this.alone(other)
+    await this.#pause([0, hour])
+    this.#town.setLine(person, 'up')
+    await this.alone(person)
+  }
+
+  /** She works without a network, and gets it back while another person is online. */
+  readonly reunion = async (person: Person, other: Person): Promise<void> => {
+    const tabs = [await this.#workOffline(person), this.#arrive(other)]
+    await this.#work(tabs.slice(1))
+    await this.#awaitSaved(tabs.slice(1))
+    this.#town.setLine(person, 'up')
+    await this.#town.pass(this.#prng.pick([0, 2_000, 5_000]))
+    await this.#work(tabs)
+    await this.#part([person, other])
+  }
+
+  readonly company = async (first: Person, second: Person, rest: readonly Person[]): Promise<void> => {
+    const people = [first, second, ...rest.filter(() => this.#prng.chance(0.5))]
+    await this.#work(await this.#gather(people), people.length + 2)
+    await this.#part(people)
+  }
+
+  /** One person of a group loses the network for a while, and all work on. */
+  readonly tunnel = async (person: Person, other: Person, rest: readonly Person[]): Promise<void> => {
+    const people = [person, other, ...rest.slice(0, this.#prng.integer(0, 1))]
+    const tabs = await this.#gather(people)
+    await this.#work(tabs)
+    this.#town.setLine(person, this.#prng.pick(['silent', 'offline']))
+    await this.#work(tabs)
+    await this.#town.pass(this.#prng.pick([0, 4_000, 12_000]))
+    this.#town.setLine(person, 'up')
+    await this.#work(tabs)
+    await this.#part(people)
+  }
+
+  readonly twoTabs = async (person: Person): Promise<void> => {
+    if (this.#prng.chance(0.4)) this.#town.setLine(person, 'offline')
+    const first = this.#arrive(person)
+    await this.#town.pass(this.#prng.pick([0, 1_000]))
+    await this.#work([first, person.tabs[1] ?? this.#town.open(person)], 4)
+    if (this.#prng.chance(0.5)) this.#town.setLine(person, 'up')
+    await this.#leave(person)
+    this.#town.setLine(person, 'up')
+  }
+
+  readonly newPhone = (person: Person): Promise<void> => {
+    this.#town.loseStorage(person)
+    return this.alone(person)
+  }
+
+  async #found(): Promise<void> {
+    for (const person of this.#people.slice(0, 2)) {
+      const tab = this.#town.open(person)
+      await this.#work([tab], 2)
+      await this.#awaitSaved([tab])
+      this.#town.end(tab, 'is closed')
+      await this.#town.pass(1_000)
+      this.#last = person
+    }
+  }
+
+  /** All come with a sound network. After they have gone, a newcomer reads the box. */
+  async #evening(): Promise<void> {
+    const town = this.#town
+    await town.pass(settledWithin, () => !town.hasOutage)
+    for (const people of [this.#people, town.people.slice(-1)]) {
+      const isLast = people !== this.#people
+      await this.#gather(people, isLast)
+      const tabs = people.flatMap((person) => person.tabs)
+      const isAtRest = (tab: Tab): boolean => tab.isReady && tab.saving === 'saved' && !tab.isBusy
+      const rest = (): Promise<boolean> => town.pass(settledWithin, () => tabs.every(isAtRest))
+      if (await rest()) await town.pass(isLast ? readFor.game : readFor.views)
+      const stuck = (await rest()) ? undefined : tabs.find((tab) => !isAtRest(tab))
+      if (stuck) {
+        const state = `is ${stuck.isReady ? '' : 'not '}ready, says "${stuck.saving}", and has ${stuck.isBusy ? 'a' : 'no'} waiting call`
+        town.judge.convict('stuck', `after ${settledWithin / 1_000} s with a sound network, ${stuck.name} ${state}`)
+        return
+      }
+      for (const tab of tabs) town.end(tab, 'is killed')
+      await town.pass(hour)
+    }
+  }
+
+  #planOutage(): void {
+    const kind = this.#prng.pick(['stopped', 'stopped', 'behind-dead-proxy', 'failing box', 'failing box'] as const)
+    const ms = this.#prng.pick([5_000, 5_000, 20_000])
+    const fail = (): void => void (this.#town.hasOutage || this.#town.fail(kind, ms))
+    if (this.#prng.chance(0.5)) fail()
+    else this.#town.world.after(this.#prng.between(0, 2_000), 'outage begins', fail)
+  }
+
+  /** A page that runs costs events, so a long pause lets all phones sleep. */
+  async #pause(lengths: readonly number[] = [500, 4_000, 60_000, 3 * hour, 60 * hour]): Promise<void> {
+    const ms = this.#prng.pick(lengths)
+    for (const person of this.#people)
+      if (ms > 10_000 && person.tabs.length > 0 && person.asleepSince === null) this.#town.sleep(person)
+    await this.#town.pass(ms)
+  }
+
+  /** She returns to her open page, unless the phone has killed that meanwhile, or she opens one. */
+  #arrive(person: Person, opensAll = false): Tab {
+    if (person.asleepSince !== null && this.#prng.chance(0.2))
+      for (const tab of person.tabs) this.#town.end(tab, 'is killed')
+    this.#town.show(person)
+    return person.tabs[0] ?? this.#town.open(person, opensAll)
+  }
+
+  async #gather(people: readonly Person[], opensAll = false): Promise<Tab[]> {
+    const tabs: Tab[] = []
+    for (const person of people) {
+      tabs.push(this.#arrive(person, opensAll))
+      await this.#town.pass(this.#prng.pick([0, 100, 1_500]))
+    }
+    return tabs
+  }
+
+  async #workOffline(person: Person): Promise<Tab> {
+    this.#town.setLine(person, this.#prng.pick(['offline', 'offline', 'silent']))
+    const tab = this.#arrive(person)
+    await this.#town.pass(3_500, () => tab.isReady)
+    // Many changes make the stale history the longer one.
+    await this.#work([tab], this.#prng.pick([1, 2, 3, 10]))
+    return tab
+  }
+
+  /** Makes so many calls, each in one of these pages. */
+  async #work(tabs: readonly Tab[], count = this.#prng.integer(1, 4)): Promise<void> {
+    let mayWait: number = patience.call
+    for (let i = 0; i < count; i++) {
+      const tab = this.#prng.pick(tabs)
+      const { now } = this.#town.world
+      tab.begin(this.#prng.pick(this.#kinds))
+      await this.#town.pass(mayWait, () => !tab.isBusy)
+      mayWait = Math.max(300, mayWait - (this.#town.world.now - now))
+      if (i < count - 1) await this.#town.pass(this.#prng.pick([0, 50, 400]))
+    }
+  }
+
+  /** A page without a network may say "local" instead. */
+  async #awaitSaved(tabs: readonly Tab[]): Promise<void> {
+    const isSafe = ({ isBusy, saving, person }: Tab): boolean =>
+      this.#town.isOnline(person) ? !isBusy && saving === 'saved' : saving === 'local'
+    const isOnline = tabs.some(({ person }) => this.#town.isOnline(person))
+    await this.#town.pass(isOnline ? patience.saved : patience.call, () => tabs.every(isSafe))
+  }
+
+  /** They sleep at the same moment, or leave one after the other. */
+  async #part(people: readonly Person[]): Promise<void> {
+    if (this.#prng.chance(0.25)) {
+      await this.#awaitSaved(people.flatMap(({ tabs }) => tabs))
+      for (const person of people) this.#town.sleep(person)
+      return
+    }
+    const order = this.#prng.shuffled(people)
+    for (const [i, person] of order.entries()) {
+      await this.#leave(person)
+      const staying = order.slice(i + 1).flatMap(({ tabs }) => tabs)
+      if (staying.length > 0 && this.#prng.chance(0.4)) await this.#work(staying, 1)
+    }
+  }
+
+  async #leave(person: Person): Promise<void> {
+    const [town, prng] = [this.#town, this.#prng]
+    if (prng.chance(0.7)) {
+      await this.#awaitSaved(person.tabs)
+      await town.pass(prng.pick([0, readFor.views]))
+    } else await town.pass(prng.pick([0, 100, 320]))
+    const way = prng.pick(['is closed', 'is killed', 'is killed', 'pocket', 'pocket', 'lid', 'stays'] as const)
+    if (way === 'is closed' || way === 'is killed') for (const tab of person.tabs) town.end(tab, way)
+    else if (way !== 'lid') {
+      town.hide(person, way === 'pocket' && prng.chance(0.3))
+      await town.pass(prng.pick([20, 1_000]))
+    }
+    if (way === 'pocket' || way === 'lid') town.sleep(person)
+    this.#last = person
+  }
+}

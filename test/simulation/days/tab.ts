@@ -1,0 +1,217 @@
+/** One page of the app: it makes a person's calls, and shows the judge its screen. */
+import { Doc } from 'yjs'
+import { ComityError, type Room } from '../../../src/index.js'
+import { type Replicated, replicate } from '../../../src/reducer/index.js'
+import type { Prng } from '../../../src/simulation/doubles/prng.js'
+import type { MemoryPage } from '../../../src/testing/page.js'
+import { ComityProvider } from '../../../src/yjs/index.js'
+import { type App, calls, documents } from './calls.js'
+import type { Witness } from './judge.js'
+import type { Saving } from './saving.js'
+import type { Person, Town } from './town.js'
+import { describe, isOnScreen, type Kind, type Screen, type Work } from './work.js'
+
+/** The time between two looks at the screen, ms. A change of `saving` is seen at once. */
+const lookEvery = 250
+/** A page that is shown again has read the box after this long with a sound network, ms. */
+const readWithin = 6_000
+
+const rules = { initial: [] as string[], reduce: (moves: string[], move: string): string[] => [...moves, move] }
+
+export class Tab {
+  readonly name: string
+  readonly person: Person
+  readonly page: MemoryPage
+  readonly #town: Town
+  readonly #prng: Prng
+  readonly #witness: Witness
+  readonly #joined: Promise<Room>
+  /** The calls that have not settled, each with its present wait while online, ms. */
+  readonly #waits = new Map<Work, number>()
+  /** The promises `loaded` that have resolved. */
+  readonly #loaded = new Set<Promise<unknown>>()
+  readonly #providers = new Map<string, ComityProvider>()
+  #room: Room | undefined
+  #readViews: () => Screen = () => ({})
+  #game: Replicated<string[], string> | undefined
+  #saving: Saving = 'loading'
+  /** When the page was last shown again, until it has had the time to read. True ms. */
+  #shownAt: number | null = null
+  #hasCounted = false
+
+  /** `opensAll`: the page shows the game and all documents. Others pass on what they never open. */
+  constructor(town: Town, person: Person, name: string, opensAll: boolean) {
+    this.#town = town
+    this.person = person
+    this.name = name
+    this.#prng = town.world.prng.fork(`tab ${name}`)
+    this.page = town.doubles.page(person.name)
+    this.#witness = town.judge.opened(name, person.browser)
+    this.page.thread.onDeath(() => town.judge.ended(this.#witness))
+    this.#joined = this.page.join('trip', { ...town.joinOptions(), user: person.name, onWaiting() {} })
+    town.world.waitFor(town.doubles.derived)
+    this.#joined.then((room) => this.#start(room, opensAll)).catch((error) => this.#rejected('join', error))
+  }
+
+  get isOpen(): boolean {
+    return !this.page.thread.isDead
+  }
+
+  get isBusy(): boolean {
+    return this.#waits.size > 0
+  }
+
+  get isReady(): boolean {
+    return this.#room?.status === 'ready'
+  }
+
+  get saving(): Saving {
+    return this.#saving
+  }
+
+  /** The page has become visible, or its device has woken. */
+  shown(): void {
+    this.#shownAt = this.#town.world.now
+    this.#witness.lacks.clear()
+  }
+
+  /** Call it after each task of the page. */
+  follow(): void {
+    if (this.#room && this.#town.savingOf(this.#room) !== this.#saving) this.look()
+  }
+
+  /** Begins a call, and does not wait for it. */
+  begin(kind: Kind): void {
+    const { judge, world } = this.#town
+    const { person } = this
+    const work: Work = {
+      id: `${person.name}${++person.works}`,
+      kind,
+      browser: person.browser,
+      begunAt: world.now,
+      key: '',
+    }
+    const couldKnow = this.#town.couldKnow(person)
+    judge.works.push(work)
+    this.#waits.set(work, 0)
+    this.#joined
+      .then(async (room) => {
+        const isDone = await calls[kind](this.#appOf(room), work)
+        const took = ((world.now - work.begunAt) / 1_000).toFixed(1)
+        this.#town.tell(`${this.name} ${isDone ? 'has done' : 'is refused'} ${describe(work)} after ${took} s`, work)
+        if (isDone) judge.done(this.#witness, work, couldKnow && person.knowsFrom <= work.begunAt)
+      })
+      .catch((error) => this.#rejected(kind, error, work))
+      .finally(() => this.#waits.delete(work))
+  }
+
+  look(): void {
+    const room = this.#room
+    if (!room) return
+    this.#saving = this.#town.savingOf(room)
+    this.#town.judge.look(this.#witness, this.isReady, this.#saving, this.#screen())
+    if (this.#hasCounted || !this.isReady || this.#saving !== 'saved') return
+    this.#hasCounted = true
+    const { now } = this.#town.world
+    const counted = (count: number): void => this.#town.judge.counted(this.#witness, count, now)
+    // A read that a merge ends proves nothing.
+    room
+      .counter('tickets')
+      .get()
+      .then(counted, () => {})
+  }
+
+  #start(room: Room, opensAll: boolean): void {
+    const { judge, people } = this.#town
+    const store = room.store.observeAll('')
+    const variables = people.map(({ name }) => room.variable(`mood/${name}`))
+    const { unmerged } = room
+    for (const view of [store, unmerged, ...variables]) {
+      view.subscribe(() => {})
+      this.#await(view.loaded)
+    }
+    this.#readViews = () => ({
+      store: this.#loaded.has(store.loaded) ? store.current : undefined,
+      variables: new Map(variables.flatMap((one) => (this.#loaded.has(one.loaded) ? [[one.name, one.current]] : []))),
+      unmerged: unmerged.current,
+    })
+    room.addEventListener('reset', ({ detail: { cause } }) => {
+      this.#town.tell(`${this.name} gets a reset: ${cause}`)
+      if (cause === 'merged') judge.merged(this.#witness, this.#town.doesBoxFail)
+    })
+    this.#room = room
+    this.page.setCondition({ visible: true, phone: true, frozen: false })
+    if (opensAll || this.#prng.chance(0.4)) this.#openGame(room)
+    for (const name of documents) if (opensAll || this.#prng.chance(0.3)) void this.#openDocument(room, name)
+    this.#tick()
+  }
+
+  #tick(): void {
+    const { world, figures } = this.#town
+    const isOnline = this.#town.isOnline(this.person)
+    for (const [work, waited] of this.#waits) {
+      this.#waits.set(work, isOnline ? waited + lookEvery : 0)
+      if (isOnline) figures.waited(waited, waited + lookEvery, work.kind)
+    }
+    if (this.#shownAt !== null && (!isOnline || this.#town.doesBoxFail)) this.#shownAt = null
+    if (this.#shownAt !== null && world.now > this.#shownAt + readWithin) {
+      this.#witness.dueFrom = this.#shownAt
+      this.#shownAt = null
+    }
+    this.look()
+    this.page.thread.clock.after(lookEvery, () => this.#tick())
+  }
+
+  #screen(): Screen {
+    const game = this.#game && this.#loaded.has(this.#game.loaded) ? this.#game : undefined
+    const synced = [...this.#providers].filter(([, { synced }]) => synced)
+    return {
+      ...this.#readViews(),
+      texts: new Map(synced.map(([name, { doc }]) => [name, doc.getText().toString()])),
+      moves: game?.confirmed,
+      dropped: game?.dropped.map(({ action }) => action),
+    }
+  }
+
+  #appOf(room: Room): App {
+    return {
+      room,
+      person: this.person.name,
+      prng: this.#prng,
+      works: this.#town.judge.works,
+      shows: (work) => isOnScreen(work, this.#readViews()) === true,
+      game: () => this.#openGame(room),
+      document: (name) => this.#openDocument(room, name),
+    }
+  }
+
+  #openGame(room: Room): Replicated<string[], string> {
+    this.#game ??= replicate(room, 'game', rules)
+    this.#await(this.#game.loaded)
+    return this.#game
+  }
+
+  async #openDocument(room: Room, name: string): Promise<Doc> {
+    const provider =
+      this.#providers.get(name) ??
+      new ComityProvider(room, name, Object.assign(new Doc(), { clientID: this.#prng.uint32() }))
+    // This timer runs in real time.
+    clearInterval(provider.awareness._checkInterval)
+    this.#providers.set(name, provider)
+    await provider.loaded
+    return provider.doc
+  }
+
+  #await(loaded: Promise<unknown>): void {
+    loaded.then(
+      () => this.#loaded.add(loaded),
+      () => {},
+    )
+  }
+
+  #rejected(call: string, error: unknown, work?: Work): void {
+    this.#town.tell(`${this.name}: ${work?.id ?? ''} (${call}) rejects with ${error}`, work)
+    if (error instanceof ComityError) this.#town.figures.rejected(`${call}: ${error.code}`)
+    else this.#town.judge.convict('uncaught', `${this.name}: ${call} rejects with ${(error as Error)?.stack}`, work)
+  }
+}

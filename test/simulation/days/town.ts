@@ -1,0 +1,197 @@
+/** The people of a day with their phones, and all that can happen to those and to the server. */
+import type { JoinOptions, Room } from '../../../src/index.js'
+import type { Line } from '../../../src/simulation/doubles/device.js'
+import { settled } from '../../../src/simulation/doubles/macrotask.js'
+import type { World } from '../../../src/simulation/doubles/world.js'
+import { Doubles } from '../../../src/testing/doubles.js'
+import { CallFigures } from './figures.js'
+import { Judge } from './judge.js'
+import type { Saving } from './saving.js'
+import { Story } from './story.js'
+import { Tab } from './tab.js'
+import type { Work } from './work.js'
+
+/** The times are true ms. */
+export interface Person {
+  readonly name: string
+  /** As in `Work`. */
+  browser: string
+  /** Its open pages. */
+  tabs: Tab[]
+  pages: number
+  works: number
+  asleepSince: number | null
+  /** From this time on her open pages have had the time and the network to learn of all saved work. */
+  knowsFrom: number
+}
+
+export type Outage = 'stopped' | 'behind-dead-proxy' | 'failing box'
+
+export interface TownOptions {
+  readonly names: readonly string[]
+  readonly drafts: boolean
+  joinOptions(): JoinOptions
+  savingOf(room: Room): Saving
+}
+
+/** A page that was cut off has found the others and the box after this long, ms: its pings, its longest pause, and a merge. */
+const foundWithin = 30_000
+/** A sleep of this length begins a visit, ms: more than a lease. */
+const visitAfter = 20_000
+/** A visit waits for a box that fails for less than this, ms (X7). */
+const boxAwaitedFor = 15_000
+/** A failed read is at most this long before the merge that it has let through, ms. */
+const readBeforeMerge = 3_000
+
+export class Town {
+  readonly world: World
+  readonly doubles: Doubles
+  readonly judge: Judge
+  readonly story: Story
+  readonly figures: CallFigures = new CallFigures()
+  readonly people: readonly Person[]
+  readonly joinOptions: TownOptions['joinOptions']
+  readonly savingOf: TownOptions['savingOf']
+  /** The last outage. `until` is true ms. */
+  #outage: { readonly kind: Outage; readonly until: number } = { kind: 'stopped', until: Number.NEGATIVE_INFINITY }
+
+  constructor(world: World, { names, drafts, joinOptions, savingOf }: TownOptions) {
+    const prng = world.prng.fork('town')
+    this.world = world
+    this.joinOptions = joinOptions
+    this.savingOf = savingOf
+    this.story = new Story(world)
+    this.judge = new Judge({ now: () => world.now, tell: (line, work) => this.tell(line, work), drafts })
+    this.doubles = new Doubles(world, prng.pick([10, 25, 60]), 0)
+    this.doubles.internet.isRealistic = this.doubles.keepsDocuments = true
+    this.doubles.warn = (text) => world.note(text)
+    this.people = names.map((name) => {
+      this.doubles.internet.device(this.doubles.idOf(name)).countsSleep = prng.chance(0.5)
+      return { name, browser: name, tabs: [], pages: 0, works: 0, asleepSince: null, knowsFrom: 0 }
+    })
+    world.check(() => {
+      for (const { tabs } of this.people) for (const tab of tabs) if (tab.page.thread === world.active) tab.follow()
+    })
+  }
+
+  /** True during any outage, and a moment after it. */
+  get doesBoxFail(): boolean {
+    return this.world.now < this.#outage.until + readBeforeMerge
+  }
+
+  get hasOutage(): boolean {
+    return this.world.now < this.#outage.until
+  }
+
+  tell(text: string, work?: Work): void {
+    this.story.tell(text, work)
+  }
+
+  /** Lets this much time pass, ms, or less if the condition comes to hold. Returns whether it holds. */
+  async pass(ms: number, until?: () => boolean): Promise<boolean> {
+    // What was just called reaches the world in microtasks.
+    await settled()
+    return this.world.run(ms, until)
+  }
+
+  /** Whether her phone is awake, and reaches signaling. */
+  isOnline({ name }: Person): boolean {
+    return this.doubles.internet.serves(this.doubles.idOf(name))
+  }
+
+  couldKnow(person: Person): boolean {
+    return this.isOnline(person) && this.world.now >= person.knowsFrom
+  }
+
+  open(person: Person, opensAll = false): Tab {
+    if (person.tabs.length === 0) this.#beginVisit(person)
+    const tab = new Tab(this, person, `${person.name}'s page ${++person.pages}`, opensAll)
+    person.tabs.push(tab)
+    this.tell(`${tab.name} opens`)
+    return tab
+  }
+
+  end(tab: Tab, how: 'is closed' | 'is killed'): void {
+    const { person } = tab
+    tab.look()
+    this.tell(`${tab.name} ${how}, while it says "${tab.saving}"`)
+    if (how === 'is closed') tab.page.close()
+    else tab.page.crash()
+    person.tabs = person.tabs.filter((one) => one !== tab)
+  }
+
+  setLine(person: Person, line: Line): void {
+    if (line === this.#lineOf(person)) return
+    const what = { up: 'has a network again', offline: 'goes offline', silent: 'loses all packets' }[line]
+    this.tell(`${person.name} ${what}`)
+    this.doubles.setLine(person.name, line)
+    person.knowsFrom = line === 'up' ? this.world.now + foundWithin : Number.POSITIVE_INFINITY
+  }
+
+  /** `frozen`: the browser also announces that it will stop the pages. */
+  hide({ name, tabs }: Person, frozen: boolean): void {
+    this.tell(`${name} hides the app${frozen ? ', and her browser freezes it' : ''}`)
+    for (const { page } of tabs) page.setCondition({ visible: false, phone: true, frozen })
+  }
+
+  sleep(person: Person): void {
+    this.tell(
+      `${person.name}'s phone sleeps, while it says ${person.tabs.map(({ saving }) => `"${saving}"`).join(' and ')}`,
+    )
+    this.doubles.setAsleep(person.name, true)
+    person.asleepSince = this.world.now
+  }
+
+  /** Wakes her phone if it sleeps, and shows its pages. */
+  show(person: Person): void {
+    const { name, tabs, asleepSince } = person
+    if (tabs.length > 0) this.tell(`${name} ${asleepSince === null ? 'looks at' : 'wakes'} her phone`)
+    this.doubles.setAsleep(name, false)
+    person.asleepSince = null
+    if (asleepSince !== null && this.world.now - asleepSince >= visitAfter) this.#beginVisit(person)
+    else if (asleepSince !== null) this.#disturb(person, this.world.now)
+    for (const tab of tabs) {
+      tab.shown()
+      tab.page.setCondition({ visible: true, phone: true, frozen: false })
+    }
+  }
+
+  loseStorage(person: Person): void {
+    for (const tab of person.tabs) this.end(tab, 'is killed')
+    this.tell(`${person.name}'s browser loses its storage`)
+    this.doubles.loseStorage(person.name)
+    person.browser += "'"
+  }
+
+  /** Begins an outage of that many ms. */
+  fail(kind: Outage, ms: number): void {
+    const { internet, mailbox } = this.doubles
+    const until = this.world.now + ms
+    const set = (isOn: boolean): void => {
+      if (kind === 'failing box') mailbox.passes = () => !isOn
+      else internet.setServer(isOn ? kind : 'up')
+      this.tell(isOn ? `an outage of ${ms / 1_000} s begins: ${kind}` : 'the outage ends')
+    }
+    this.#outage = { kind, until }
+    set(true)
+    this.world.after(ms, 'outage ends', () => set(false))
+    for (const person of this.people) this.#disturb(person, until)
+  }
+
+  /** A visit that begins with a network reads the box first. */
+  #beginVisit(person: Person): void {
+    const { now } = this.world
+    const { kind, until } = this.#outage
+    const isAwaited = kind === 'failing box' && until - now < boxAwaitedFor - readBeforeMerge
+    person.knowsFrom = this.#lineOf(person) === 'up' ? now : Number.POSITIVE_INFINITY
+    if (now < until && !isAwaited) this.#disturb(person, until)
+  }
+
+  #disturb(person: Person, until: number): void {
+    person.knowsFrom = Math.max(person.knowsFrom, until + foundWithin)
+  }
+
+  #lineOf({ name }: Person): Line {
+    return this.doubles.internet.device(this.doubles.idOf(name)).line
+  }
+}

@@ -1,0 +1,93 @@
+/** A piece of work, and whether a page's screen has it. */
+import type { Unmerged, Value } from '../../../src/index.js'
+
+/** The calls that win something: only one person may get that seat, slot or number. */
+export const wins = ['seat', 'booking', 'ticket', 'token', 'phase'] as const
+/** The calls that a page may make without the others (X10). */
+export const writes = ['note', 'deletion', 'own', 'shared', 'list', 'edit', 'variable', 'move', 'text'] as const
+
+export type Kind = (typeof wins)[number] | (typeof writes)[number]
+
+/** The times are true ms. */
+export interface Work {
+  /** Such as `Ann3`. It is also the value that the work writes. */
+  readonly id: string
+  readonly kind: Kind
+  /** The person's browser. It has another name after each loss of its storage. */
+  readonly browser: string
+  readonly begunAt: number
+  /** Its key, or the name of its variable or document. */
+  key: string
+  /** What it has won: the number of a seat, slot, ticket, token or phase. */
+  number?: number
+  /** When its call resolved. */
+  doneAt?: number
+  /** When a page of its browser first showed it under `local`, and under `saved`. */
+  localAt?: number
+  savedAt?: number
+  /** A person has begun to delete this note. */
+  isDeleted?: true
+  /** A page has shown it in `room.unmerged`, or in a game's `dropped`. */
+  isListed?: true
+  /** Its history has ended while the box failed, which the manual names as a limit. */
+  isExcused?: true
+}
+
+/** What a page shows. A part is absent if the page has not opened or loaded it. */
+export interface Screen {
+  readonly store?: ReadonlyMap<string, { readonly value: Value }> | undefined
+  readonly variables?: ReadonlyMap<string, Value | undefined>
+  readonly texts?: ReadonlyMap<string, string>
+  readonly moves?: readonly string[] | undefined
+  readonly unmerged?: readonly Pick<Unmerged, 'kind' | 'key' | 'value' | 'reason'>[]
+  readonly dropped?: readonly string[] | undefined
+}
+
+export function isWin({ kind }: Work): boolean {
+  return wins.some((one) => one === kind)
+}
+
+/** True for a ticket, token or phase. Each has to be above all earlier ones. */
+export function rises({ kind }: Work): boolean {
+  return kind === 'ticket' || kind === 'token' || kind === 'phase'
+}
+
+/** The value that the screen has in the work's place, if later work may replace that value. */
+export function replaceableValue({ kind, key }: Work, screen: Screen): Value | undefined {
+  if (kind === 'variable') return screen.variables?.get(key)
+  return kind === 'own' || kind === 'shared' ? screen.store?.get(key)?.value : undefined
+}
+
+/** Undefined if that part of the screen is not open. No screen shows a ticket. */
+export function isOnScreen({ id, kind, key }: Work, { store, variables, texts, moves }: Screen): boolean | undefined {
+  if (kind === 'move') return moves?.includes(id)
+  if (kind === 'text') return texts?.get(key)?.includes(wordOf(id))
+  if (kind === 'variable') return variables?.has(key) ? variables.get(key) === id : undefined
+  if (!store || kind === 'ticket') return undefined
+  if (kind === 'deletion' || kind === 'booking') return store.has(key) === (kind === 'booking')
+  const value = store.get(key)?.value
+  return kind === 'list' || kind === 'edit' ? String(value).includes(wordOf(id)) : value === id
+}
+
+/**
+ * Whether the screen lists the work as not merged. A listed text also has the words from before the split. Those count
+ * only with `isAnyWord`, and otherwise only its last word does.
+ */
+export function isOnList({ id, kind, key }: Work, { unmerged = [], dropped }: Screen, isAnyWord: boolean): boolean {
+  if (kind === 'move') return dropped?.includes(id) ?? false
+  return unmerged.some((write) => {
+    if (write.key !== key || write.reason === 'pending' || write.kind === 'counter') return false
+    if (kind === 'deletion' || write.kind === 'deletion') return kind === write.kind
+    if (kind !== 'list' && kind !== 'edit') return kind === 'booking' || write.value === id
+    return isAnyWord ? String(write.value).includes(wordOf(id)) : String(write.value).endsWith(wordOf(id))
+  })
+}
+
+/** What the work adds to a text. */
+export function wordOf(id: string): string {
+  return `<${id}>`
+}
+
+export function describe({ id, kind, key, number }: Work): string {
+  return `${id} (${`${kind} ${number ?? key}`.trim()})`
+}
