@@ -32,7 +32,8 @@ export async function joinRoom({ secret, isInvitation }: Link, showStatus: (text
     defaults: '2027-01',
     secret,
     create: !isInvitation,
-    signaling: relays.length > 0 ? [...servers, nostr({ relays })] : servers,
+    // Vite knows this value when it builds, so an app without relays does not download Nostr.
+    signaling: import.meta.env.VITE_RELAYS && relays.length > 0 ? [...servers, nostr({ relays })] : servers,
     // The server keeps a sealed copy of the room, so work reaches people who are not online together.
     ...(servers[0] && { mailbox: mailbox(servers[0]) }),
     ...(stun.length > 0 && { iceServers: [{ urls: stun }] }),
