@@ -80,6 +80,22 @@ describe.skipIf(process.platform === 'win32')('a room with a mailbox', { timeout
     return { ann, ben: person(), cy: person(), link: ann.page.url() }
   }
 
+  it("a page dials its server and asks for the worker's second script before its other scripts have come", async () => {
+    const ann = person()
+    await ann.open('about:blank')
+    const { page } = ann
+    const begun = Promise.all([page.waitForEvent('websocket'), page.waitForRequest(/\/late-worker-source/)])
+    let held = 0
+    await page.route(/\/(worker-source|network)[^/]*$/, async (route) => {
+      held += 1
+      await begun
+      await route.continue()
+    })
+    await Promise.all([begun, page.goto(home())])
+    await page.waitForFunction(() => 'room' in window && room.status === 'ready')
+    expect(held).toBe(2)
+  })
+
   it('[X2] an invitation shows all kinds of data after all have left and the server was killed', async () => {
     const { ann, ben, link } = await found()
     await leave(ann)

@@ -68,8 +68,9 @@ export const browserPlatform: PagePlatform = {
 
   async startWorker(given, connection, ended) {
     const { urls, transports, links, worker, keys } = given
-    const isRelayFirst = given.relayFirst && urls.length > 0
-    const sockets = isRelayFirst && !hasNetwork ? urls.map(dial) : []
+    // Such a room is not ready before it has the server's answer and the worker's second script.
+    const needsAll = (given.relayFirst || !!given.mailbox) && urls.length > 0
+    const sockets = needsAll && !hasNetwork ? urls.map(dial) : []
     hasNetwork ||= urls.length > 0
     // A room of tabs alone does not need it.
     const loading = urls.length + transports.length > 0 || links === 'webrtc' ? loadNetwork() : null
@@ -93,7 +94,7 @@ export const browserPlatform: PagePlatform = {
         )
       })
       .catch(() => {})
-    const started = await startWorker(browserLocks, worker ?? undefined, isRelayFirst, noteCreated)
+    const started = await startWorker(browserLocks, worker ?? undefined, needsAll, noteCreated)
     isLoading = false
     if (!started.ok) throw errorOf(started.failure)
     const port = started.value
