@@ -3,6 +3,7 @@ import type { Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestListener, type ServerResponse, STATUS_CODES } from 'node:http'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { GzipSender } from './gzip.js'
 import { loadPackage } from './packages.js'
 
 /**
@@ -19,10 +20,12 @@ const encodings = { '.br': 'br', '.gz': 'gzip' }
 
 /**
  * A path that ends with `/` means its `index.html`. A navigation to a path without a file gets the directory's own
- * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404.
+ * `index.html`, for the routes of a single-page app. Everything else that is not served is a 404. `gzipStreams` is the most
+ * files that are compressed at once.
  */
-export async function serveFiles(directory: string): Promise<RequestListener> {
+export async function serveFiles(directory: string, gzipStreams?: number): Promise<RequestListener> {
   const { default: send } = await loadPackage('send')
+  const gzip = new GzipSender(gzipStreams)
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (request.method !== 'GET' && request.method !== 'HEAD') return end(response, 405, { allow: 'GET, HEAD' })
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? []
@@ -40,6 +43,7 @@ export async function serveFiles(directory: string): Promise<RequestListener> {
     if (!stats.isFile()) return end(response, 404)
     // A browser asks each time whether its copy is current, so that a reload shows a new build.
     response.setHeader('cache-control', 'no-cache').setHeader('x-content-type-options', 'nosniff')
+    if (await gzip.send(request, response, join(directory, decodeURIComponent(encoded)), stats)) return
     nameEncoding(response, encoded)
     send(request, encoded, { root: directory, index: false }).pipe(response)
   }

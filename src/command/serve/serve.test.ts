@@ -1,12 +1,13 @@
-import { X509Certificate } from 'node:crypto'
+import { randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
-import type { IncomingMessage } from 'node:http'
+import { createServer, type IncomingMessage } from 'node:http'
 import { type RequestOptions, request } from 'node:https'
 import { type AddressInfo, connect, isIP } from 'node:net'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
-import { text } from 'node:stream/consumers'
+import { buffer, text } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { decodeQR } from 'qr/decode.js'
 import { generate } from 'selfsigned'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -17,6 +18,7 @@ import { buildProgram, type Program } from '../test-program.js'
 import { addressesOf } from './addresses.js'
 import { keptCertificate } from './certificate.js'
 import { namesToPrint } from './certificate-names.js'
+import { serveFiles } from './files.js'
 import { createHttps } from './https.js'
 
 let program: Program
@@ -33,7 +35,8 @@ async function start(args: readonly string[] = [], ca: () => string = kept) {
   const get = async (path: string, options: RequestOptions = {}) => {
     const sent = request(url, { path, ca: ca(), agent: false, ...options }).end()
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
-    return { status: response.statusCode, headers: response.headers, body: await text(response) }
+    const bytes = await buffer(response)
+    return { status: response.statusCode, headers: response.headers, body: String(bytes), bytes }
   }
   return { ...running, url, get }
 }
@@ -99,6 +102,80 @@ afterAll(async () => {
 
 /** For tests that stop a command by a signal. Windows ends a process without telling it. */
 const withSignals = it.skipIf(process.platform === 'win32')
+
+describe('compression', () => {
+  const script = 'console.log("again")\n'.repeat(1_000)
+  const get = (path: string, headers: Record<string, string> = {}, method = 'GET') =>
+    server.get(path, { method, headers: { 'accept-encoding': 'gzip, deflate, br, zstd', ...headers } })
+  beforeAll(() => {
+    for (const file of ['long.js', 'long.css', 'long.wasm', 'long.png', 'long.js.gz', 'changing.js'])
+      writeFileSync(at(`app/${file}`), script)
+  })
+
+  it.each(['/long.js', '/long.css', '/long.wasm'])('sends %s with gzip, and with its usual type', async (path) => {
+    const [packed, plain] = [await get(path), await server.get(path)]
+    const shared = {
+      vary: 'accept-encoding',
+      'cache-control': 'no-cache',
+      'content-type': plain.headers['content-type'],
+    }
+    expect(packed.headers).toMatchObject({ ...shared, 'content-encoding': 'gzip' })
+    expect(plain).toMatchObject({ body: script, headers: shared })
+    expect(String(gunzipSync(packed.bytes))).toBe(script)
+    expect(packed.bytes.length).toBeLessThan(script.length / 10)
+    expect(packed.headers.etag).not.toBe(plain.headers.etag)
+  })
+
+  it.each([
+    ['GZIP;q=0.5', 'gzip'],
+    ['*', 'gzip'],
+    ['gzip;q=0', undefined],
+    ['*, gzip; q=0.0', undefined],
+    ['br, identity', undefined],
+    ['', undefined],
+  ])('answers Accept-Encoding: %s with the encoding %s', async (accepted, encoding) => {
+    expect((await get('/long.js', { 'accept-encoding': accepted })).headers['content-encoding']).toBe(encoding)
+  })
+
+  it.each(['/long.png', '/long.js.gz'])('does not compress %s again', async (path) => {
+    expect((await get(path)).body).toBe(script)
+  })
+
+  it('confirms a cached file until it changes', async () => {
+    const { etag = '' } = (await get('/changing.js')).headers
+    const revalidate = () => get('/changing.js', { 'if-none-match': `"other", ${etag}` })
+    expect(await revalidate()).toMatchObject({ status: 304, body: '', headers: { etag, vary: 'accept-encoding' } })
+    writeFileSync(at('app/changing.js'), `${script}next()`)
+    expect(String(gunzipSync((await revalidate()).bytes))).toBe(`${script}next()`)
+  })
+
+  it('answers HEAD with the headers of GET', async () => {
+    const { etag, vary, 'content-type': type } = (await get('/long.js')).headers
+    const headers = { etag, vary, 'content-type': type, 'content-encoding': 'gzip' }
+    expect(await get('/long.js', {}, 'HEAD')).toMatchObject({ status: 200, body: '', headers })
+  })
+
+  it('takes a range from the plain file, and does not append it to a compressed download', async () => {
+    const part = await get('/long.js', { range: 'bytes=0-6' })
+    expect(part).toMatchObject({ status: 206, body: 'console', headers: { vary: 'accept-encoding' } })
+    const { etag = '' } = (await get('/long.js')).headers
+    expect(await get('/long.js', { range: 'bytes=7-', 'if-range': etag })).toMatchObject({ status: 200, body: script })
+  })
+
+  it('sends plain files while all compressors serve stalled clients, and compresses again when those have gone', async () => {
+    // Noise does not shrink, so it fills the buffers of a socket.
+    writeFileSync(at('app/noise.wasm'), randomBytes(16_000_000))
+    const files = createServer(await serveFiles(at('app'), 1))
+    onTestFinished(() => files.close().closeAllConnections())
+    await once(files.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(files.address() as AddressInfo).port}`
+    const encodingOf = async () => (await fetch(`${url}/long.js`)).headers.get('content-encoding')
+    const stalled = await fetch(`${url}/noise.wasm`)
+    expect([stalled.headers.get('content-encoding'), await encodingOf()]).toEqual(['gzip', null])
+    await stalled.body?.cancel()
+    await expect.poll(encodingOf).toBe('gzip')
+  })
+})
 
 describe('comity serve', () => {
   it.each([
