@@ -9,6 +9,7 @@ import { httpStorage } from '../../src/mailbox/http.js'
 import { box, copyOf, put } from '../../src/signaling/mailbox/test-mailbox.js'
 import { createToken } from '../../src/signaling/server/token.js'
 import { Bench, enterMessage } from '../../src/signaling/test-kit.js'
+import { expectRoutes } from '../routes.js'
 import { isThorough } from '../thorough.js'
 import { samplesOf } from '../tools/desk.js'
 import { Project, plainEnvironment } from '../tools/project.js'
@@ -52,6 +53,31 @@ async function visitInTurns(url: string): Promise<void> {
   await sees(ben, 'Joined')
   expect(await ben.evaluate(() => room.store.get('day'))).toMatchObject({ value: 'Friday' })
 }
+
+/** Runs a server by npm in the app until the test ends. Resolves with its address once it answers. */
+async function serve(args: readonly string[]): Promise<string> {
+  const port = String(await freePort())
+  const command = npmCommand([...args, '--port', port])
+  const child = spawn(...command, {
+    cwd: inApp(),
+    env: plainEnvironment(),
+    detached: true,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  onTestFinished(() => killGroup(child))
+  const url = `http://127.0.0.1:${port}/`
+  await expect.poll(async () => (await fetch(url)).ok, { timeout: 120_000, interval: 250 }).toBe(true)
+  return url
+}
+
+it("wrangler opens the app's routes, and lets browsers keep only the hashed files", async () => {
+  const { origin } = new URL(await serve(['exec', '--no', '--', 'wrangler', 'dev', '--ip', '127.0.0.1']))
+  const script = await expectRoutes(origin)
+  expect(script.headers.get('cache-control')).toBe('public, max-age=31536000, immutable')
+  for (const path of ['/', '/view'])
+    expect(String((await fetch(origin + path)).headers.get('cache-control'))).not.toContain('immutable')
+  await bench.entered(`${origin.replace('http', 'ws')}/signal`, 'trip', 'ada')
+})
 
 it("create writes the manual's settings with the folder's name, and keeps local secrets out of git", () => {
   const read = (file: string): string => readFileSync(inApp(file), 'utf8')
@@ -101,17 +127,7 @@ describe.runIf(isThorough)('at length', () => {
     ['preview', '--ip'],
     ['dev', '--host'],
   ])('npm run %s serves the app, signaling and mailboxes', async (script, hostFlag) => {
-    const port = String(await freePort())
-    const command = npmCommand(['run', script, '--', hostFlag, '127.0.0.1', '--port', port])
-    const child = spawn(...command, {
-      cwd: inApp(),
-      env: plainEnvironment(),
-      detached: true,
-      stdio: ['ignore', 'ignore', 'inherit'],
-    })
-    onTestFinished(() => killGroup(child))
-    const url = `http://127.0.0.1:${port}/`
-    await expect.poll(async () => (await fetch(url)).ok, { timeout: 120_000, interval: 250 }).toBe(true)
+    const url = await serve(['run', script, '--', hostFlag, '127.0.0.1'])
     const [ada, ben] = await people.meet(url)
     const invitation = ada.url()
     await work(ada, ben)

@@ -20,6 +20,12 @@ export function addCloudflare(folder: string, manifest: Manifest): Manifest {
   const name = manifest.name.slice(0, nameLengthMax).replace(/-$/, '')
   edit('wrangler.jsonc', (text) => text.replace('my-app', name))
   edit('tsconfig.json', (text) => text.replace('"vite.config.ts"', '$&, "worker.ts"'))
+  edit('vite.config.ts', (text) =>
+    text.replace(
+      /\/\/.*\n( *)base: '\.\/'/,
+      "// With absolute addresses, a route such as /game/7 finds the scripts.\n$1base: '/'",
+    ),
+  )
   edit('.gitignore', (text) => `.wrangler/\n.dev.vars*\n${text}`)
   return {
     ...manifest,
