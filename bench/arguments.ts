@@ -47,6 +47,7 @@ const coreNames = [
   'reload',
   'mailbox',
   'mailbox-cost',
+  'mailbox-changes',
   'guests',
   'returning',
   'guest-game',
@@ -60,12 +61,22 @@ const coreNames = [
 ] as const
 export type CoreName = (typeof coreNames)[number]
 
-const names = [...coreNames, ...placeNames, ...sectionNames] as const
+const visitCases = ['10kb', '100kb', '1mb', 'plain', 'sending'] as const
+const changeCases = ['paper', 'tasks', 'wiki', 'album', 'hocuspocus', 'photos', 'records', 'people', 'clock'] as const
+const caseNames = [...visitCases, ...changeCases] as const
+export type CaseName = (typeof caseNames)[number]
+/** A part runs all its cases unless some are named. A case selects its part. */
+const casesOf: Partial<Record<CoreName, readonly CaseName[]>> = { mailbox: visitCases, 'mailbox-changes': changeCases }
+
+const names = [...coreNames, ...placeNames, ...sectionNames, ...caseNames] as const
 
 export interface BenchArguments {
   readonly cores: readonly CoreName[]
   readonly places: readonly PlaceName[]
   readonly sections: readonly SectionName[]
+  readonly cases: readonly CaseName[]
+  /** Whether the rooms of `mailbox` have the option `changes`. */
+  readonly changes: boolean
   /**
    * Rounds of failover, hand-over, rejoining, joining and transfer. All other sample counts are multiples of
    * it.
@@ -80,9 +91,9 @@ export interface BenchArguments {
   readonly plots: string | null
 }
 
-const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--beside 0.3.0] [--plots DIR] [--out FILE]`
+const usage = `npm run bench -- [${names.join('] [')}] [--rounds 12] [--seconds 20] [--changes] [--beside 0.3.0] [--plots DIR] [--out FILE]`
 
-/** Selects all places and sections unless some are named. An unknown argument ends the process. */
+/** Selects all places, sections and cases unless some are named. An unknown argument ends the process. */
 export function readArguments(): BenchArguments {
   const { values, names: positionals } = readOptions({
     usage,
@@ -90,6 +101,7 @@ export function readArguments(): BenchArguments {
       rounds: { type: 'string', default: '12' },
       seconds: { type: 'string', default: '20' },
       out: { type: 'string', default: join(root, 'bench/results/latest.json') },
+      changes: { type: 'boolean', default: false },
       beside: { type: 'string' },
       plots: { type: 'string' },
     },
@@ -98,12 +110,18 @@ export function readArguments(): BenchArguments {
   })
   const places = placeNames.filter((name) => positionals.includes(name))
   const sections = sectionNames.filter((name) => positionals.includes(name))
-  const cores = coreNames.filter((name) => positionals.length === 0 || positionals.includes(name))
+  const hasCase = (name: CoreName): boolean => casesOf[name]?.some((one) => positionals.includes(one)) ?? false
+  const cores = coreNames.filter((name) => positionals.length === 0 || positionals.includes(name) || hasCase(name))
+  const cases = cores.flatMap((core) =>
+    (casesOf[core] ?? []).filter((name) => !hasCase(core) || positionals.includes(name)),
+  )
   const onlyCores = positionals.length > 0 && places.length === 0 && sections.length === 0
   return {
     cores,
     places: places.length > 0 || onlyCores ? places : placeNames,
     sections: sections.length > 0 ? sections : sectionNames,
+    cases,
+    changes: values.changes,
     rounds: Number(values.rounds),
     seconds: Number(values.seconds),
     out: values.out,

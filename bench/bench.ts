@@ -32,6 +32,7 @@ import { benchKeeper } from './keeper.js'
 import { benchKeptDocuments } from './kept-documents.js'
 import { benchLargeStore } from './large-store.js'
 import { benchMailbox } from './mailbox.js'
+import { benchMailboxChanges } from './mailbox-changes.js'
 import { benchMailboxCost } from './mailbox-cost.js'
 import { benchMeeting } from './meeting.js'
 import { benchNode } from './node.js'
@@ -122,7 +123,8 @@ async function main(args: BenchArguments): Promise<void> {
     if (args.cores.includes('download')) add(await benchDownload(folder))
     if (args.cores.includes('cold-start')) add(await benchColdStart(folder, args.rounds))
     if (args.cores.includes('reload')) add(await benchReload(folder, args.rounds))
-    if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args.rounds))
+    if (args.cores.includes('mailbox')) add(await benchMailbox(folder, args))
+    if (args.cores.includes('mailbox-changes')) add(await benchMailboxChanges(folder, args.cases))
     if (args.cores.includes('mailbox-cost')) add(await benchMailboxCost(folder, args.seconds))
     if (args.cores.includes('guests')) {
       add(await benchGuestStart(folder, args.rounds))

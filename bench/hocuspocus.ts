@@ -24,7 +24,13 @@ export interface Hocuspocus {
   SQLite: new (options: { database: string }) => object
   HocuspocusProvider: new (
     options: object,
-  ) => { readonly document: Doc; readonly awareness: Awareness; destroy(): void }
+  ) => {
+    readonly document: Doc
+    readonly awareness: Awareness
+    readonly synced: boolean
+    readonly hasUnsyncedChanges: boolean
+    destroy(): void
+  }
   Database: new (
     path: string,
   ) => { prepare(sql: string): { run(...values: unknown[]): void }; exec(sql: string): void; close(): void }

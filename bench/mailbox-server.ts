@@ -4,6 +4,6 @@ import { createSignalingServer } from '../src/signaling/index.js'
 import { tellUsage } from './usage.js'
 
 const [directory = ''] = process.argv.slice(2)
-const server = await createSignalingServer({ port: 0, host: '127.0.0.1', mailbox: { directory } })
+const server = await createSignalingServer({ port: 0, host: '127.0.0.1', path: '/signal', mailbox: { directory } })
 
 tellUsage(() => ({ url: server.url, openRooms: server.metrics().rooms, openDocuments: 0 }))

@@ -1,26 +1,30 @@
-/** A lone return to a room with a mailbox beside Hocuspocus with SQLite, and what sending copies costs a page. */
+/** Lone visits to a room with a mailbox beside Hocuspocus with SQLite, and what sending copies costs a page. */
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { type BrowserContext, chromium, type Page } from '@playwright/test'
 import { chromiumArgs, ensureChromium } from '../scripts/chromium.js'
 import { root } from '../scripts/tree.js'
+import { keptCertificate } from '../src/command/serve/certificate.js'
 import { createSecret } from '../src/node/index.js'
 import type { Arrival } from './apps/diary.js'
-import { openApp } from './apps.js'
-import { startKeeperProcess } from './keeper-process.js'
+import { type App, openApp } from './apps.js'
+import type { BenchArguments } from './arguments.js'
+import { hocuspocusVersion } from './hocuspocus.js'
+import { type KeeperProcess, startKeeperProcess } from './keeper-process.js'
 import type { Limit, Part, Row } from './result.js'
 import { median } from './samples.js'
 import { hocuspocusFolder, hocuspocusSide } from './serving-sides.js'
 import { SlowLine } from './slow-line.js'
 import { within } from './waiting.js'
+import { openWebHost, trustFlag } from './web-host.js'
 
 export const sizes = [
-  ['10 KB', 10_000],
-  ['100 KB', 100_000],
-  ['1 MB', 1_000_000],
+  ['10 KB', 10_000, '10kb'],
+  ['100 KB', 100_000, '100kb'],
+  ['1 MB', 1_000_000, '1mb'],
 ] as const
 /** A good line to a distant server, as in `serving.ts`. */
-const farLine = { bitsPerSecond: 50_000_000, roundTrip: 150 }
+const farLine = { bitsPerSecond: 50_000_000, roundTrip: 150, hasHandshake: true }
 /** The longest wait for a step of a page, ms: twice the pause between two copies of 1 MB. */
 const stepWithin = 40_000
 /** How long one room takes locks before the other has its turn, ms. A copy of 1 MB is sealed within that time. */
@@ -28,106 +32,156 @@ const turnMs = 1_500
 
 type Browsers = readonly [BrowserContext, BrowserContext]
 
-/** The visits to one room through one URL. */
-interface Series {
-  readonly url: string
-  readonly arrivals: Arrival[]
+/** The kinds of visit. A reader returns after an invitation at which she has only read. */
+const kinds = ['return', 'invitation', "reader's return"] as const
+type Kind = (typeof kinds)[number]
+
+/** An app's address on loopback, and the same over the line. */
+type Ways = readonly [near: string, far: string]
+type Arrivals = Record<Kind, [near: Arrival[], far: Arrival[]]>
+
+interface Stage {
+  /** One is near and one far. */
+  readonly browsers: Browsers
+  readonly line: SlowLine
+  /** Starts a browser with a new profile on disk. */
+  launch(): Promise<BrowserContext>
 }
 
 /** Each row has a third of `rounds`. `folder` takes the apps, the profiles and the servers' data. */
-export async function benchMailbox(folder: string, rounds: number): Promise<Part> {
+export async function benchMailbox(folder: string, { rounds, cases, changes }: BenchArguments): Promise<Part> {
   const data = (): string => mkdtempSync(join(folder, 'mailbox-'))
-  const hocuspocus = await hocuspocusSide(folder, data())
-  const ourApp = await openApp(folder, 'diary-comity')
-  const theirApp = await openApp(folder, 'diary-hocuspocus', {
+  const certificate = await keptCertificate(join(data(), 'certificate.pem'), [], console.warn)
+  const line = new SlowLine(farLine)
+  const closers: (() => unknown)[] = [() => line.close()]
+  const publish = async (app: App, server: KeeperProcess): Promise<Ways> => {
+    const host = await openWebHost(certificate, app.url, server.url)
+    closers.push(host.close, app.close, server.stop)
+    return [host.url, await line.to(host.url)]
+  }
+  const args = [...chromiumArgs, trustFlag(certificate)]
+  const launch = (): Promise<BrowserContext> =>
+    chromium.launchPersistentContext(data(), { executablePath: ensureChromium().path, args })
+  const samples = Math.ceil(rounds / 3)
+  const [rows, trips]: [Row[], string[][]] = [[], []]
+  const browsers: Browsers = [await launch(), await launch()]
+  try {
+    const stage = { browsers, line, launch }
+    const ourApp = await openApp(folder, 'diary-comity')
+    const ours = await publish(ourApp, await startKeeperProcess(data(), 'mailbox-server.ts'))
+    const ourRoom = (name: string): Promise<Ways> => roomAt(ours, name, changes)
+    const without: number[] = []
+    while (cases.includes('plain') && without.length < samples)
+      without.push(readyAt(await returnAfterCompany(browsers, (await ourRoom(`plain ${without.length}`))[0])))
+    const plain = without.length > 0 && { limit: limitOf('without a mailbox', without), aim: { timesLimit: 0.33 } }
+    if (plain) rows.push({ id: 'plain', label: 'a lock without a mailbox, loopback', samples: without })
+    let theirs: Ways | undefined
+    for (const [size, letters, name] of sizes) {
+      if (!cases.includes(name)) continue
+      theirs ??= await publish(...(await startHocuspocus(folder, data())))
+      const rooms = [await ourRoom(size), await roomAt(theirs, size, false)]
+      const [our, their] = await takeTurns(stage, rooms, letters, samples)
+      if (!our || !their) continue
+      rows.push({
+        id: `lock-${letters}`,
+        label: `${size} and a lock, loopback`,
+        samples: our.return[0].map(readyAt),
+        ...plain,
+      })
+      for (const kind of kinds) {
+        rows.push({
+          id: `${kind}-${letters}`,
+          label: `${size} shown, ${kind}, ${farLine.roundTrip} ms away`,
+          samples: shownOf(our[kind][1]),
+          limit: limitOf('Hocuspocus', shownOf(their[kind][1])),
+          ...(kind === 'return' && { aim: { timesLimit: 1 } }),
+        })
+        trips.push([`${size}, ${kind}`, ...tripsOf(our[kind]), ...tripsOf(their[kind])])
+      }
+    }
+    if (cases.includes('sending')) rows.push(...(await measureSending(browsers, ourRoom, samples)))
+  } finally {
+    await Promise.all(browsers.map((browser) => browser.close()))
+    for (const close of closers) await close()
+  }
+  const head = ['text shown', 'loopback, ms', 'round trips', 'Hocuspocus, ms', 'round trips']
+  return {
+    id: 'mailbox',
+    title: `lone visits with a mailbox${changes ? ' and changes' : ''}, beside Hocuspocus ${hocuspocusVersion}`,
+    rows,
+    tables: trips.length > 0 ? [{ head, rows: trips }] : [],
+    notes: ['round trips are the time that the line adds to loopback, with TCP, TLS and the bytes'],
+    problems: [],
+  }
+}
+
+async function startHocuspocus(folder: string, data: string): Promise<[App, KeeperProcess]> {
+  const side = await hocuspocusSide(folder, data)
+  const app = await openApp(folder, 'diary-hocuspocus', {
     '@hocuspocus/provider': join(hocuspocusFolder(folder), 'node_modules/@hocuspocus/provider'),
     yjs: join(root, 'node_modules/yjs'),
   })
-  const [ours, theirs] = await Promise.all([startKeeperProcess(data(), 'mailbox-server.ts'), hocuspocus.start()])
-  const launch = (): Promise<BrowserContext> =>
-    chromium.launchPersistentContext(data(), { executablePath: ensureChromium().path, args: [...chromiumArgs] })
-  const browsers: Browsers = [await launch(), await launch()]
-  const line = new SlowLine(farLine)
-  const samples = Math.ceil(rounds / 3)
-  try {
-    const [oursFar, theirsFar] = [await line.to(ours.url), await line.to(theirs.url)]
-    const without: number[] = []
-    while (without.length < samples) {
-      const [{ url }] = await seriesOf(ourApp.url, `plain ${without.length}`, ours.url)
-      without.push(readyAt(await returnAfterCompany(browsers, url)))
-    }
-    const rows: Row[] = [{ id: 'plain', label: 'a lock without a mailbox, loopback', samples: without }]
-    for (const [size, letters] of sizes) {
-      const [near, far] = await seriesOf(ourApp.url, size, ours.url, oursFar)
-      const [theirNear, theirFar] = await seriesOf(theirApp.url, size, theirs.url, theirsFar)
-      await takeTurns(
-        browsers,
-        [
-          [near, far],
-          [theirNear, theirFar],
-        ],
-        letters,
-        samples,
-      )
-      const limit = limitOf('without a mailbox', without)
-      const label = `${size} and a lock, loopback`
-      rows.push({ id: `lock-${letters}`, label, samples: near.arrivals.map(readyAt), limit, aim: { timesLimit: 0.33 } })
-      rows.push(shownRow(`near-${letters}`, `${size} shown, loopback`, near, theirNear))
-      const distant = shownRow(`far-${letters}`, `${size} shown, ${farLine.roundTrip} ms away`, far, theirFar)
-      rows.push(size === '100 KB' ? { ...distant, aim: { timesLimit: 1.5 } } : distant)
-    }
-    rows.push(...(await measureSending(browsers, ourApp.url, ours.url, samples)))
-    const notes = ['scripts come from the cache, and the line adds no handshake for TCP or TLS']
-    return {
-      id: 'mailbox',
-      title: `a lone return with a mailbox, beside ${hocuspocus.name}`,
-      rows,
-      notes,
-      problems: [],
-    }
-  } finally {
-    await Promise.all([...browsers.map((browser) => browser.close()), ours.stop(), theirs.stop()])
-    for (const closable of [line, ourApp, theirApp]) closable.close()
-  }
+  return [app, await side.start()]
 }
 
 function readyAt({ shown, locked = 0 }: Arrival): number {
   return Math.max(shown, locked)
 }
 
+function shownOf(arrivals: readonly Arrival[]): number[] {
+  return arrivals.map(({ shown }) => shown)
+}
+
 function limitOf(formula: string, samples: readonly number[]): Limit {
   return { formula, ms: median(samples) }
 }
 
-function shownRow(id: string, label: string, ours: Series, theirs: Series): Row {
-  const shown = ({ arrivals }: Series): number[] => arrivals.map((arrival) => arrival.shown)
-  return { id, label, samples: shown(ours), limit: limitOf('Hocuspocus', shown(theirs)) }
+/** The time on loopback, and the round trips that the line adds to it. */
+function tripsOf([near, far]: Arrivals[Kind]): string[] {
+  const onLoopback = median(shownOf(near))
+  return [onLoopback.toFixed(0), ((median(shownOf(far)) - onLoopback) / farLine.roundTrip).toFixed(1)]
 }
 
-/** One room, reached by two ways. */
-async function seriesOf(app: string, room: string, near: string, far = near): Promise<[Series, Series]> {
+async function roomAt([near, far]: Ways, room: string, changes: boolean): Promise<Ways> {
   const secret = await createSecret(room)
-  const by = (server: string): Series => ({
-    url: `${app}?${new URLSearchParams({ room, server, secret })}`,
-    arrivals: [],
-  })
-  return [by(near), by(far)]
+  const at = (app: string): string => {
+    const server = `${app.replace('https', 'wss')}signal`
+    return `${app}?${new URLSearchParams({ room, server, secret, ...(changes && { changes: '' }) })}`
+  }
+  return [at(near), at(far)]
 }
 
-/** One browser is near and one far. Each visit needs the other's last entry. The first visit of each is not counted. */
-async function takeTurns(
-  browsers: Browsers,
-  rooms: [Series, Series][],
-  letters: number,
-  samples: number,
-): Promise<void> {
-  for (let visit = 0; visit < 2 * (1 + samples); visit++) {
-    const person = visit % 2 === 0 ? 0 : 1
-    for (const { url, arrivals } of rooms.map((ways) => ways[person])) {
-      const arrival = await visitAlone(browsers[person], url, visit, visit === 0 ? letters : 0)
-      if (visit >= 2) arrivals.push(arrival)
+/**
+ * The rooms take turns, and so do the two ways. Each visit needs the entry that another browser has made last.
+ * The first visits of the two writers are not counted.
+ */
+async function takeTurns(stage: Stage, rooms: readonly Ways[], letters: number, samples: number): Promise<Arrivals[]> {
+  const series = rooms.map((ways) => {
+    const arrivals: Arrivals = { return: [[], []], invitation: [[], []], "reader's return": [[], []] }
+    return { ways, arrivals }
+  })
+  for (let entries = 0; entries < 2 * (1 + samples); entries++) {
+    const way = entries % 2 === 0 ? 0 : 1
+    const reader = entries >= 2 ? await stage.launch() : null
+    try {
+      // A browser's first tab starts its processes.
+      await (await reader?.newPage())?.close()
+      for (const { ways, arrivals } of series) {
+        const read = async (kind: Kind, count: number): Promise<void> => {
+          stage.line.hangUp()
+          if (reader) arrivals[kind][way].push(await visitAlone(reader, `${ways[way]}&invited`, count, null))
+        }
+        await read('invitation', entries)
+        stage.line.hangUp()
+        const arrival = await visitAlone(stage.browsers[way], ways[way], entries, entries === 0 ? letters : 0)
+        if (reader) arrivals.return[way].push(arrival)
+        await read("reader's return", entries + 1)
+      }
+    } finally {
+      await reader?.close()
     }
   }
+  return series.map(({ arrivals }) => arrivals)
 }
 
 /** The other person has left last, as in `takeTurns`. A page that had the room's only vote would not wait for members. */
@@ -137,10 +191,16 @@ async function returnAfterCompany(browsers: Browsers, url: string): Promise<Arri
   return visitAlone(browsers[0], url, 0, 0)
 }
 
-async function visitAlone(browser: BrowserContext, url: string, entries: number, letters: number): Promise<Arrival> {
+/** With null for `letters`, the page only reads. */
+async function visitAlone(
+  browser: BrowserContext,
+  url: string,
+  entries: number,
+  letters: number | null,
+): Promise<Arrival> {
   const page = await arrive(browser, url, entries)
   const arrival = await page.evaluate(() => diary.arrival)
-  await write(page, letters)
+  if (letters !== null) await write(page, letters)
   await leave(page)
   return arrival
 }
@@ -171,9 +231,13 @@ async function leave(page: Page): Promise<void> {
 }
 
 /** Two rooms of 1 MB take turns. In each turn the follower edits and takes locks, while the leader may send a copy. */
-async function measureSending(browsers: Browsers, app: string, server: string, turns: number): Promise<Row[]> {
+async function measureSending(
+  browsers: Browsers,
+  roomOf: (name: string) => Promise<Ways>,
+  turns: number,
+): Promise<Row[]> {
   const open = async (name: string): Promise<{ leader: Page; follower: Page; locks: number[]; tasks: number[] }> => {
-    const [{ url }] = await seriesOf(app, name, server)
+    const [url] = await roomOf(name)
     const [leader, follower] = [await arrive(browsers[0], url, 0), await arrive(browsers[1], url, 0)]
     // Compiles the code of a lock.
     await follower.evaluate((ms) => diary.lock?.(ms), turnMs)

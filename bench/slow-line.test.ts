@@ -22,6 +22,19 @@ it('delivers the answers of two servers whole, and no sooner than their shared l
   expect(answers.map((answer) => answer.equals(body))).toEqual([true, true])
 })
 
+it('lets a new connection wait for its handshake', async () => {
+  const line = new SlowLine({ bitsPerSecond: 1e9, roundTrip: 100, hasHandshake: true })
+  const server = createServer((_request, response) => response.end())
+  onTestFinished(() => {
+    for (const one of [line, server]) one.close()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = await line.to(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const began = performance.now()
+  await fetch(url)
+  expect(performance.now() - began).toBeGreaterThanOrEqual(195)
+})
+
 it('carries a datagram and its answer in no less than a round trip', async () => {
   const line = new SlowLine({ bitsPerSecond: 1_600_000, roundTrip: 150 })
   const [server, client] = [createSocket('udp4'), createSocket('udp4')]

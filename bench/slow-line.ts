@@ -13,8 +13,10 @@ const packetBytes = 1_460
 export interface LineOptions {
   /** In each direction, shared by all connections. */
   readonly bitsPerSecond: number
-  /** ms. A connection opens without a round trip, as a further request of HTTP/2 does. */
+  /** ms. */
   readonly roundTrip: number
+  /** If true, a new connection first takes TCP's round trip. Otherwise it opens at once, as a request of HTTP/2 does. */
+  readonly hasHandshake?: boolean
 }
 
 /** One direction of the line. */
@@ -48,7 +50,7 @@ export class SlowLine {
     const port = Number(address.port)
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host: '127.0.0.1', port, noDelay: true })
-      this.#carry(near, far, this.#up)
+      this.#carry(near, far, this.#up, this.#options.hasHandshake ? clock() + this.#options.roundTrip : 0)
       this.#carry(far, near, this.#down)
     })
     this.#servers.push(server)
@@ -74,11 +76,16 @@ export class SlowLine {
     return near.address().port
   }
 
+  /** Ends all TCP connections, so that the next visit has to open its own. */
+  hangUp(): void {
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
   close(): void {
     for (const socket of this.#udpSockets) socket.close()
     this.#udpSockets.clear()
     for (const server of this.#servers) server.close()
-    for (const socket of this.#sockets) socket.destroy()
+    this.hangUp()
   }
 
   #sendingTime(bytes: number): number {
@@ -99,8 +106,9 @@ export class SlowLine {
     })
   }
 
-  #carry(from: Socket, to: Socket, direction: Direction): void {
-    let sent = Promise.resolve()
+  /** No byte leaves before `opensAt`, by `clock()`. */
+  #carry(from: Socket, to: Socket, direction: Direction, opensAt = 0): void {
+    let sent = reach(opensAt)
     let delivered = Promise.resolve()
     const deliver = (at: number, act: () => void): void => {
       delivered = delivered.then(() => reach(at)).then(act)
@@ -116,7 +124,7 @@ export class SlowLine {
     }
     this.#sockets.add(from)
     from.on('data', (bytes: Buffer) => {
-      const cameAt = clock()
+      const cameAt = Math.max(clock(), opensAt)
       sent = sent.then(() => send(bytes, cameAt))
     })
     // `close` follows.

@@ -9,12 +9,16 @@ import { room as name, report, server } from './visit.js'
 /** The pause between two locks, and between two looks at the thread, ms: the shortest that browsers repeat a timer. */
 const pause = 4
 
+const query = new URLSearchParams(location.search)
+const withOptions = mailbox as (url: string, options: { changes: boolean }) => ReturnType<typeof mailbox>
+
 const room = await join(name, {
   defaults: '2027-01',
-  secret: new URLSearchParams(location.search).get('secret') ?? '',
+  secret: query.get('secret') ?? '',
+  create: !query.has('invited'),
   signaling: server,
   iceServers: [],
-  ...(!name.startsWith('plain') && { mailbox: mailbox(server) }),
+  ...(!name.startsWith('plain') && { mailbox: withOptions(server, { changes: query.has('changes') }) }),
 })
 const provider = new ComityProvider(room, 'diary', new Doc())
 const { doc } = provider
@@ -32,7 +36,7 @@ globalThis.diary = {
   async write(letters) {
     addParagraphs(doc, letters)
     addEntry(doc)
-    await provider.flush()
+    await Promise.all([room.store.set('lastVisit', doc.getText().length), provider.flush()])
     await until(() => room.unsaved.current === 0 && ['current', 'unused'].includes(observeMailbox(room).current.state))
   },
   leave: () => room.leave(),

@@ -13,6 +13,7 @@ globalThis.diary = {
   async write(letters) {
     addParagraphs(doc, letters)
     addEntry(doc)
+    doc.getMap('store').set('lastVisit', doc.getText().length)
     await until(() => provider.synced && !provider.hasUnsyncedChanges)
   },
   leave: async () => provider.destroy(),

@@ -13,7 +13,7 @@ export interface Arrival {
 
 export interface DiaryApp {
   readonly arrival: Arrival
-  /** Adds paragraphs and this visit's entry. Resolves when the server has them. */
+  /** Adds paragraphs and this visit's entry, and writes a key of the store. Resolves when the server has them. */
   write(letters: number): Promise<void>
   leave(): Promise<void>
   /** Makes an edit, and takes locks for `ms`. Resolves with the ms of each. */
@@ -35,7 +35,7 @@ export function addParagraphs(doc: Doc, letters: number): void {
   doc.getArray('paragraphs').push(Array.from({ length: letters / paragraphLetters }, paragraph))
 }
 
-/** The URL's fragment has the number of earlier visits, so that the page itself stays in the cache. */
+/** The URL's fragment has the number of earlier visits, so that the browser only revalidates the page. */
 export async function whenCurrent(doc: Doc): Promise<number> {
   while (doc.getText().length < Number(location.hash.slice(1)))
     await new Promise((resolve) => doc.once('update', resolve))
