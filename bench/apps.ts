@@ -10,6 +10,7 @@ import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import type { Browser, BrowserContext } from '@playwright/test'
 import { build, normalizePath } from 'vite'
+import { isBuilt } from '../scripts/build-stamp.js'
 import { root } from '../scripts/tree.js'
 import type { LineOptions } from './slow-line.js'
 import { clock, within } from './waiting.js'
@@ -64,7 +65,10 @@ let built: Promise<unknown> | undefined
 
 /** Builds `apps/NAME.ts` below that folder with Vite's defaults, and serves it on a free port. `packages` has the folders of further imports. */
 export async function openApp(folder: string, name: string, packages: Record<string, string> = {}): Promise<App> {
-  built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], { cwd: root })
+  if (!isBuilt(root))
+    built ??= promisify(execFile)(process.execPath, ['scripts/run.mjs', 'scripts/build.ts', '--unchecked'], {
+      cwd: root,
+    })
   await built
   const project = join(folder, `app-${name}`)
   const script = normalizePath(relative(project, join(root, `bench/apps/${name}.ts`)))

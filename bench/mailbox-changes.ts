@@ -19,7 +19,7 @@ const minute = 60_000
 
 type Measure = (box: VirtualMailbox) => Promise<string[]>
 
-const kilobytes = (bytes: number): string => (bytes / 1_000).toFixed(1)
+const kilobytes = (bytes: number): string => (bytes / 1_000).toFixed(bytes < 10_000 ? 2 : 0)
 const secondsOf = (ms: number): string => (ms / 1_000).toFixed(2)
 
 /** `folder` takes Hocuspocus and its data. */

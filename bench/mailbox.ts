@@ -25,25 +25,28 @@ export const sizes = [
 ] as const
 /** A good line to a distant server, as in `serving.ts`. */
 const farLine = { bitsPerSecond: 50_000_000, roundTrip: 150, hasHandshake: true }
+/** On this line a page does most of its computing while it waits, so the time that it adds counts round trips. */
+const countingLine = { ...farLine, roundTrip: 600 }
 /** The longest wait for a step of a page, ms: twice the pause between two copies of 1 MB. */
 const stepWithin = 40_000
 /** How long one room takes locks before the other has its turn, ms. A copy of 1 MB is sealed within that time. */
 const turnMs = 1_500
 
-type Browsers = readonly [BrowserContext, BrowserContext]
+type Browsers = readonly [BrowserContext, BrowserContext, BrowserContext]
 
 /** The kinds of visit. A reader returns after an invitation at which she has only read. */
 const kinds = ['return', 'invitation', "reader's return"] as const
 type Kind = (typeof kinds)[number]
 
-/** An app's address on loopback, and the same over the line. */
-type Ways = readonly [near: string, far: string]
-type Arrivals = Record<Kind, [near: Arrival[], far: Arrival[]]>
+/** An app's address on loopback, and the same over the two lines. */
+type Ways = readonly [near: string, far: string, counting: string]
+type Arrivals = Record<Kind, [near: Arrival[], far: Arrival[], counting: Arrival[]]>
 
 interface Stage {
-  /** One is near and one far. */
+  /** One for each way. */
   readonly browsers: Browsers
-  readonly line: SlowLine
+  /** Ends the connections on both lines. */
+  hangUp(): void
   /** Starts a browser with a new profile on disk. */
   launch(): Promise<BrowserContext>
 }
@@ -52,21 +55,21 @@ interface Stage {
 export async function benchMailbox(folder: string, { rounds, cases, changes }: BenchArguments): Promise<Part> {
   const data = (): string => mkdtempSync(join(folder, 'mailbox-'))
   const certificate = await keptCertificate(join(data(), 'certificate.pem'), [], console.warn)
-  const line = new SlowLine(farLine)
-  const closers: (() => unknown)[] = [() => line.close()]
+  const lines = [new SlowLine(farLine), new SlowLine(countingLine)] as const
+  const closers: (() => unknown)[] = lines.map((line) => () => line.close())
   const publish = async (app: App, server: KeeperProcess): Promise<Ways> => {
     const host = await openWebHost(certificate, app.url, server.url)
     closers.push(host.close, app.close, server.stop)
-    return [host.url, await line.to(host.url)]
+    return [host.url, await lines[0].to(host.url), await lines[1].to(host.url)]
   }
   const args = [...chromiumArgs, trustFlag(certificate)]
   const launch = (): Promise<BrowserContext> =>
     chromium.launchPersistentContext(data(), { executablePath: ensureChromium().path, args })
   const samples = Math.ceil(rounds / 3)
   const [rows, trips]: [Row[], string[][]] = [[], []]
-  const browsers: Browsers = [await launch(), await launch()]
+  const browsers: Browsers = [await launch(), await launch(), await launch()]
   try {
-    const stage = { browsers, line, launch }
+    const stage = { browsers, launch, hangUp: () => lines.map((line) => line.hangUp()) }
     const ourApp = await openApp(folder, 'diary-comity')
     const ours = await publish(ourApp, await startKeeperProcess(data(), 'mailbox-server.ts'))
     const ourRoom = (name: string): Promise<Ways> => roomAt(ours, name, changes)
@@ -110,7 +113,7 @@ export async function benchMailbox(folder: string, { rounds, cases, changes }: B
     title: `lone visits with a mailbox${changes ? ' and changes' : ''}, beside Hocuspocus ${hocuspocusVersion}`,
     rows,
     tables: trips.length > 0 ? [{ head, rows: trips }] : [],
-    notes: ['round trips are the time that the line adds to loopback, with TCP, TLS and the bytes'],
+    notes: [`round trips include TCP and TLS, and come from the same visits at ${countingLine.roundTrip} ms`],
     problems: [],
   }
 }
@@ -136,43 +139,43 @@ function limitOf(formula: string, samples: readonly number[]): Limit {
   return { formula, ms: median(samples) }
 }
 
-/** The time on loopback, and the round trips that the line adds to it. */
-function tripsOf([near, far]: Arrivals[Kind]): string[] {
-  const onLoopback = median(shownOf(near))
-  return [onLoopback.toFixed(0), ((median(shownOf(far)) - onLoopback) / farLine.roundTrip).toFixed(1)]
+/** The time on loopback, and the round trips: by how much the time grows with that of one. */
+function tripsOf([near, far, counting]: Arrivals[Kind]): string[] {
+  const added = median(shownOf(counting)) - median(shownOf(far))
+  return [median(shownOf(near)).toFixed(0), (added / (countingLine.roundTrip - farLine.roundTrip)).toFixed(1)]
 }
 
-async function roomAt([near, far]: Ways, room: string, changes: boolean): Promise<Ways> {
+async function roomAt([near, far, counting]: Ways, room: string, changes: boolean): Promise<Ways> {
   const secret = await createSecret(room)
   const at = (app: string): string => {
     const server = `${app.replace('https', 'wss')}signal`
     return `${app}?${new URLSearchParams({ room, server, secret, ...(changes && { changes: '' }) })}`
   }
-  return [at(near), at(far)]
+  return [at(near), at(far), at(counting)]
 }
 
 /**
- * The rooms take turns, and so do the two ways. Each visit needs the entry that another browser has made last.
- * The first visits of the two writers are not counted.
+ * The rooms take turns, and so do the three ways. Each visit needs the entry that another browser has made last.
+ * The first visits of the three writers are not counted.
  */
 async function takeTurns(stage: Stage, rooms: readonly Ways[], letters: number, samples: number): Promise<Arrivals[]> {
   const series = rooms.map((ways) => {
-    const arrivals: Arrivals = { return: [[], []], invitation: [[], []], "reader's return": [[], []] }
+    const arrivals: Arrivals = { return: [[], [], []], invitation: [[], [], []], "reader's return": [[], [], []] }
     return { ways, arrivals }
   })
-  for (let entries = 0; entries < 2 * (1 + samples); entries++) {
-    const way = entries % 2 === 0 ? 0 : 1
-    const reader = entries >= 2 ? await stage.launch() : null
+  for (let entries = 0; entries < 3 * (1 + samples); entries++) {
+    const way = (entries % 3) as 0 | 1 | 2
+    const reader = entries >= 3 ? await stage.launch() : null
     try {
       // A browser's first tab starts its processes.
       await (await reader?.newPage())?.close()
       for (const { ways, arrivals } of series) {
         const read = async (kind: Kind, count: number): Promise<void> => {
-          stage.line.hangUp()
+          stage.hangUp()
           if (reader) arrivals[kind][way].push(await visitAlone(reader, `${ways[way]}&invited`, count, null))
         }
         await read('invitation', entries)
-        stage.line.hangUp()
+        stage.hangUp()
         const arrival = await visitAlone(stage.browsers[way], ways[way], entries, entries === 0 ? letters : 0)
         if (reader) arrivals.return[way].push(arrival)
         await read("reader's return", entries + 1)
