@@ -3,7 +3,7 @@ import { Doc } from 'yjs'
 import { peerOf } from '../src/client/entry-peer.js'
 import { createSecret, type Room } from '../src/index.js'
 import { keepaliveMax } from '../src/mailbox/http.js'
-import { type Mailbox, MailboxError, type MailboxStorage, mailbox, observeMailbox } from '../src/mailbox/index.js'
+import { MailboxError, type MailboxStorage, mailbox, observeMailbox } from '../src/mailbox/index.js'
 import type { Clock } from '../src/shared/instant.js'
 import { defaultMailboxLimits } from '../src/signaling/mailbox/limits.js'
 import { tooLargeMessage } from '../src/signaling/mailbox-protocol.js'
@@ -97,8 +97,7 @@ export class VirtualMailbox {
   async enter(name: string): Promise<Person> {
     const page = this.network.page(name)
     const tab = { line: fastLine, isClosed: false }
-    const withOptions = mailbox as (storage: MailboxStorage, options: { changes: boolean }) => Mailbox
-    const box = withOptions(this.#storageOf(tab), { changes: this.#changes })
+    const box = mailbox(this.#storageOf(tab), { changes: this.#changes })
     const options = { defaults: '2027-01', secret: this.#secret, signaling: '/signal', mailbox: box } as const
     const room = await this.done(page.join('work', options))
     await this.done(room.ready)
@@ -139,9 +138,8 @@ export class VirtualMailbox {
       await carry('down', bytes)
       return tab.isClosed ? new Promise(() => {}) : value
     }
-    const answerWithList = (): Promise<string[]> => answer([...this.#copies.keys()], this.#copies.size * idBytes)
-    const storage = {
-      list: () => carry('up', idBytes).then(answerWithList),
+    return {
+      list: () => carry('up', idBytes).then(() => answer([...this.#copies.keys()], this.#copies.size * idBytes)),
       get: async (_box: string, id: string) => {
         await carry('up', 2 * idBytes)
         const copy = this.#copies.get(id)
@@ -152,16 +150,15 @@ export class VirtualMailbox {
         if (copy.length > copyBytes) throw this.#refuse('too-large', tooLargeMessage(copy.length, copyBytes))
         this.#traffic.puts += 1
         await carry('up', copy.length + (2 + replaces.length) * idBytes)
-        if (tab.isClosed && copy.length > keepaliveMax) return answerWithList()
+        if (tab.isClosed && copy.length > keepaliveMax) return answer(undefined, 0)
         const kept = [...this.#copies.keys()].filter((one) => one !== id && !replaces.includes(one))
         if (kept.length >= copies) throw this.#refuse('limit', `the box has ${copies} copies`)
         for (const one of replaces) this.#copies.delete(one)
         this.#copies.set(id, copy)
         this.#traffic.mostCopies = Math.max(this.#traffic.mostCopies, this.#copies.size)
-        return answerWithList()
+        return answer(undefined, 0)
       },
     }
-    return storage as Pick<MailboxStorage, 'list' | 'get'> as MailboxStorage
   }
 
   #refuse(reason: 'too-large' | 'limit', message: string): MailboxError {

@@ -10,7 +10,6 @@ import { room as name, report, server } from './visit.js'
 const pause = 4
 
 const query = new URLSearchParams(location.search)
-const withOptions = mailbox as (url: string, options: { changes: boolean }) => ReturnType<typeof mailbox>
 
 const room = await join(name, {
   defaults: '2027-01',
@@ -18,7 +17,7 @@ const room = await join(name, {
   create: !query.has('invited'),
   signaling: server,
   iceServers: [],
-  ...(!name.startsWith('plain') && { mailbox: withOptions(server, { changes: query.has('changes') }) }),
+  ...(!name.startsWith('plain') && { mailbox: mailbox(server, { changes: query.has('changes') }) }),
 })
 const provider = new ComityProvider(room, 'diary', new Doc())
 const { doc } = provider
