@@ -1,9 +1,10 @@
 /**
  * The start of a visit with a mailbox (X2). The host's look does not end until this page lets it, or a live leader
- * speaks. If a copy is ahead, the page has it forked. Otherwise the visit goes on as it would without a mailbox (N12).
+ * speaks. This file gathers the facts for `visitRules`, and takes their steps.
  */
 import type { MailboxParts } from '../client/page/mailbox.js'
-import type { VisitStart } from '../client/page/waiting/reopening.js'
+import type { GoingOn, VisitStart } from '../client/page/waiting/going-on.js'
+import { answerWithin, failingFor, type VisitFacts, visitRules, type Wait } from '../client/page/waiting/rules.js'
 import { knowsKeeper, type Surroundings, type Waiting } from '../client/page/waiting/waiting.js'
 import type { Progress } from '../contract/messages.js'
 import { elapsedAtMost, type Instant, type Timer } from '../shared/instant.js'
@@ -13,18 +14,10 @@ import { type Reader, VisitRecord } from './reader.js'
 
 /** Time between two looks that no event causes, ms. People do not notice a delay of that length. */
 const lookEvery = 250
-/** Signaling, and then a peer that it shows, get this long to answer, ms: as long as without a mailbox. */
-const answerWithin = 3_000
-/** A page that knows of a later copy waits this long for signaling, ms. Without an answer it can only carry that copy. */
-const answerWithinIfBehind = 15_000
 /** A pause of this length between two looks makes the last read worthless, ms: far more than a hidden page's timers take. */
 const sleptAfter = 10_000
 /** A fork that a member's answer has prevented is tried again after this long, ms, since each try sends probes. */
 const probeEvery = 3_000
-/** While signaling answers, a failing box is tried for this long, ms: a deploy, or the restart of a server (X7). */
-const failingFor = 15_000
-/** The pause between those tries, ms. Each is three requests. */
-const readAgainAfter = 500
 
 interface Read {
   /** What signaling showed before the read began. Empty if it had not answered. */
@@ -51,6 +44,7 @@ export class Opening implements VisitStart {
   /** The download under way. */
   progress: Progress | undefined
   readonly #parts: MailboxParts
+  readonly #goingOn: GoingOn
   readonly #box: Box
   readonly #reader: Reader
   readonly #events: { begun(): void; answered(): void }
@@ -65,6 +59,7 @@ export class Opening implements VisitStart {
 
   constructor(parts: MailboxParts, box: Box, reader: Reader, events: { begun(): void; answered(): void }) {
     this.#parts = parts
+    this.#goingOn = parts.peer.goingOn
     this.#box = box
     this.#reader = reader
     this.#events = events
@@ -79,17 +74,17 @@ export class Opening implements VisitStart {
   }
 
   get hasRoom(): boolean {
-    return this.#parts.reopening.hasRoom
+    return this.#goingOn.hasRoom
   }
 
   set hasRoom(hasRoom: boolean) {
-    this.#parts.reopening.hasRoom = hasRoom
+    this.#goingOn.hasRoom = hasRoom
   }
 
   begin(hasSlept?: boolean): void {
     const since = this.#now
     const trustedFrom = since + (hasSlept ? answerWithin : 0)
-    this.#parts.reopening.begin()
+    this.#goingOn.begin()
     this.#reader.visit = new VisitRecord()
     this.#box.listed = null
     this.#linked = []
@@ -108,13 +103,13 @@ export class Opening implements VisitStart {
   }
 
   answered(): void {
-    this.#parts.reopening.answered()
+    this.#goingOn.answered()
     if (this.#start) this.#start.trustedFrom = 0
     this.#events.answered()
     this.look()
   }
 
-  review(why: Waiting, surroundings: Surroundings): Waiting {
+  review(why: Waiting, surroundings: Surroundings, wait: Wait): Waiting {
     const start = this.#start
     const { dialing, obstacle, isUnsure } = surroundings
     const isPassed = start?.read.isPassed && !isUnsure && start.read.view === this.#viewOf(start, surroundings)
@@ -122,7 +117,7 @@ export class Opening implements VisitStart {
       const { refusal, loss, error } = this.#reader
       const message = why.reason === 'no-member' && !why.message && (refusal ?? loss ?? error)?.message
       if (message && !this.hasRoom) return { ...why, message }
-      return this.#parts.reopening.review(why, surroundings)
+      return this.#goingOn.review(why, surroundings, wait)
     }
     if (dialing.length > 0 && start.read.isDone) return { reason: 'unreachable', missing: dialing, ...obstacle }
     if (start.probeAt > 0 && why.reason !== 'loading') return why
@@ -149,38 +144,47 @@ export class Opening implements VisitStart {
       this.#answerFounders()
       return
     }
-    const [now, surroundings] = [this.#now, this.#parts.surroundings()]
-    const { answer, shown, isUnsure } = surroundings
     if (this.#lookedAt && elapsedAtMost(this.#lookedAt, connection.clock.now()) > sleptAfter) start.read.view = ''
     this.#lookLater()
+    const surroundings = this.#parts.surroundings()
+    const facts = this.#factsOf(start, surroundings)
+    // A page that signaling shows may have the room, and must not wait for the box.
+    const hasTried = start.read.isDone && (facts.failedAt === null || surroundings.shown.length > 0)
+    if (this.#box.listed !== null || hasTried || facts.isOffline || facts.knowsKeeper) this.#answerFounders()
+    const step = this.#goingOn.decide(visitRules, facts)
+    if (step === 'pass') this.#pass(start.read)
+    else if (step === 'read')
+      start.read = this.#read(
+        facts.isAnswered && facts.failedAt !== null ? start.read.view : this.#viewOf(start, surroundings),
+      )
+    else if (step === 'compare') {
+      const done = (): void => {
+        start.isActing = false
+      }
+      start.isActing = true
+      this.#compare(start, facts).then(done, done)
+    }
+  }
+
+  #factsOf(start: Start, surroundings: Surroundings): VisitFacts {
+    const { answer, shown, isUnsure = false } = surroundings
+    const [now, { read, since }, view] = [this.#now, start, this.#viewOf(start, surroundings)]
     start.answeredAt = answer ? (start.answeredAt ?? now) : null
     this.#triesSince ??= start.answeredAt
-    const isLate = now >= (start.answeredAt ?? start.since) + answerWithin
-    const isOffline = !answer && isLate && this.#box.listed === null
-    const isKept = knowsKeeper(surroundings)
-    const mayRecover = start.read.isDone && this.#mayRecover
-    // A page that signaling shows may have the room, and must not wait for the box.
-    const hasTried = start.read.isDone && (!mayRecover || shown.length > 0)
-    if (this.#box.listed !== null || hasTried || isOffline || isKept) this.#answerFounders()
-    if (isKept || isOffline) {
-      this.#pass(start.read)
-      return
-    }
-    if (mayRecover && answer) {
-      if (now >= this.#reader.readAt + readAgainAfter) start.read = this.#read(start.read.view)
-      return
-    }
-    const view = this.#viewOf(start, surroundings)
+    const isLate = now >= (start.answeredAt ?? since) + answerWithin
     const hasAll = answer === 'server' && view !== '' && shown.every((peerId) => this.#linked.includes(peerId))
-    if (isUnsure || !(hasAll || isLate)) return
-    // A peer may have put a copy and left since the last list.
-    if (view !== start.read.view) start.read = this.#read(view)
-    if (!start.read.isDone || start.isActing || !connection.status || now < start.probeAt) return
-    start.isActing = true
-    const done = (): void => {
-      start.isActing = false
+    return {
+      ...{ now, since, isLate, isUnsure, hasAll },
+      knowsKeeper: knowsKeeper(surroundings),
+      isAnswered: Boolean(answer),
+      isOffline: !answer && isLate && this.#box.listed === null,
+      failedAt: read.isDone && this.#mayRecover ? this.#reader.readAt : null,
+      isReadStale: view !== read.view,
+      isReadTrusted: read.view !== '',
+      isBusy: !read.isDone || start.isActing || !this.#parts.peer.connection.status || now < start.probeAt,
+      isLast: hasAll && shown.length === 0 && !this.#reader.error,
+      hasOnlyLog: false,
     }
-    this.#act(start, isLate, hasAll && shown.length === 0 && !this.#reader.error).then(done, done)
   }
 
   /** Whether the last read has failed, and it is too early to go on without the box. */
@@ -190,9 +194,9 @@ export class Opening implements VisitStart {
     return this.#triesSince === null || this.#now < this.#triesSince + failingFor
   }
 
-  /** `isLate`: the shown peers have had their time. `isLast`: the box was read after a server had shown no peer. */
-  async #act(start: Start, isLate: boolean, isLast: boolean): Promise<void> {
-    const { peer, surroundings, reasonAgainstFork } = this.#parts
+  /** Lets the worker compare its log with the copies, and takes the step that follows. */
+  async #compare(start: Start, facts: VisitFacts): Promise<void> {
+    const { peer, surroundings, links } = this.#parts
     const { read } = start
     const isValid = (): boolean =>
       start === this.#start && read === start.read && read.view === this.#viewOf(start, surroundings())
@@ -203,18 +207,18 @@ export class Opening implements VisitStart {
     const isBehind = hasCopies && (await follow(false))
     if (!isValid()) return
     this.hasRoom ||= hasCopies
-    if (!isBehind || (read.view === '' && this.#now >= start.since + answerWithinIfBehind)) {
-      this.#pass(read)
-      if (!isLast || start.hasForked || !this.hasRoom || peer.hasOtherLogs) return
+    const hasOnlyLog = !start.hasForked && this.hasRoom && !peer.hasOtherLogs
+    const step = this.#goingOn.decide(visitRules, { ...facts, now: this.#now, isBehind, hasOnlyLog })
+    if (step === 'pass' || step === 'fork') this.#pass(read)
+    if (step === 'fork') {
       start.hasForked = true
       // The host refuses if this peer has its quorum alone.
       peer.recover('never').catch(() => {})
-    } else if (read.view !== '' && (isLast || isLate)) {
-      if (await reasonAgainstFork()) start.probeAt = this.#now + probeEvery
-      else if (isValid()) {
-        start.hasForked = true
-        await follow(true)
-      }
+    } else if (step !== 'fork-copy') return
+    else if (await links()?.reasonAgainstFork()) start.probeAt = this.#now + probeEvery
+    else if (isValid()) {
+      start.hasForked = true
+      await follow(true)
     }
   }
 

@@ -226,9 +226,9 @@ const data: readonly RoomMutant[] = [
   },
   {
     name: 'a room reopens in the middle of a visit',
-    file: 'client/page/waiting/reopening.ts',
-    find: '!connection.keepsCalls',
-    replace: '!connection.attached',
+    file: 'client/page/waiting/going-on.ts',
+    find: 'connection.keepsCalls &&',
+    replace: 'connection.attached &&',
     cites: ['N12'],
     tests: { files: ['test/scenario/reopen.test.ts'], title: 'no second holder' },
   },

@@ -12,8 +12,8 @@ export const ruleMutants: readonly RoomMutant[] = [
   },
   {
     name: 'a page forks although no call waits',
-    file: 'client/page/waiting/waiting.ts',
-    find: ' || !(connection.isWaiting || (continueAfter && connection.isVisible))',
+    file: 'client/page/waiting/going-on.ts',
+    find: ' && (connection.isWaiting || (!!continueAfter && connection.isVisible))',
     replace: '',
     cites: ['N6'],
     tests: { files: ['test/scenario/waiting.test.ts'], title: 'leaves an idle page' },

@@ -13,6 +13,12 @@ export function startDebugLog(peer: PagePeer, write: (line: string) => void): vo
   peer.connection.watch({ type: 'log' }, (value) => {
     if (value.type === 'log') for (const { topic, text } of value.entries) log(topic, text)
   })
+  // A wait asks its rules four times a second, and mostly gets the same two.
+  let recent: string[] = []
+  peer.goingOn.log = (rule) => {
+    if (!recent.includes(rule)) log('rule', rule)
+    recent = [rule, recent[0] ?? '']
+  }
   peer.connection.listen({ ended: ({ message }) => log('end', message) })
   peer.onfailure(({ message }) => log('error', message))
 }

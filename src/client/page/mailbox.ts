@@ -2,17 +2,16 @@
 import type { ListingStorage } from '../../shared/mailbox.js'
 import type { Updates } from '../documents/documents.js'
 import type { PagePeer } from './peer.js'
-import type { VisitStart } from './waiting/reopening.js'
+import type { PageLinks } from './platform.js'
+import type { VisitStart } from './waiting/going-on.js'
 import type { Surroundings } from './waiting/waiting.js'
 
 /** What a mailbox gets when its peer is created. */
 export interface MailboxParts {
   readonly peer: PagePeer
-  /** How the page would begin its visits without a mailbox. */
-  readonly reopening: VisitStart
   surroundings(): Surroundings
-  /** As in `PageNetwork`. */
-  reasonAgainstFork(): Promise<string | null> | undefined
+  /** Those of the present life. */
+  links(): PageLinks | null | undefined
 }
 
 /** A Yjs document whose provider is connected. */

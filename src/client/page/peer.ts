@@ -27,8 +27,8 @@ import { Handles } from './life/handles.js'
 import { PageLife, type StartedLife } from './life/life.js'
 import type { MailboxParts, OpenMailbox } from './mailbox.js'
 import type { PagePlatform, PeerPort } from './platform.js'
+import { GoingOn, type VisitStart } from './waiting/going-on.js'
 import { PageRegistrar } from './waiting/registrar.js'
-import { Reopening, type VisitStart } from './waiting/reopening.js'
 import { type Surroundings, WaitWatch } from './waiting/waiting.js'
 
 /** Longest wait for a worker that is still starting, and for its answer after its own bound (M8), ms. */
@@ -55,6 +55,7 @@ export class PagePeer implements SharedRoom {
   readonly variables: PageVariables
   readonly documents: PageDocuments
   readonly waiting: WaitWatch
+  readonly goingOn: GoingOn
   readonly unmerged: PageUnmerged
   readonly mailbox: OpenMailbox | undefined
   settings: RoomSettings
@@ -111,29 +112,25 @@ export class PagePeer implements SharedRoom {
       others: this.#life?.members?.filter(({ peerId }) => peerId !== this.peerId) ?? [],
       ...(this.#life?.links?.peers ?? { shown: [], dialing: [] }),
     })
-    if (joining.partition === 'reopen') {
-      const reopening = new Reopening({
-        connection: this.connection,
-        surroundings,
-        goOn: () => this.recover('never'),
-        woke: () => {
-          this.#reopening?.begin(true)
-          this.#life?.links?.kick(true)
-        },
-      })
-      const reasonAgainstFork = () => this.#life?.links?.reasonAgainstFork()
-      const parts: MailboxParts = { peer: this, reopening, surroundings, reasonAgainstFork }
+    const reopens = joining.partition === 'reopen'
+    const woke = (): void => {
+      this.#reopening?.begin(true)
+      this.#life?.links?.kick(true)
+    }
+    this.goingOn = new GoingOn(this, surroundings, reopens ? woke : undefined)
+    if (reopens) {
+      const parts: MailboxParts = { peer: this, surroundings, links: () => this.#life?.links }
       this.mailbox = joining.mailbox?.open(parts as never) as OpenMailbox | undefined
-      this.#reopening = this.mailbox?.start ?? reopening
+      this.#reopening = this.mailbox?.start ?? this.goingOn
     }
     this.waiting = new WaitWatch({
       connection: this.connection,
       surroundings,
-      reopening: this.#reopening,
+      start: this.#reopening ?? this.goingOn,
+      reopens,
       isLocal: joining.until === 'local',
-      leaseIfContinuing: () => (this.partition === 'continue' && !this.isIdle ? this.settings.timing.lease : null),
+      continues: () => this.partition === 'continue' && !this.isIdle,
       continueAfter: joining.continueAfter,
-      goOn: () => this.recover('at-once'),
       warn,
       isLeft: () => this.isIdle,
     })

@@ -18,8 +18,8 @@ function watchFounder(isClaiming: () => boolean) {
   const watch = new WaitWatch({
     connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
     surroundings: () => ({ hasIdentity: true, others: [], shown: [], dialing: [], isClaiming: isClaiming() }),
-    leaseIfContinuing: () => null,
-    goOn: async () => {},
+    continues: () => false,
+    start: { review: (why) => why },
     warn: () => {},
     isLeft: () => false,
   })
@@ -63,9 +63,9 @@ it.each([
       shown: ['laptop'],
       dialing: [],
     }),
-    leaseIfContinuing: () => null,
+    continues: () => false,
     continueAfter: 2_000,
-    goOn: async () => {},
+    start: { review: (why) => why },
     warn: () => {},
     isLeft: () => false,
   })
@@ -86,9 +86,9 @@ it('with continueAfter, a page is loading while all voters are linked and elect 
   const watch = new WaitWatch({
     connection: { clock, listen: () => {}, status: { phase: 'joining' } } as unknown as RoomConnection,
     surroundings: () => ({ hasIdentity: true, others, shown: ['laptop'], dialing: [] }),
-    leaseIfContinuing: () => null,
+    continues: () => false,
     continueAfter: 2_000,
-    goOn: async () => {},
+    start: { review: (why) => why },
     warn: () => {},
     isLeft: () => false,
   })

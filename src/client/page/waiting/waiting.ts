@@ -1,13 +1,12 @@
-/**
- * Says why a page waits for its room, and lets a page with `partition: 'continue'` go on without
- * the missing members (N6).
- */
+/** Says why a page waits for its room. At each look, `going-on.ts` decides whether the page goes on. */
 import type { MemberRecord, Progress } from '../../../contract/messages.js'
 import type { ConnectionReason } from '../../../shared/failure.js'
 import type { Timer } from '../../../shared/instant.js'
 import { isKeeperId } from '../../../shared/keeper.js'
 import type { RoomConnection } from '../connection/connection.js'
 import type { Obstacle } from '../network/unreached.js'
+import type { VisitStart } from './going-on.js'
+import { answerWithin, type Wait } from './rules.js'
 
 /** Why the room is not ready. */
 export interface Waiting {
@@ -71,16 +70,15 @@ export function knowsKeeper({ isKept, keepers = [], others }: Surroundings): boo
 export interface WaitWatchOptions {
   readonly connection: RoomConnection
   surroundings(): Surroundings
-  /** The room's lease, ms, if the page has chosen `'continue'`; else null. */
-  leaseIfContinuing(): number | null
+  /** True if the page has chosen `'continue'`, and has a handle. */
+  continues(): boolean
   /** The page's option, ms. */
   readonly continueAfter?: number | undefined
-  /** Set with `partition: 'reopen'`. */
-  readonly reopening?: { review(why: Waiting, surroundings: Surroundings): Waiting } | undefined
+  readonly start: Pick<VisitStart, 'review'>
+  /** True with `partition: 'reopen'`. */
+  readonly reopens?: boolean
   /** True with `until: 'local'`. */
   readonly isLocal?: boolean
-  /** Begins a new history with the peers in reach. */
-  goOn(): Promise<unknown>
   warn(text: string): void
   /** True if all handles have left, and the peer only lingers. */
   isLeft(): boolean
@@ -94,14 +92,8 @@ const noteBefore = 1_000
 const showWithin = 2_000
 /** Time between two looks while the room is not ready, ms. People do not notice a delay of that length. */
 const lookEvery = 250
-/** A page that has seen no other peer goes on this long after its worker's start, ms. Signaling answers well before. */
-const aloneAfter = 3_000
-/** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
-const beyondLease = 5_000
 /** A majority has been silent for at least this long when the worker reports the loss of its quorum, ms. */
 const noticedAfter = 1_500
-/** With `continueAfter`, a refused attempt is repeated after this share of the wait so far: soon at first, then seldom. */
-const retryShare = 0.25
 /** A wait that usually ends by itself gets a warning after this long, ms: several times its usual length. */
 const slowAfter = 10_000
 
@@ -112,13 +104,7 @@ const remedies: Readonly<Record<Waiting['reason'], string>> = {
   loading: 'the disk or the link to its leader is slow',
 }
 
-interface Wait {
-  /** Its beginning, and the earliest time for the next attempt to go on: ms of monotonic time. */
-  readonly since: number
-  retryAt: number
-  /** Since when the majority is silent, as far as this page knows, ms of monotonic time. */
-  readonly silentSince: number
-  isAlone: boolean
+interface WatchedWait extends Wait {
   hasWarned: boolean
   timer: Timer
 }
@@ -127,7 +113,7 @@ export class WaitWatch {
   readonly #options: WaitWatchOptions
   /** Each listener, with what it has heard last. */
   readonly #listeners = new Map<(why: Waiting) => void, string>()
-  #wait: Wait | null = null
+  #wait: WatchedWait | null = null
   #download: Pick<Waiting, 'progress'> = {}
   /** When the present worker began to run, ms of monotonic time. */
   #workerAt = 0
@@ -177,7 +163,7 @@ export class WaitWatch {
   /** The worker runs. Signaling can show peers only from now on, and the download may have taken seconds. */
   workerStarted(): void {
     this.#workerAt = this.#options.connection.clock.now().monotonic
-    if (this.#wait) this.#wait.retryAt = this.#workerAt + aloneAfter
+    if (this.#wait) this.#wait.retryAt = this.#workerAt + answerWithin
   }
 
   stop(): void {
@@ -216,16 +202,15 @@ export class WaitWatch {
     wait.timer = connection.clock.after(lookEvery, () => this.#look())
     const surroundings = this.#options.surroundings()
     const found = this.#why(surroundings)
-    const isUsed = connection.isWaiting || !this.#options.isLeft()
-    const reviewed = (isUsed && this.#options.reopening?.review(found, surroundings)) || found
-    const why = found.reason === 'loading' ? { ...reviewed, ...this.#download } : reviewed
     // The log of a closed tab runs in this page's own worker, over a link in memory.
     const seesPeer = surroundings.shown.length > 0 || surroundings.others.some(({ link }) => link && link !== 'memory')
     wait.isAlone &&= !seesPeer
+    const isUsed = connection.isWaiting || !this.#options.isLeft()
+    const reviewed = isUsed ? this.#options.start.review(found, surroundings, wait) : found
+    const why = found.reason === 'loading' ? { ...reviewed, ...this.#download } : reviewed
     // Without a copy of the room, `loaded` and `synced` wait too.
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
     if (holdsUp && reviewed === found && !this.#options.isLeft()) this.#warnOnce(wait, why, surroundings)
-    if (why.reason !== 'loading') this.#goOnIfDue(wait, why)
     const shown = this.#withHint(why)
     const text = JSON.stringify(shown)
     for (const [listener, told] of [...this.#listeners]) {
@@ -237,8 +222,8 @@ export class WaitWatch {
 
   /** Says why a page with `'continue'` does not go on, if `continueAfter` would change that. */
   #withHint(why: Waiting): Waiting {
-    const { connection, leaseIfContinuing, continueAfter } = this.#options
-    if (why.reason !== 'no-quorum' || continueAfter || connection.isWaiting || leaseIfContinuing() === null) return why
+    const { connection, continues, continueAfter } = this.#options
+    if (why.reason !== 'no-quorum' || continueAfter || connection.isWaiting || !continues()) return why
     return { ...why, hint: "partition: 'continue' goes on only while a call waits, or with continueAfter" }
   }
 
@@ -281,7 +266,7 @@ export class WaitWatch {
     const missing = others.filter(({ role, connected }) => role === 'voter' && !connected).map(({ peerId }) => peerId)
     // The worker's look begins only when its second script has loaded, and an election may follow it.
     const isElecting = status?.phase === 'joining' && others.length > 0 && missing.length === 0
-    const isStarting = this.#options.continueAfter && (isElecting || monotonic < this.#workerAt + aloneAfter)
+    const isStarting = this.#options.continueAfter && (isElecting || monotonic < this.#workerAt + answerWithin)
     if (others.length + pagesShown > 0)
       return isStarting ? { reason: 'loading', missing: [] } : { reason: 'no-quorum', missing }
     return {
@@ -290,31 +275,14 @@ export class WaitWatch {
     }
   }
 
-  /** Goes on if the page has chosen that, needs the room, and has waited long enough. */
-  #goOnIfDue(wait: Wait, { reason }: Waiting): void {
-    const { connection, leaseIfContinuing, continueAfter, goOn } = this.#options
-    const lease = leaseIfContinuing()
-    if (lease === null || !(connection.isWaiting || (continueAfter && connection.isVisible))) return
-    const now = connection.clock.now().monotonic
-    // A page that has lost sight of all members would found an empty room, so it is in no hurry.
-    const hurries = continueAfter && reason !== 'no-member'
-    const dueAmongOthers = hurries ? wait.silentSince + continueAfter : wait.since + lease + beyondLease
-    if (now < Math.max(wait.retryAt, wait.isAlone ? wait.since + aloneAfter : dueAmongOthers)) return
-    wait.retryAt = now + lease
-    // The next attempt follows a refusal.
-    goOn().catch(() => {
-      if (continueAfter) wait.retryAt = now + Math.min(lease, (now - wait.since) * retryShare)
-    })
-  }
-
   /** Warns a page that does not listen. */
-  #warnOnce(wait: Wait, { reason, message }: Waiting, surroundings: Surroundings): void {
-    const { connection, leaseIfContinuing, continueAfter, warn } = this.#options
+  #warnOnce(wait: WatchedWait, { reason, message }: Waiting, surroundings: Surroundings): void {
+    const { connection, continues, continueAfter, warn } = this.#options
     const { status } = connection
     // A worker that looks for a leader is not slow. Its status soon tells what the room lacks.
     if (reason === 'loading' && status?.phase === 'joining' && !status.raftLeader) return
     const now = connection.clock.now().monotonic
-    const goesOnSoon = leaseIfContinuing() !== null && (wait.isAlone || continueAfter)
+    const goesOnSoon = continues() && (wait.isAlone || continueAfter)
     const endsByItself = reason === 'loading' || (reason === 'unreachable' && !message) || goesOnSoon
     if (wait.hasWarned || this.#listeners.size > 0 || (endsByItself && now < wait.since + slowAfter)) return
     wait.hasWarned = true
@@ -324,12 +292,10 @@ export class WaitWatch {
 
   /** The remedies for a missing majority that this page does not use yet. */
   #waysOut(surroundings: Surroundings): string {
-    const { isLocal, reopening, leaseIfContinuing } = this.#options
+    const { isLocal, reopens, continues } = this.#options
     const ways = [
       !isLocal && "until: 'local' reads the last known state",
-      reopening
-        ? 'room.recover() goes on without them'
-        : !leaseIfContinuing() && "partition: 'continue' works on alone",
+      reopens ? 'room.recover() goes on without them' : !continues() && "partition: 'continue' works on alone",
       knowsKeeper(surroundings)
         ? 'a keeper of this room may be down'
         : 'a keeper (comity signal --keep) is always online',

@@ -1,0 +1,128 @@
+/**
+ * When a page waits, reads its mailbox, or goes on without the missing members. Each table is a list of named rules.
+ * The first rule that applies decides, and without one the page waits. `going-on.ts` drives them, and the option `debug`
+ * names the rule that has fired. This file is pure, and all its times are ms of the page's monotonic clock.
+ *
+ * A page's worker can still refuse a fork, as does a missing member that answers through signaling (N3).
+ */
+
+export interface Rule<Facts, Step> {
+  readonly name: string
+  when(facts: Facts): unknown
+  readonly step: Step | 'wait'
+}
+
+/** Signaling, and then a peer that it shows, get this long to answer, ms. A member that is online has shown itself by then. */
+export const answerWithin = 3_000
+/** Other pages wait this much longer than a lease, ms, so that the leader of two voters goes on first (M2). */
+const beyondLease = 5_000
+
+/** One wait for the room. */
+export interface Wait {
+  readonly since: number
+  /** Since when the majority is silent, as far as this page knows. */
+  readonly silentSince: number
+  /** The page has seen no other peer in this wait. */
+  isAlone: boolean
+  /** The earliest time of the next attempt to go on. */
+  retryAt: number
+}
+
+/** A page whose room is not ready. */
+export interface WaitFacts extends Readonly<Wait> {
+  readonly now: number
+  readonly reason: 'no-quorum' | 'no-member' | 'unreachable' | 'loading'
+  /** With `'reopen'`, before the visit's first `ready`, if the browser has the room and knows no keeper: since when signaling answers. */
+  readonly answeredAt: number | null
+  /** With `'continue'`: a call waits, or the page has `continueAfter` and is visible. */
+  readonly continues: boolean
+  /** The room's lease and the page's option, as lengths. */
+  readonly lease: number
+  readonly continueAfter: number | undefined
+}
+
+/** `fork`: a new history from the log. `found`: the same, or a new room if no peer in reach has a log. */
+export const waitRules: readonly Rule<WaitFacts, 'fork' | 'found'>[] = [
+  { name: 'busy', when: (f) => f.reason === 'loading' || f.now < f.retryAt, step: 'wait' },
+  // N12
+  { name: 'reopen', when: (f) => f.answeredAt !== null && f.now >= f.answeredAt + answerWithin, step: 'fork' },
+  // N6
+  { name: 'pause', when: (f) => !f.continues, step: 'wait' },
+  { name: 'alone', when: (f) => f.isAlone && f.now >= f.since + answerWithin, step: 'found' },
+  { name: 'silence', when: (f) => !f.isAlone && f.now >= silentUntil(f), step: 'found' },
+]
+
+/** A page that has lost sight of all members would found an empty room, so it is in no hurry. */
+function silentUntil({ continueAfter, reason, silentSince, since, lease }: WaitFacts): number {
+  return continueAfter && reason !== 'no-member' ? silentSince + continueAfter : since + lease + beyondLease
+}
+
+/** A refused attempt is repeated after these shares of the wait so far: soon at first, then seldom, since each sends probes. */
+const retryShare = { reopen: 0.1, continue: 0.25 } as const
+/** The longest pause between two attempts to reopen, ms. A person waits for them. */
+const retryMax = 5_000
+
+/** When the attempt after one with these facts is due. `endedAt` is undefined while that one is under way. */
+export function retryTime(facts: WaitFacts, endedAt?: number, isRefused?: boolean): number {
+  const { now, answeredAt, lease, continueAfter, since } = facts
+  if (answeredAt !== null) return (endedAt ?? Infinity) + Math.min(retryMax, (now - answeredAt) * retryShare.reopen)
+  return now + Math.min(lease, isRefused && continueAfter ? (now - since) * retryShare.continue : lease)
+}
+
+/** A page that knows of a later copy waits this long for signaling, ms. Without an answer it can only work on from its disk. */
+const answerWithinIfBehind = 15_000
+/** While signaling answers, a failing box is tried for this long, ms: a deploy, or the restart of a server (X7). */
+export const failingFor = 15_000
+/** The pause between those tries, ms. Each is three requests. */
+const readAgainAfter = 500
+
+/** A page with a mailbox, from the start of a visit until its room is ready (X2). */
+export interface VisitFacts {
+  readonly now: number
+  readonly since: number
+  readonly knowsKeeper: boolean
+  readonly isAnswered: boolean
+  /** Signaling has had `answerWithin`, or if it has answered, the peers that it shows. */
+  readonly isLate: boolean
+  /** The server's list may lack a page that has yet to dial again. */
+  readonly isUnsure: boolean
+  /** A server has answered in this visit, and each peer that it shows is linked. */
+  readonly hasAll: boolean
+  /** Neither signaling nor the box has answered in time. */
+  readonly isOffline: boolean
+  /** When the last read has failed, if the box is still to be tried. */
+  readonly failedAt: number | null
+  /** Signaling has shown other peers since the last read began. One of them may have put a copy and left. */
+  readonly isReadStale: boolean
+  /** That read has begun after signaling had answered. */
+  readonly isReadTrusted: boolean
+  /** A read, a comparison or a pause between two probes is under way, or the worker is starting. */
+  readonly isBusy: boolean
+  /** Whether the visit has to go on from the leading copy. Undefined until the worker has compared. */
+  readonly isBehind?: boolean
+  /** The box was read after a server had shown no peer. */
+  readonly isLast: boolean
+  /** This browser has the room in one log, and the page has not asked for a fork in this visit. */
+  readonly hasOnlyLog: boolean
+}
+
+/** `pass`: the visit goes on as without a mailbox, by `waitRules`. `fork` also passes. */
+export type VisitStep = 'read' | 'compare' | 'pass' | 'fork' | 'fork-copy'
+
+export const visitRules: readonly Rule<VisitFacts, VisitStep>[] = [
+  { name: 'keeper', when: (f) => f.knowsKeeper, step: 'pass' },
+  { name: 'offline', when: (f) => f.isOffline, step: 'pass' },
+  { name: 'box-fails', when: (f) => f.isAnswered && f.now >= (f.failedAt ?? Infinity) + readAgainAfter, step: 'read' },
+  { name: 'box-has-failed', when: (f) => f.isAnswered && f.failedAt !== null, step: 'wait' },
+  { name: 'peers-may-come', when: (f) => f.isUnsure || !(f.hasAll || f.isLate), step: 'wait' },
+  { name: 'stale-read', when: (f) => f.isReadStale, step: 'read' },
+  { name: 'busy', when: (f) => f.isBusy, step: 'wait' },
+  { name: 'uncompared', when: (f) => f.isBehind === undefined, step: 'compare' },
+  { name: 'last-visitor', when: (f) => passes(f) && f.isLast && f.hasOnlyLog, step: 'fork' },
+  { name: 'no-later-copy', when: passes, step: 'pass' },
+  { name: 'later-copy', when: (f) => f.isReadTrusted && (f.isLast || f.isLate), step: 'fork-copy' },
+]
+
+function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
+  return !isBehind || (!isReadTrusted && now >= since + answerWithinIfBehind)
+}
