@@ -153,10 +153,7 @@ export class Opening implements VisitStart {
     if (this.#box.listed !== null || hasTried || facts.isOffline || facts.knowsKeeper) this.#answerFounders()
     const step = this.#goingOn.decide(visitRules, facts)
     if (step === 'pass') this.#pass(start.read)
-    else if (step === 'read')
-      start.read = this.#read(
-        facts.isAnswered && facts.failedAt !== null ? start.read.view : this.#viewOf(start, surroundings),
-      )
+    else if (step === 'read') start.read = this.#read(this.#viewOf(start, surroundings))
     else if (step === 'compare') {
       const done = (): void => {
         start.isActing = false
