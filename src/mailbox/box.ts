@@ -3,6 +3,7 @@ import type { MailboxGround } from '../client/page/mailbox.js'
 import type { Clock } from '../shared/instant.js'
 import { replacesMax } from '../shared/mailbox.js'
 import { MailboxError } from './error.js'
+import { contentOfNote, Notes } from './notes.js'
 import { type BoxKeys, type Content, contentBytesMax, type Flaw, idOf, seal, unseal } from './seal.js'
 
 /** A read fails after this many tries. Two more outlast a proxy's hiccup, or a copy that is replaced meanwhile. */
@@ -27,6 +28,9 @@ export class Box {
   lost: Copy | undefined
   /** The number of ids in the last list. The caller may set it to null, to learn of the next list. */
   listed: number | null = null
+  /** As of the last read. They are not among `copies`. */
+  notes: Notes = new Notes()
+  #notes = new Map<string, Copy>()
   readonly #ground: MailboxGround
   readonly #clock: Clock
   readonly #onListed: () => void
@@ -122,9 +126,21 @@ export class Box {
     return { replaces, listed }
   }
 
+  /** Tells later visits that this browser's work is too large for the box. Call it after a read. */
+  async leaveNote(browser: string): Promise<void> {
+    if (!this.notes.lack(browser)) return
+    const content = contentOfNote({ browser, at: this.#clock.now().wall })
+    const bytes = (await this.#ground.outside(seal(content, (await this.#keys).key))) as Uint8Array
+    await this.#ground.storage.put(this.#name, await this.#ground.outside(idOf(bytes)), bytes, this.notes.endedBy())
+  }
+
   #show(step: number, copies: Map<string, Copy | Flaw>, before: Copy | undefined): void {
     if (step < this.#steps.shown) return
     this.#steps.shown = step
+    this.#notes = new Map([...copies].filter((one): one is [string, Copy] => Boolean(Object(one[1]).content?.note)))
+    for (const id of this.#notes.keys()) copies.delete(id)
+    const notes = [...this.#notes].flatMap(([id, { content }]) => (content.note ? [[id, content.note] as const] : []))
+    this.notes = new Notes(notes, this.#clock.now().wall)
     this.copies = copies
     const [latest] = this.sound.sort((one, other) => other.content.generation - one.content.generation)
     const isKept = !before || copies.has(before.id) || (latest?.content.generation ?? 0) > before.content.generation
@@ -144,7 +160,7 @@ export class Box {
   }
 
   async #load(id: string): Promise<Copy | Flaw> {
-    const known = this.copies.get(id) ?? (id === this.#last?.id && this.#last)
+    const known = this.copies.get(id) ?? this.#notes.get(id) ?? (id === this.#last?.id && this.#last)
     if (known) return known
     const download = this.#downloads.get(id) ?? this.#download(id).finally(() => this.#downloads.delete(id))
     this.#downloads.set(id, download)

@@ -4,7 +4,8 @@ import { ComityError } from '../client/errors.js'
  * - `unreachable`: the storage does not answer, or has failed.
  * - `no-mailbox`: the address answers, but has no mailboxes.
  * - `denied`: the server refuses this page's origin, token or user.
- * - `too-large`: the room's copy has more bytes than the server takes, or than a page unpacks.
+ * - `too-large`: the room's copy has more bytes than the server takes, or than a page unpacks. Another
+ *   browser's note in the box says so too.
  * - `limit`: another limit of the server, which the message names.
  * - `damaged`: a copy is torn or altered.
  * - `lost`: the box has lost a copy, as when its server was restored from a backup.

@@ -5,7 +5,7 @@ import { roomKeysOf } from '../shared/secret.js'
 import { ComityProvider } from '../yjs/index.js'
 import { MailboxError } from './index.js'
 import { idOf, keysOf, seal } from './seal.js'
-import { planTrip, TestStorage } from './test-trip.js'
+import { planTrip, sealAs, TestStorage } from './test-trip.js'
 
 /** Ann has written a key and a document, and then Ben a key. `earlier` is the box between the two. */
 async function afterTwoVisits() {
@@ -68,11 +68,8 @@ describe('[X1] a box in a bad state', () => {
   it.each(['format', 'letter'])('a copy with a newer %s is named, and never replaced', async (part) => {
     const { storage, secret, enter, network } = await afterTwoVisits()
     const { key } = await keysOf('trip', (await roomKeysOf('trip', secret))?.linkKey)
-    const bytes = (await seal(
-      { generation: 99, stamp: '', letter: Uint8Array.of(1), documents: [] },
-      key,
-    )) as Uint8Array
-    if (part === 'format') bytes[0] = 2
+    const content = { generation: 99, stamp: '', letter: Uint8Array.of(1), documents: [] }
+    const bytes = (await (part === 'format' ? sealAs(3, Uint8Array.of(1), key) : seal(content, key))) as Uint8Array
     const id = await idOf(bytes)
     storage.copies = new Map([[id, bytes]])
     const ben = await enter('ben')
@@ -84,6 +81,14 @@ describe('[X1] a box in a bad state', () => {
       2,
       { ann: 1, ben: 1, more: 1 },
     ])
+  })
+
+  it('a copy that claims a later version without a seal is damaged, and is replaced', async () => {
+    const { storage, visit } = await afterTwoVisits()
+    const bytes = new Uint8Array(40).fill(9)
+    storage.copies.set(await idOf(bytes), bytes)
+    expect(await visit('cat', async ({ status }) => status.current.error)).toMatchObject({ reason: 'damaged' })
+    expect(storage.copies.size).toBe(1)
   })
 
   it('a refused copy leaves the last one in place, and the page names the limit', async () => {

@@ -23,8 +23,6 @@ export class Reader {
   error: ComityError | undefined
   /** The box has a copy that this page can neither read nor replace. */
   refusal: ComityError | undefined
-  /** The box has had a damaged copy, or has lost one. */
-  loss: MailboxError | undefined
   /** When the last read ended, ms of monotonic time. */
   readAt = 0
   /** Settles with the last read. */
@@ -35,12 +33,28 @@ export class Reader {
   readonly #changed: () => void
   /** The copies whose documents the page has. */
   readonly #opened = new WeakSet<Copy>()
+  #loss: MailboxError | undefined
+  readonly #noted = new MailboxError(
+    'too-large',
+    'a browser has work that was too large for the mailbox. It arrives when that browser is online',
+  )
 
   constructor(parts: MailboxParts, box: Box, documents: MailedDocuments, changed: () => void) {
     this.#parts = parts
     this.#box = box
     this.#documents = documents
     this.#changed = changed
+  }
+
+  /** The box has had a damaged copy, has lost one, or has the note of a browser whose work it has refused. */
+  get loss(): MailboxError | undefined {
+    return this.#loss ?? (this.#box.notes.warn(this.browser) ? this.#noted : undefined)
+  }
+
+  /** The id of this page's browser. Empty until the page has a room. */
+  get browser(): string {
+    const { members, peerId } = this.#parts.peer
+    return members.find((member) => member.peerId === peerId)?.browserId ?? ''
   }
 
   /** The copies that the host has not got, in the order of their rank. */
@@ -112,9 +126,9 @@ export class Reader {
       this.refusal = undefined
       const remedy = 'Work that only this copy had arrives when a member that has it returns'
       if (flaws.includes('damaged'))
-        this.loss ??= new MailboxError('damaged', `a copy in the mailbox is damaged. ${remedy}`)
+        this.#loss ??= new MailboxError('damaged', `a copy in the mailbox is damaged. ${remedy}`)
       else if (this.#box.lost)
-        this.loss ??= new MailboxError('lost', `the mailbox has lost its latest copy, or was set back. ${remedy}`)
+        this.#loss ??= new MailboxError('lost', `the mailbox has lost its latest copy, or was set back. ${remedy}`)
     }
     this.#changed()
   }

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encode } from '../shared/codec.js'
 import { contentBytesMax, keysOf, seal, unseal } from './seal.js'
+import { sealAs } from './test-trip.js'
 
 const { box, key } = await keysOf('trip', new Uint8Array(32).fill(1))
 const contents = fc.record(
@@ -15,15 +16,7 @@ const contents = fc.record(
   { noNullPrototype: true },
 )
 
-/** What a member with the key and other code could store. */
-async function withSoundSeal(packed: Uint8Array): Promise<Uint8Array> {
-  const head = new Uint8Array(13).fill(1)
-  const algorithm = { name: 'AES-GCM', additionalData: head.slice(0, 1), iv: head.slice(1) }
-  return new Uint8Array([
-    ...head,
-    ...new Uint8Array(await crypto.subtle.encrypt(algorithm, key, new Uint8Array(packed))),
-  ])
-}
+const withSoundSeal = (packed: Uint8Array) => sealAs(1, packed, key)
 
 describe('[X1] the reader of copies', () => {
   it('opens what was sealed, and nothing that is cut or changed', () =>
@@ -34,7 +27,7 @@ describe('[X1] the reader of copies', () => {
         const changed = bytes.map((byte, i) => (i === at ? byte ^ bits : byte))
         expect(await unseal(bytes, key)).toEqual(content)
         expect(await unseal(bytes.slice(0, at), key)).toBe('damaged')
-        expect(await unseal(changed, key)).toBe((changed[0] as number) > 1 ? 'newer' : 'damaged')
+        expect(await unseal(changed, key)).toBe('damaged')
       }),
     ))
 

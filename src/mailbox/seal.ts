@@ -6,7 +6,7 @@ import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
 import * as v from 'valibot'
 import { decode, encode } from '../shared/codec.js'
 
-/** The version of the format. A page never replaces a copy with a higher one. */
+/** The version of the format. A page never replaces a copy with a higher one, which has to keep this seal. */
 const copyVersion = 1
 /** The length of GCM's nonce, bytes. It is random, which is safe for four billion copies of one room. */
 const nonceBytes = 12
@@ -24,6 +24,15 @@ export interface Content {
   readonly stamp: string
   readonly letter: Uint8Array
   readonly documents: readonly (readonly [name: string, updates: readonly Uint8Array[]])[]
+  /** Only in a copy that stands for a note, and has no room. */
+  readonly note?: Note | undefined
+}
+
+/** Says that a browser has work that is too large for the box. */
+export interface Note {
+  readonly browser: string
+  /** When it was written, ms since 1970. */
+  readonly at: number
 }
 
 /** Why a copy does not open. */
@@ -41,6 +50,7 @@ const contentSchema = v.object({
   stamp: v.string(),
   letter: bytesSchema,
   documents: v.array(v.tuple([v.string(), v.array(bytesSchema)])),
+  note: v.optional(v.object({ browser: v.string(), at: v.number() })),
 })
 
 /** `linkKey` is that of a private room, which no guest has. An open room derives its keys from its name alone. */
@@ -71,9 +81,10 @@ export async function seal(content: Content, key: CryptoKey): Promise<Uint8Array
 
 /** Takes any bytes, and never rejects. */
 export async function unseal(bytes: Uint8Array, key: CryptoKey): Promise<Content | Flaw> {
-  if ((bytes[0] ?? 0) > copyVersion) return 'newer'
   try {
     const packed = await crypto.subtle.decrypt(algorithmOf(bytes), key, bytes.subarray(1 + nonceBytes) as BufferSource)
+    // The seal covers the version, so only a member can claim a later one.
+    if ((bytes[0] ?? 0) > copyVersion) return 'newer'
     const plain = await through(new DecompressionStream('deflate'), new Uint8Array(packed))
     return plain ? v.parse(contentSchema, decode(plain, itemsMax)) : 'too-large'
   } catch {

@@ -120,9 +120,21 @@ export class Sender {
   /** Puts what is sealed, within this call. Rejects with `MailboxError`. */
   async send(): Promise<void> {
     if (!this.#parcel) return
-    const sent = this.#send(this.#parcel)
+    const sent = this.#noting(this.#send(this.#parcel))
     this.#sending = sent.catch(() => {})
     await sent
+  }
+
+  /** Otherwise the next visitor would take the box's last copy for all work. */
+  async #noting(step: Promise<void>): Promise<void> {
+    try {
+      await step
+    } catch (error) {
+      // The page tries again, and so does the note.
+      if ((error as MailboxError).reason === 'too-large')
+        await this.#box.leaveNote(this.#reader.browser).catch(() => {})
+      throw error
+    }
   }
 
   async #send(parcel: Parcel): Promise<void> {
@@ -170,7 +182,7 @@ export class Sender {
     if (changes.made > changes.sealed && this.#now >= sealAt) {
       // A follower's copy lies beside the sender's. A new sender replaces the copy of the last one.
       if (!sender && this.#hasFollowed) await this.#readAgain()
-      await this.#seal()
+      await this.#noting(this.#seal())
       if (this.#parcel?.copy === null || this.#now >= dueAt) await this.send()
       return 0
     }
@@ -219,7 +231,8 @@ export class Sender {
     if (this.#reader.lacksLead) return this.#reader.take().then(() => this.changed())
     const { letter, stamp, covered, isWhole, reached } = written
     const listed = [...covered, ...own].filter((id) => box.copies.has(id))
-    const replaces = [...new Set([...listed, ...box.idsWith('damaged'), ...own.reverse()])]
+    const notes = box.notes.endedBy(isWhole ? this.#reader.browser : undefined)
+    const replaces = [...new Set([...listed, ...box.idsWith('damaged'), ...notes, ...own.reverse()])]
     const documents = this.#documents.version
     const isThere = box.sound.some(({ id, content }) => content.stamp === stamp && replaces.every((one) => one === id))
     const isNeeded = !isThere || documents !== this.#savedDocuments || box.lost !== undefined || this.#owesCopy

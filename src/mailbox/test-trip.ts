@@ -34,6 +34,13 @@ export class TestStorage implements MailboxStorage {
   }
 }
 
+/** What a member with the key and other code could store. */
+export async function sealAs(version: number, packed: Uint8Array, key: CryptoKey): Promise<Uint8Array> {
+  const head = new Uint8Array(13).fill(version)
+  const algorithm = { name: 'AES-GCM', additionalData: head.slice(0, 1), iv: head.slice(1) }
+  return new Uint8Array(Buffer.concat([head, Buffer.from(await crypto.subtle.encrypt(algorithm, key, packed.slice()))]))
+}
+
 export async function planTrip(where: string | MailboxStorage = '/signal', options: NetworkOptions = {}) {
   const network = createNetwork({ latency: 10, ...options })
   const secret = await createSecret('trip')
