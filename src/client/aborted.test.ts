@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events'
 import { expect, it } from 'vitest'
 import { whenAborted } from './aborted.js'
 import { ObservableValue } from './observable.js'
@@ -38,4 +39,19 @@ it('such an abort ends a subscription', async () => {
   value.set(2)
   await Promise.resolve()
   expect(told).toEqual([1])
+})
+
+it('the waits on one signal share one listener, since Node warns of more than ten', () => {
+  const controller = new AbortController()
+  const listeners = () => getEventListeners(controller.signal, 'abort').length
+  const called = new Set<number>()
+  const wait = () => Array.from({ length: 20 }, (_, i) => whenAborted(controller.signal, () => called.add(i)))
+  const ended = wait()
+  for (const stop of ended) stop()
+  expect(listeners()).toBe(0)
+  const stops = wait()
+  for (const stop of [...ended, ...stops.slice(2)]) stop()
+  expect(listeners()).toBe(1)
+  controller.abort()
+  expect([...called]).toEqual([0, 1])
 })

@@ -1,17 +1,33 @@
+/** The waits on each signal. They share one listener, since Node warns of more than ten. */
+const waits = new WeakMap<AbortSignal, readonly [runs: Set<() => void>, unlisten: () => void]>()
+
 /**
  * Calls `run` when the signal aborts. Returns a function that ends this. A listener of the page can
  * stop the event before it arrives here, but not that of a dependent signal, so both are observed
- * and `run` may be called twice.
+ * and `run` may be called twice. It must not throw.
  */
 export function whenAborted(signal: AbortSignal, run: () => void): () => void {
+  const [runs, unlisten] = waits.get(signal) ?? listen(signal)
+  runs.add(run)
+  return () => runs.delete(run) && runs.size === 0 && unlisten()
+}
+
+function listen(signal: AbortSignal): readonly [Set<() => void>, () => void] {
+  const runs = new Set<() => void>()
+  const runAll = (): void => {
+    for (const run of [...runs]) if (runs.has(run)) run()
+  }
   const dependent = AbortSignal.any?.([signal])
-  const runWeakly = callWeakly(new WeakRef(run))
-  signal.addEventListener('abort', run)
-  dependent?.addEventListener('abort', runWeakly)
-  return () => {
-    signal.removeEventListener('abort', run)
+  const runWeakly = callWeakly(new WeakRef(runAll))
+  const unlisten = (): void => {
+    waits.delete(signal)
+    signal.removeEventListener('abort', runAll)
     dependent?.removeEventListener('abort', runWeakly)
   }
+  signal.addEventListener('abort', runAll)
+  dependent?.addEventListener('abort', runWeakly)
+  waits.set(signal, [runs, unlisten])
+  return [runs, unlisten]
 }
 
 /** Node never collects a dependent signal that has a listener, so that listener must not keep a room. */

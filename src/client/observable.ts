@@ -224,7 +224,7 @@ export class ObservableValue<T> implements Observable<T> {
 export class LoadableValue<T> extends ObservableValue<T> implements Loadable<T> {
   #resolve!: () => void
   #reject!: (error: unknown) => void
-  readonly #loaded: Promise<void> = new Promise((resolve, reject) => {
+  readonly loaded: Promise<void> = new Promise((resolve, reject) => {
     this.#resolve = resolve
     this.#reject = reject
   })
@@ -233,11 +233,7 @@ export class LoadableValue<T> extends ObservableValue<T> implements Loadable<T> 
     super(placeholder)
     this.hasValue = false
     // Most pages only subscribe, and never look at this promise.
-    this.#loaded.catch(() => {})
-  }
-
-  get loaded(): Promise<void> {
-    return this.#loaded
+    this.loaded.catch(() => {})
   }
 
   get isLoaded(): boolean {

@@ -29,6 +29,14 @@ export class Observation<T> extends LoadableValue<T> {
     this.#initial = initial
     this.#scope = scope
     this.#feed = feed
+    const { loaded } = this
+    // The getter replaces an own property, so a spread of the view has it.
+    Object.defineProperty(this, 'loaded', {
+      get: () => {
+        this.#isAwaited = true
+        return loaded
+      },
+    })
     this.#keep()
   }
 
@@ -38,11 +46,6 @@ export class Observation<T> extends LoadableValue<T> {
    */
   get placeholder(): T {
     return this.#isAwaited ? super.current : this.#initial
-  }
-
-  override get loaded(): Promise<void> {
-    this.#isAwaited = true
-    return super.loaded
   }
 
   override get current(): T {

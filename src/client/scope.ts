@@ -70,7 +70,7 @@ export class Scope {
     whenNoQuorum?: WhenNoQuorum,
   ): Promise<AnswerTo<K>> {
     const answer = this.ask({ type: 'write', command: command as Command }, whenNoQuorum)
-    const settled = this.kind === 'app' ? this.connection.unsaved.add({ scope: this }) : null
+    const settled = this.kind === 'app' ? this.connection.unsaved.add({ scope: this, command }) : null
     try {
       return (await answer) as AnswerTo<K>
     } finally {

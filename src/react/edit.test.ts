@@ -2,6 +2,8 @@
 /** What becomes of the letters in a `useEdit` field, in rooms with `defaults`. */
 import { createElement as h } from 'react'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { everyNth } from '../../test/thorough.js'
+import { editKey } from '../index.js'
 import { createNetwork } from '../testing/index.js'
 import { type EditView, RoomProvider, useEdit } from './index.js'
 import { render } from './test-render.js'
@@ -61,9 +63,9 @@ describe.each(['an outage', 'a merge', 'an outage before the first letter'])('[S
   })
 
   it.each([undefined, 700])("leaves another page's text, and keeps the draft, with idle: %s", async (idle) => {
-    const { field, room, run, type, stored } = await typeThrough('of Ben', idle)
+    const { field, run, type, stored } = await typeThrough('of Ben', idle)
     expect([await run(field.finish()), await stored(), field.value]).toEqual([false, 'of Ben', 'of Ben'])
-    expect(field.draft ?? room.unmerged.current[0]?.value).toContain(sentence.slice(0, 26))
+    expect(field.draft).toBe(sentence)
     await type('!')
     expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'of Ben!', undefined])
   })
@@ -103,8 +105,86 @@ it('does not bring a deleted key back before `finish`', async () => {
   await run(ben.store.delete('k'))
   await type('es', 3_000)
   expect([field.state, await run(field.finish()), await stored()]).toEqual(['lost', false, undefined])
+  expect([field.value, field.draft]).toEqual(['', 'es'])
   await type('new')
   expect(await stored()).toBe('new')
+})
+
+it.each(everyNth([10, 400, 0, 30, 50], 3))(
+  'takes the next message after Enter, with keys %i ms apart',
+  async (pause) => {
+    const { network, room, field, run, type, stored } = await open()
+    for (const message of ['one', 'two', 'three']) {
+      await type(message, pause || 1)
+      expect(field.value).toBe(message)
+      void room.store.delete('k')
+      await network.advance(pause)
+    }
+    await type('four')
+    expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'four', undefined])
+  },
+)
+
+it('saves what is typed right after the holder that refused it has left', async () => {
+  const { network, ben, field, run, type, stored } = await open()
+  const his = editKey<string>(ben.store, 'k')
+  his.update(() => 'of Ben')
+  await type('a', 300)
+  expect(field).toMatchObject({ state: 'refused', holder: 'Ben', value: 'of Ben', draft: 'a' })
+  void his.finish()
+  await network.advance(300)
+  await type('!')
+  expect([await run(field.finish()), await stored()]).toEqual([true, 'of Ben!'])
+})
+
+describe.each(['a write', 'a deletion', 'many writes'])('letters that cross %s', (crossing) => {
+  const letters = 'abcdefghijklmnopqrstuvwxyz'
+  /** The time from Ben's call to Ann's first letter, ms. A round trip takes 40, and her letters are 10 apart. */
+  const instants = everyNth([5, -45, -25, -15, -5, 0, 15, 25, 45, 85], 5)
+
+  it.each(['a value', 'a function'])('are saved or in `draft`, if `set` gets %s', async (form) => {
+    const { network, ben, field, run, stored } = await open()
+    const write = (text: string) => void (crossing === 'a deletion' ? ben.store.delete('k') : ben.store.set('k', text))
+    const type = (letter: string) => {
+      field.set(form === 'a value' ? field.value + letter : (text) => text + letter)
+      if (crossing === 'many writes' && field.state === 'refused') write(`BEN ${at} ${letters.indexOf(letter)}`)
+    }
+    // The lock does not keep out a plain write, so Ben's may replace letters that were saved before it.
+    let saved = ''
+    void (async () => {
+      for await (const change of ben.store.watch('k')) if (change.type === 'set') saved += change.value
+    })()
+    let at = 0
+    for (at of instants) {
+      await run(ben.store.set('k', `${at}>`))
+      saved = ''
+      const calls = [...letters].map((letter, i) => ({ time: at + 10 * i, call: () => type(letter) }))
+      calls.push({ time: 0, call: () => write(`BEN ${at}`) })
+      for (const [i, { time, call }] of calls.sort((a, b) => a.time - b.time).entries()) {
+        call()
+        await network.advance((calls[i + 1]?.time ?? time) - time || 1)
+      }
+      const [isSaved, text = ''] = [await run(field.finish()), await stored()]
+      const kept = isSaved ? saved : field.draft
+      expect(
+        [...letters].filter((letter) => !kept?.includes(letter)),
+        `at ${at} ms`,
+      ).toEqual([])
+      expect(field.value).toBe(text)
+      if (!isSaved) expect(text).not.toMatch(/[a-z]/)
+    }
+  })
+})
+
+it("shows the other page's text after a pause, and then saves again", async () => {
+  const { network, ben, field, run, type, stored } = await open()
+  void ben.store.set('k', 'of Ben')
+  await type('mine')
+  expect(field).toMatchObject({ state: 'refused', value: 'mine', draft: 'mine' })
+  await network.advance(2_000)
+  expect(field).toMatchObject({ value: 'of Ben', draft: 'mine' })
+  await type('!')
+  expect([await run(field.finish()), await stored(), field.draft]).toEqual([true, 'of Ben!', undefined])
 })
 
 it('frees the lock `idle` ms after the last key, and begins again at the next', async () => {

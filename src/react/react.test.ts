@@ -15,6 +15,7 @@ import {
   useRoom,
   useStatus,
   useVariable,
+  useVariables,
   useWaiting,
 } from './index.js'
 import { eventually, render } from './test-render.js'
@@ -214,6 +215,7 @@ it.each([
   ['useRoom', () => useRoom()],
   ['useStatus', () => useStatus()],
   ['useWaiting', () => useWaiting()],
+  ['useVariables', () => useVariables('v/')],
   ['useVariable', () => useVariable('v', { initial: 0 })],
   ['useLock', () => useLock('x')],
   ['useChannel', () => useChannel('c')],

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { serveGuests } from '../guests/index.js'
 import { createSecret, editKey, type Room } from '../index.js'
 import { createNetwork, type TestNetwork, type TestPage } from '../testing/index.js'
-import { RoomProvider, useBarrier, useEdit, useEntries, usePresence, useStore } from './index.js'
+import { RoomProvider, useBarrier, useEdit, useEntries, usePresence, useStore, useVariables } from './index.js'
 import { eventually, render } from './test-render.js'
 
 let network: TestNetwork
@@ -149,4 +149,37 @@ it('a loop of writes under useEntries fills no Map for each write', async () => 
   expect(now().size).toBe(200)
   await Promise.all(writes)
   expect(insertions / writes.length).toBeLessThan(20)
+})
+
+it('a spread view has `loaded` and `subscribe`', async () => {
+  await other.store.set('k', 1)
+  for (const view of [own.store.observe('k'), own.store.observeAll('k'), own.locks.observe('k')]) {
+    const copy = { ...view }
+    expect(copy).toMatchObject({ loaded: expect.any(Promise), subscribe: view.subscribe })
+    await copy.loaded
+    expect(view.isLoaded).toBe(true)
+  }
+})
+
+it('`useVariables` follows a list, keeps it over renders with inline options, and changes its prefix', async () => {
+  let prefix = 'tag/'
+  await other.variable('tag/b').set([2])
+  await network.settle()
+  const conflict = () => ({ merge: (a: number[], b: number[]) => [...new Set([...a, ...b])].sort() })
+  const hook = mount(() => useVariables<number[]>(prefix, { conflict: conflict() }))
+  const shows = (items: object) => eventually(() => expect(hook.now()).toEqual(new Map(Object.entries(items))))
+  expect(hook.now()).toBeUndefined()
+  await shows({ b: [2] })
+  const first = hook.now()
+  hook.again()
+  expect(hook.now()).toBe(first)
+  await Promise.all([own.variable('tag/a').set([1]), other.variable('tag/a').set([3])])
+  await shows({ a: [1, 3], b: [2] })
+  expect([...(hook.now()?.keys() ?? [])]).toEqual(['a', 'b'])
+  expect(hook.now()?.get('b')).toBe(first?.get('b'))
+  await other.variable('tag/b').delete()
+  await shows({ a: [1, 3] })
+  prefix = 'empty/'
+  hook.again()
+  await shows({})
 })

@@ -1,12 +1,14 @@
 import { useMemo, useReducer } from 'react'
 import type { ConflictStrategy } from '../client/variables/conflict.js'
 import type { RoomVariable, Variable, VariableOptions, VariableSaved } from '../client/variables/variable.js'
+import type { AnyKey, Given, PrefixOf, Under, Unnamed } from '../shared/register.js'
 import { useRoomFor } from './context.js'
 import { useLatest } from './latest.js'
 import { useObservable } from './observable.js'
 import { useInsertionEffect } from './react-package.js'
 
 type Setter<T> = (next: T | ((now: T) => T)) => Promise<VariableSaved>
+type ListOptions<T> = Pick<VariableOptions<T>, 'conflict' | 'until'>
 type Functions = Record<string, (...parts: unknown[]) => unknown>
 
 /** The room has an object for each `initial` of a variable. These are of a component's first and latest render. */
@@ -40,6 +42,29 @@ export function useVariable<T>(
   const { first } = objects
   const [ofFirst, ofLatest] = [useObservable(first), useObservable(variable)]
   return [sourceOf({ first, latest: variable }) === first ? ofFirst : ofLatest, set, first.isLoaded]
+}
+
+/**
+ * The values of all variables with this prefix, as `room.variables` has them: by their names without the prefix, and
+ * in the order of those. Undefined until they have loaded. An unchanged value stays the same object.
+ *
+ * Throws `MissingProviderError`, and as `room.variables` does.
+ */
+export function useVariables<T = Unnamed<'variables'>>(
+  prefix: AnyKey<T>,
+  options?: ListOptions<Given<'variables', T>>,
+): ReadonlyMap<string, Given<'variables', T>> | undefined
+/** The same for names that `Register` declares. */
+export function useVariables<P extends string>(
+  prefix: PrefixOf<'variables', P>,
+  options?: ListOptions<Under<'variables', P>>,
+): ReadonlyMap<string, Under<'variables', P>> | undefined
+export function useVariables<T>(prefix: string, options?: ListOptions<T>): ReadonlyMap<string, T> | undefined {
+  const room = useRoomFor('useVariables')
+  const conflict = useSteadyStrategy(prefix, options?.conflict)
+  const list = room.variables<T>(prefix, conflict === undefined ? options : { ...options, conflict })
+  const items = useObservable(list)
+  return list.isLoaded ? items : undefined
 }
 
 /** An inline function is new at each render, and would make a new variable with a new value each time. */

@@ -3,7 +3,7 @@ import { build } from 'esbuild'
 import { compile } from 'svelte/compiler'
 import { root } from '../../scripts/tree.js'
 import { blockOf } from '../recipes/blocks.js'
-import { expect, test } from './kit.js'
+import { expect, openTab, test } from './kit.js'
 
 const svelte = `<script>
   import { SvelteSet } from 'svelte/reactivity'
@@ -146,4 +146,28 @@ test("the guide's recipes for Svelte and Vue draw whole transactions, and an unm
   await page.evaluate('unmountAll()')
   await expect.poll(() => page.evaluate(`kit.room.store.get('closed')`)).toMatchObject({ value: 2 })
   expect(errors).toEqual([])
+})
+
+test("a field on useEdit goes on after Enter, and keeps each letter beside another tab's write", async ({
+  context,
+}) => {
+  const [ben, { page }] = [await openTab(context), await openTab(context)]
+  await ben.join('field')
+  await page.addScriptTag({ type: 'module', url: '/test/browser/pages/field.ts' })
+  const input = page.locator('input')
+  await input.click()
+  await page.keyboard.type('one\ntwo\nthree')
+  await expect.poll(() => Promise.all([ben.get('sent'), ben.get('text')])).toEqual(['two', 'three'])
+  await input.blur()
+
+  // The dialog halts the page in its first letter, so that it has not heard of Ben's write.
+  await page.evaluate(() => addEventListener('input', () => alert(), { capture: true, once: true }))
+  page.once('dialog', (dialog) => ben.set('text', 'of Ben').then(() => dialog.accept()))
+  await input.press('End')
+  const letters = 'abcdefghijklmnopqrstuvwxyz'
+  await page.keyboard.type(letters, { delay: 20 })
+  await input.blur()
+  await expect(page.locator('output')).toHaveText(`three${letters}`)
+  await expect(input).toHaveValue('of Ben')
+  expect(await ben.get('text')).toBe('of Ben')
 })

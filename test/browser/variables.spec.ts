@@ -255,3 +255,17 @@ test('a resolve that keeps both texts has each once beside a page of 0.8.0', asy
       .poll(() => text.evaluate(({ versions }) => versions.map(({ value }) => value).sort()))
       .toEqual(['ab', 'ba'])
 })
+
+test("an app's own plain events, such as `new Event('storage')`, throw in no listener", async ({ context }) => {
+  const page = await enter(context, 'plain events')
+  await set(page, 'title', 'before')
+  const errors = await page.evaluate(() => {
+    const errors: string[] = []
+    addEventListener('error', ({ message }) => errors.push(message))
+    const types = 'storage online offline pageshow visibilitychange resume beforeunload securitypolicyviolation message'
+    for (const type of types.split(' ')) for (const target of [window, document]) target.dispatchEvent(new Event(type))
+    return errors
+  })
+  expect(errors).toEqual([])
+  expect(await set(page, 'title', 'after')).toMatchObject({ ok: true })
+})

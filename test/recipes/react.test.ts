@@ -73,6 +73,16 @@ it('the agenda has one editor at a time, counts each like, and goes on when both
   for (const { until } of [mine, theirs]) await until('Likes: 2Finish item 2')
 })
 
+it('the shopping list gets an item, and its tick reaches the other page', async () => {
+  const list = React.createElement(await component('Shopping'))
+  const [mine, theirs] = [renderIn(own, list), renderIn(other, list)]
+  await mine.until('Add milk')
+  mine.element.querySelector('button')?.click()
+  await theirs.until('milkAdd milk')
+  theirs.element.querySelector('input')?.click()
+  await eventually(() => expect(mine.element.querySelector('input')?.checked).toBe(true))
+})
+
 it('the agenda tells a person who enters after the first click that she joins the next round', async () => {
   const agenda = React.createElement(await component('Agenda'))
   const finishOf = ({ element }: View) => element.querySelectorAll('button')[1]

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { RoomLeftError, type Variable } from '../../src/index.js'
 import type { SimTab } from '../../src/simulation/tab.js'
 import { blockOf, failing, failure, itRunsEveryBlock, RecipeStory, threeTabs } from './harness.js'
@@ -224,6 +224,78 @@ it('a card that is deleted during an offline edit does not come back as a title 
   await story.until(() => [a, b, c].every((tab) => names(tab) === `${kept},${kept}/column,${kept}/title`), 60_000)
   for (const { cards } of [ann, benAgain]) expect(cards()).toEqual([{ title: 'Renamed', column: 'done' }])
   expect(everShown.filter(({ title, column }) => !title || !column)).toEqual([])
+})
+
+describe('the to-do list', () => {
+  type Todo = { id: string; text: string; isDone: boolean }
+  type Names = Record<
+    'add' | 'edit' | 'remove' | 'undo' | 'move' | 'emptyBin',
+    (...parts: unknown[]) => Promise<unknown>
+  >
+
+  /** Ann and Ben have the items a, b and c, and are apart. */
+  async function apart(seed: string) {
+    const { story, a, b, c } = await threeBrowsers(seed)
+    const open = async (tab: SimTab) => {
+      let todos: Todo[] = []
+      const show = (now: Todo[]) => {
+        todos = now
+      }
+      const result = '{ add, edit, remove, undo, move, emptyBin }'
+      const names = await story.run<Names>(tab, blockOf(manual, "'todo/'"), { show }, result)
+      const texts = () => todos.map(({ text, isDone }) => text + (isDone ? '!' : '')).join(' ')
+      return { ...names, ids: () => todos.map(({ id }) => id), texts }
+    }
+    const [ann, ben] = [await open(a), await open(b)]
+    const all = (...calls: Promise<unknown>[]) => story.settle(Promise.all(calls))
+    await all(...['a', 'b', 'c'].map((text) => ann.add(text)))
+    await story.until(() => ben.texts() === 'a b c')
+    story.cutOff(b, [a, c])
+    const meet = async (other = ben) => {
+      story.heal()
+      await story.until(() => ann.texts() === other.texts(), 60_000)
+      return ann.texts()
+    }
+    return { story, a, b, ann, ben, open, all, meet, ids: ann.ids() }
+  }
+
+  it('keeps an edit and a move through a deletion and its undo in the other browser', async () => {
+    const { b, ann, ben, open, all, meet, ids } = await apart('undo')
+    await all(ann.remove(ids[0]), ann.remove(ids[1]), ben.edit(ids[0], 'text', 'A'), ben.move(ids[1], 2))
+    await all(ann.add('d'))
+    expect([ann.texts(), ben.texts()]).toEqual(['c d', 'A c b'])
+    await all(ann.undo(ids[0]), ann.undo(ids[1]), ann.edit(ids[0], 'isDone', true), ann.move(ids[2], 0))
+    expect(ann.texts()).toBe('c a! b d')
+    b.reload()
+    expect(await meet(await open(b))).toMatch(/^c A! (b d|d b)$/)
+  })
+
+  it('keeps an edited item deleted until a later undo, and frees the variables of the bin', async () => {
+    const { story, a, b, ann, ben, all, meet, ids } = await apart('bin')
+    await all(ann.remove(ids[0]))
+    await all(ann.emptyBin())
+    await all(ann.remove(ids[2]), ben.edit(ids[0], 'text', 'A'), ben.edit(ids[2], 'text', 'C'), ben.move(ids[2], 0))
+    expect(await meet()).toBe('b')
+    await all(ann.undo(ids[2]))
+    await story.until(() => ann.texts() === 'C b' && ben.texts() === 'C b')
+    await all(ann.remove(ids[2]))
+    await all(ann.emptyBin())
+    const names = (tab: SimTab) => [...tab.page.room.variables('todo/').current.keys()].join()
+    await story.until(() => names(a) === ids[1] && names(b) === ids[1])
+  })
+
+  it('moves an item between two that were added apart, and again and again into one gap', async () => {
+    const { ann, ben, all, meet, ids } = await apart('order')
+    await all(ann.add('x'), ben.add('y'))
+    expect(await meet()).toMatch(/^a b c (x y|y x)$/)
+    await all(ann.move(ids[0], 3))
+    expect(ann.texts()).toMatch(/^b c (x a y|y a x)$/)
+    for (let moves = 0; moves < 60; moves++) {
+      const [first, second, third, ...rest] = ann.ids()
+      await all(ann.move(third, 1))
+      expect(ann.ids()).toEqual([first, third, second, ...rest])
+    }
+  })
 })
 
 it('tags and clicks lose nothing, and a text is asked about until a dialog answers', async () => {

@@ -1,6 +1,6 @@
 /** Edits in rooms with `defaults`, with a fault at each instant of a round trip (S18). */
-import { describe, expect, it } from 'vitest'
-import { editKey } from '../../src/index.js'
+import { describe, expect, it, vi } from 'vitest'
+import { editKey, type Store } from '../../src/index.js'
 import { everyNth } from '../thorough.js'
 import { abroad, accepted, get, lease, night, ready, set, visit } from './apart.js'
 import { Story } from './story.js'
@@ -135,6 +135,83 @@ describe('[S18] an edit', () => {
       expect([edit.state, edit.draft]).toEqual(['lost', isSaved ? undefined : 'of Ann'])
     })
   })
+})
+
+describe("[S18] an edit outlasts its page's own deletion", () => {
+  let messages = 0
+  const deletions: Record<string, (store: Store) => Promise<unknown>> = {
+    delete: (store) => store.delete('k'),
+    transact: (store) => store.transact({ then: [{ set: 'sent', value: ++messages }, { delete: 'k' }] }),
+    then: (store) => store.transact({ compare: [{ key: 'k', exists: true }], then: [{ delete: 'k' }] }),
+    else: (store) => store.transact({ compare: [{ key: 'k', exists: false }], then: [], else: [{ delete: 'k' }] }),
+  }
+  /** The pause between two calls, ms. */
+  const pauses = [0, 500, 20, 40, 50, 80, 100]
+
+  describe.each(Object.entries(deletions))('by %s', (name, remove) => {
+    it.each(
+      everyNth(
+        pauses.flatMap((pause) => [
+          [pause, 1],
+          [pause, 0],
+        ]),
+        7,
+      ),
+    )('%i ms apart, after %i changes', async (pause, changes) => {
+      const { story, ben, room } = await meet(`own ${name} ${pause}`)
+      const edit = editKey<string>(room.store, 'k')
+      const type = (letter: string) => () => edit.update((text = '') => text + letter)
+      const clear = () => void remove(room.store)
+      for (const call of [...(changes ? [type('a')] : []), clear, type('b'), clear, type('c'), type('d')]) {
+        call()
+        if (pause) await story.pass(pause)
+      }
+      expect([await story.settle(edit.finish()), await get(story, ben, 'k')]).toEqual([true, 'cd'])
+    })
+  })
+
+  it.each(['before an outage', 'in an outage', 'before a merge'])('%s', async (when) => {
+    const { story, ann, ben, cy, room } = await meet(when)
+    const edit = editKey<string>(room.store, 'k', resume)
+    // A deletion that has waited past its lock's lease may reject.
+    let left = ''
+    const clearIf = (now: boolean) => now && void room.store.delete('k').catch(() => (left = 'sent'))
+    edit.update(() => 'sent')
+    await story.pass(500)
+    clearIf(when === 'before an outage')
+    await story.pass(500)
+    story.cutOff(ann, [ben, cy])
+    clearIf(when === 'in an outage')
+    await story.pass(1.5 * lease)
+    if (when === 'before a merge') await story.settle(room.recover(accepted), 30_000)
+    await story.pass(1_000)
+    clearIf(when === 'before a merge')
+    await set(story, ben, 'another key', 'of Ben')
+    story.heal()
+    await story.pass(2 * lease)
+    edit.update((text = '') => `${text}next`)
+    expect([await story.settle(edit.finish()), await get(story, ben, 'k')]).toEqual([true, `${left}next`])
+  })
+
+  it("and is still lost to another page's", async () => {
+    const { story, ben, room } = await meet('both')
+    const edit = editKey<string>(room.store, 'k')
+    await story.settle(room.store.delete('k'))
+    edit.update(() => 'again')
+    await story.pass(500)
+    await story.settle(ben.page.room.store.delete('k'))
+    await story.pass(500)
+    expect([edit.state, String(edit.error)]).toEqual(['lost', expect.stringContaining('was deleted')])
+  })
+})
+
+it('many waiting changes of an edit print no warning in Node', async () => {
+  const { story, ben, room } = await meet('many')
+  const warn = vi.spyOn(process, 'emitWarning')
+  const edit = editKey<string>(room.store, 'k')
+  for (let i = 0; i < 30; i++) edit.update(() => `${i}`)
+  expect([await story.settle(edit.finish()), await get(story, ben, 'k'), warn.mock.calls]).toEqual([true, '29', []])
+  warn.mockRestore()
 })
 
 describe("[S15] a write in a visit's first seconds outlasts `leave()`", () => {

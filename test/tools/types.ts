@@ -52,12 +52,15 @@ export async function compileDeclared(project: Project, tsc: string): Promise<vo
 }
 
 const library = `import { join, type Store } from 'comity'
-import { useChannel, useVariable } from 'comity/react'
+import { useChannel, useVariable, useVariables } from 'comity/react'
 
 export * from 'comity'
 export * from 'comity/react'
 export type { Register } from 'comity/react'
 export const useShared = useVariable
+export const useList = useVariables
+export const wrap = (store: Store) => (...[key, options]: Parameters<Store['observe']>) => store.observe(key, { ...options })
+export const optionsOf = (...[, options]: Parameters<Store['observeAll']>) => options
 export const useMessages = useChannel
 export const viewsOf = (store: Store, keys: string[]) => [keys.map(store.observe, store), keys.map(store.observeAll, store)]
 

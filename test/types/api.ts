@@ -23,6 +23,7 @@ import {
   type Responder,
   type Room,
   type Semaphore,
+  type Store,
   type Value,
   type Variable,
   type VariableVersion,
@@ -609,4 +610,18 @@ export async function variableMap(room: Room): Promise<void> {
   items.current.set('a', { name: 'Ann', since: new Date() })
   // @ts-expect-error half a person
   await items.get('a').set({ name: 'Ann' })
+}
+
+/** A wrapper spreads and reads the options of a view, and `map` passes an index in their place. */
+export function wrapping(store: Store, keys: string[], index: number): Pick<Store, 'observe' | 'observeAll'> {
+  void [keys.map(store.observe, store), keys.map(store.observeAll, store), store.observe('key', index)]
+  // @ts-expect-error a text is no options
+  store.observe('key', 'optimistic')
+  // @ts-expect-error a misspelt option
+  store.observe('key', { optimistc: true })
+  return {
+    observe: (key, options) => store.observe(key, { optimistic: true, ...options }),
+    observeAll: (prefix, options) =>
+      store.observeAll(prefix, typeof options === 'number' ? {} : { optimistic: !options?.optimistic }),
+  }
 }

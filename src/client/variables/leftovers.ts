@@ -68,7 +68,8 @@ export class Leftovers {
       }
     }
     const onStorage = ({ key, newValue }: StorageEvent) => {
-      if (key !== null) look(key, newValue)
+      // Apps dispatch a plain `Event` of this type, which has no key.
+      if (key) look(key, newValue)
     }
     addEventListener('storage', onStorage)
     try {
