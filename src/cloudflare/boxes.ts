@@ -2,9 +2,10 @@
  * Mailboxes in the SQLite of a Durable Object. The runtime holds each answer back until the writes before it are
  * durable. Written rows are the scarce quota, so there is no index, and a copy takes over the rows of those it replaces.
  */
-import { dayMs } from '../signaling/mailbox/limits.js'
+import { dayMs, type Limits } from '../signaling/mailbox/limits.js'
 import { MailboxRefusal } from '../signaling/mailbox/refusal.js'
-import type { BoxStore } from '../signaling/mailbox/store.js'
+import { type BoxStore, unusedLine } from '../signaling/mailbox/store.js'
+import { SqlDays } from './days.js'
 import type { ObjectStorage } from './platform.js'
 
 /** The most bytes of a copy in one row. Cloudflare allows a row 2 MB. */
@@ -23,12 +24,14 @@ type BoxRow = { readonly box: string; readonly usedAt: number; readonly copies: 
 type Copy = { readonly id: string; readonly bytes: number; readonly pieces: readonly number[] }
 
 export class SqlBoxes implements BoxStore {
+  readonly days: SqlDays
   readonly #storage: ObjectStorage
   readonly #unusedMs: number
   #hasTables = false
 
   /** Runs no statement, so that an object with a spent quota still starts. */
-  constructor(storage: ObjectStorage, unusedMs: number) {
+  constructor(storage: ObjectStorage, { unusedMs, addressBytesPerDay }: Limits) {
+    this.days = new SqlDays(storage, addressBytesPerDay)
     this.#storage = storage
     this.#unusedMs = unusedMs
   }
@@ -50,6 +53,10 @@ export class SqlBoxes implements BoxStore {
 
   async sizes(box: string): Promise<Map<string, number>> {
     return new Map(copiesOf(this.#rowOf(box)).map(({ id, bytes }) => [id, bytes]))
+  }
+
+  async countBoxes(prefix: string): Promise<number> {
+    return this.#rowsWhere('box > ? AND box < ?', prefix, `${prefix}g`).length
   }
 
   async get(box: string, id: string): Promise<Uint8Array | undefined> {
@@ -106,7 +113,7 @@ export class SqlBoxes implements BoxStore {
         pieces.push(...rows.map((row) => row.id))
       }
       this.#deletePieces(free)
-      // A repeated copy keeps its place in the order of arrival (X7).
+      // A repeated copy keeps its place in the order of arrival (X5).
       const all = new Map(copies.filter((copy) => copy.id === id || kept.includes(copy)).map((copy) => [copy.id, copy]))
       all.set(id, { id, bytes: bytes.length, pieces })
       this.#run('REPLACE INTO boxes VALUES (?, ?, ?)', box, Date.now(), JSON.stringify([...all.values()]))
@@ -120,16 +127,26 @@ export class SqlBoxes implements BoxStore {
     if (row && now - row.usedAt >= everyMs) this.#run('UPDATE boxes SET usedAt = ? WHERE box = ?', now, row.box)
     if (now - Number(this.readNote('expiredAt')) < everyMs) return
     this.writeNote('expiredAt', String(now))
-    this.#deleteWhere('usedAt < ? AND box != ? LIMIT ?', now - this.#unusedMs - everyMs, ownBox, expiringMax)
+    const unused = this.#deleteWhere(
+      'usedAt < ? AND box != ? LIMIT ?',
+      now - this.#unusedMs - everyMs,
+      ownBox,
+      expiringMax,
+    )
+    for (const { box } of unused) console.warn(`comity signaling: ${unusedLine(box, this.#unusedMs)}`)
+    this.days.expire(now)
   }
 
-  #deleteWhere(condition: string, ...values: unknown[]): void {
+  /** Returns the deleted rows. */
+  #deleteWhere(condition: string, ...values: unknown[]): BoxRow[] {
+    const rows = this.#rowsWhere(condition, ...values)
     this.#storage.transactionSync(() => {
-      for (const row of this.#rowsWhere(condition, ...values)) {
+      for (const row of rows) {
         this.#deletePieces(copiesOf(row).flatMap(({ pieces }) => pieces))
         this.#run('DELETE FROM boxes WHERE box = ?', row.box)
       }
     })
+    return rows
   }
 
   #deletePieces(ids: readonly number[]): void {

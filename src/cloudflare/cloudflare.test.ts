@@ -127,3 +127,32 @@ it.each([true, false])(
     expect([onEnd.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0])
   },
 )
+
+it.each([
+  ['at once', 0, true],
+  ['much later', 240_000, false],
+])('[X2] after a deploy under an idle browser, a visitor who comes %s', async (_, laterMs, waits) => {
+  vi.useFakeTimers()
+  let note = ''
+  const writeNote = vi.fn((_: string, text: string) => {
+    note = text
+  })
+  const visit = (peerId: string) => {
+    const { raw, socket, fire } = openSocket()
+    const service = startSignaling({ readNote: () => note, writeNote }, readOptions({}), () => {})
+    service.accept(socket, { url: '/signal', headers: {}, address: '127.0.0.1' })
+    fire('message', { data: JSON.stringify(enterMessage('room', peerId)) })
+    return { fire, answer: JSON.parse(raw.send.mock.calls[0]?.[0]) }
+  }
+  const { fire } = visit('ada')
+  writeNote.mockClear()
+  for (let count = 0; count < 65; count++) {
+    await vi.advanceTimersByTimeAsync(20_000)
+    fire('message', { data: pingFrame })
+  }
+  expect(writeNote.mock.calls.length).toBeLessThanOrEqual(11)
+  const deployedAt = Date.now()
+  vi.clearAllTimers()
+  vi.setSystemTime(deployedAt + laterMs)
+  expect('unsureMs' in visit('ben').answer).toBe(waits)
+})

@@ -50,9 +50,10 @@ class ServerObject implements Fetcher {
 
   constructor(storage: ObjectStorage, settings: Settings) {
     this.#settings = settings
-    this.#boxes = new SqlBoxes(storage, settings.mailboxLimits.unusedMs)
+    this.#boxes = new SqlBoxes(storage, settings.mailboxLimits)
     this.#mailboxes = new MailboxHandler({
       store: this.#boxes,
+      days: this.#boxes.days,
       limits: settings.mailboxLimits,
       sha256,
       admit: (request, room) => admitToMailbox({ users: null, keeper: null }, settings.authorize, request, room),

@@ -1,6 +1,7 @@
 /** One run of the signaling service, from an object's first socket until it has neither sockets nor rooms. */
 import { TokenBucket } from '../signaling/bucket.js'
 import { settleMsDefault } from '../signaling/protocol.js'
+import { attendeesOf } from '../signaling/rooms/attendance.js'
 import { MemoryBackend } from '../signaling/rooms/memory-backend.js'
 import type { SavedRooms } from '../signaling/rooms/state-file.js'
 import type { Member } from '../signaling/server/connection.js'
@@ -12,6 +13,11 @@ import type { Settings } from './options.js'
 const lookEveryMs = 5_000
 /** The writes of the rooms. The rate is that of Node's state file, so that a crowd that dials again causes few writes. */
 const savePace = { perSecond: 5, burst: 20 }
+
+/** While browsers are in rooms, the note of the rooms is written at least this often, ms: 60 rows an hour. */
+const renewEveryMs = 120_000
+/** The browsers of an older note are gone, ms: its run has ended over a minute ago, and they would have dialed again. */
+const staleAfterMs = renewEveryMs + 60_000
 
 type Notes = Pick<SqlBoxes, 'readNote' | 'writeNote'>
 
@@ -37,6 +43,7 @@ export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => vo
     ice: () => (servers.length > 0 ? { servers } : null),
   })
   const timer = setInterval(() => {
+    if (note.isDue) save()
     if (service.connections > 0 || backend.count().rooms > 0) return
     clearInterval(timer)
     clearTimeout(saveTimer)
@@ -51,17 +58,27 @@ export function startSignaling(boxes: Notes, settings: Settings, onEnd: () => vo
 class RoomsNote {
   readonly #boxes: Notes
   #written = ''
+  /** When the note has to be written although nothing has changed, ms since 1970. */
+  #dueAt = Number.POSITIVE_INFINITY
   #isFailing = false
 
   constructor(boxes: Notes) {
     this.#boxes = boxes
   }
 
+  get isDue(): boolean {
+    return Date.now() >= this.#dueAt
+  }
+
   /** Null if the storage fails. One that takes no write now may also have missed rooms of the last run. */
   read(): SavedRooms | null {
     try {
       const text = this.#boxes.readNote('rooms')
-      const saved: SavedRooms = text ? JSON.parse(text) : { ids: [], kept: [] }
+      // A run begins with its first visitor, who may come long after a deploy. A note of 0.11.0 has no time.
+      const { writtenAt = Date.now(), ...stored }: SavedRooms & { writtenAt?: number } = text
+        ? JSON.parse(text)
+        : { ids: [], kept: [] }
+      const saved = Date.now() - writtenAt > staleAfterMs ? { ...stored, attendees: [] } : stored
       this.write(saved)
       return this.#isFailing ? null : saved
     } catch (error) {
@@ -73,9 +90,10 @@ class RoomsNote {
   /** Never throws, so that people still meet. The service's next sweep tries again. */
   write(rooms: SavedRooms): void {
     const text = JSON.stringify(rooms)
-    if (text === this.#written) return
+    if (text === this.#written && !this.isDue) return
     try {
-      this.#boxes.writeNote('rooms', text)
+      this.#boxes.writeNote('rooms', JSON.stringify({ ...rooms, writtenAt: Date.now() }))
+      this.#dueAt = attendeesOf(rooms).length > 0 ? Date.now() + renewEveryMs : Number.POSITIVE_INFINITY
       this.#written = text
       this.#isFailing = false
     } catch (error) {

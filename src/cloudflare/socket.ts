@@ -5,7 +5,7 @@
 import { EventEmitter } from 'node:events'
 import { closeCodes, type Refusal, refusals } from '../signaling/protocol.js'
 import type { SignalingLimits } from '../signaling/server/limits.js'
-import type { ServerSocket } from '../signaling/server/server-socket.js'
+import { abnormalCloseCode, type ServerSocket } from '../signaling/server/server-socket.js'
 import { FrameQueue } from '../signaling/server/server-stream.js'
 import { type Frame, pingFrame } from '../signaling/stream-frame.js'
 import type { RuntimeSocket } from './platform.js'
@@ -40,7 +40,7 @@ export class WorkerSocket extends EventEmitter implements ServerSocket {
       this.#onFrame(typeof data === 'string' ? data : new Uint8Array(data)),
     )
     socket.addEventListener('close', ({ code }) => this.#onClose(code))
-    socket.addEventListener('error', () => this.terminate())
+    socket.addEventListener('error', () => this.#end(abnormalCloseCode, closeCodes.lost, ''))
   }
 
   send(frame: Frame): void {

@@ -8,6 +8,7 @@ import {
   type RequestHead,
   uploadBytesPerMsMin,
 } from '../signaling/mailbox-protocol.js'
+import type { Target } from './address.js'
 import { MailboxError, type MailboxReason } from './error.js'
 
 /** A request fails after this long without a byte, ms. TCP has repeated a lost segment several times by then. */
@@ -29,7 +30,7 @@ export interface Answer {
 
 /** Calls `fetch` before it returns. Rejects only with `MailboxError`, also for a refusal. */
 export async function post(
-  url: string,
+  { url, ...login }: Target,
   head: RequestHead,
   copy?: Uint8Array,
   onProgress?: OnProgress,
@@ -50,7 +51,7 @@ export async function post(
   const init = { method: 'POST', credentials: 'include', referrerPolicy: 'origin', signal: stop.signal } as const
   // Chromium copies an array for an attached debugger, in one long task. A closing page hands its few bytes over directly.
   const sent = body.length > keepaliveQuota ? new Blob([body as BlobPart]) : (body as BodyInit)
-  const send = (keepalive: boolean): Promise<Response> => fetch(url, { ...init, body: sent, keepalive })
+  const send = (keepalive: boolean): Promise<Response> => fetch(url, { ...init, ...login, body: sent, keepalive })
   keptAlive += kept
   try {
     // The server may just have closed an idle socket, or the app's own beacons may have used up the quota.

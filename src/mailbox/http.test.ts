@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { type AnswerHead, headLine, mailboxContentType, mailboxRefusals } from '../signaling/mailbox-protocol.js'
 import { type HttpStorageOptions, httpStorage, keepaliveMax } from './http.js'
+import { mailbox } from './index.js'
 
 const [box, id] = ['b'.repeat(32), 'a'.repeat(64)]
 const fetch = vi.fn<(url: string, init: RequestInit) => Promise<Response>>()
@@ -44,7 +45,48 @@ test('[X5] a request that meets a closed socket is repeated once', async () => {
   expect(fetch).toHaveBeenCalledTimes(4)
 })
 
+test.each([
+  ['./signal', 'https://localhost/app/signal'],
+  ['signal', 'https://localhost/app/signal'],
+  ['../signal', 'https://localhost/signal'],
+  [' wss://localhost/signal', 'https://localhost/signal'],
+  ['wss://ann:sesame@localhost:8/signal', 'https://localhost:8/signal'],
+])('[X5] the address %j is taken, also in a render without a page, and needs no preflight', async (url, target) => {
+  expect(mailbox(url).url).toBe(url)
+  vi.stubGlobal('document', { baseURI: 'https://localhost/app/' })
+  vi.stubGlobal('location', { origin: 'https://localhost' })
+  await open({ url }).list(box)
+  expect(fetch.mock.lastCall?.[0]).toBe(`${target}?comity-mailbox=1`)
+  expect(fetch.mock.lastCall?.[1].headers).toBeUndefined()
+})
+
+test.each([
+  'ftp://ann:sesame@localhost',
+  'ann:sesame@localhost',
+  'wss://ann:open/sesame@localhost',
+  'ftp://localhost?key=sesame',
+])('[X5] the address %j is refused without its secret', (url) => {
+  expect(() => mailbox(url)).toThrow(/^where: .*localhost/)
+  expect(() => mailbox(url)).not.toThrow('sesame')
+})
+
 describe('[X5] a put', () => {
+  test.each([
+    ['answers a list', true],
+    ['is down', false],
+  ])("that fails without an answer names a proxy's limit only if the server %s", async (_, isUp) => {
+    // A browser hides the 413 of another origin, since it has no header of CORS.
+    fetch.mockImplementation(async (_, { body }) => {
+      if (isUp && !(body instanceof Blob)) return answer({ ids: [] })
+      throw new TypeError('Failed to fetch')
+    })
+    const error = await open()
+      .put(box, id, new Uint8Array(2_000_000), [])
+      .catch((error: unknown) => error)
+    expect(error).toMatchObject({ reason: 'unreachable' })
+    expect(String(error).includes('client_max_body_size')).toBe(isUp)
+  })
+
   test('calls fetch at once, with keepalive while the quota of the page lasts', async () => {
     const storage = open({ token: async () => 't'.repeat(2_000) })
     await storage.list(box)
@@ -62,7 +104,7 @@ describe('[X5] a put', () => {
     [{ ids: [id] }, [id]],
     [{}, undefined],
     [{ ids: ['..'] }, undefined],
-  ])('[X7] that is answered with %j resolves with %j', async (head, result) => {
+  ])('[X5] that is answered with %j resolves with %j', async (head, result) => {
     fetch.mockResolvedValue(answer(head))
     expect(await open().put(box, id, new Uint8Array(1), [])).toEqual(result)
   })

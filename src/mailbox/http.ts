@@ -1,8 +1,8 @@
 /** The mailboxes of a signaling server as a `MailboxStorage` (X5), for pages and for Node. */
 import type { Joining } from '../client/options.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
-import { parseSignalingUrls } from '../signaling/client/urls.js'
-import { type MailboxCall, mailboxQuery, tooLargeMessage } from '../signaling/mailbox-protocol.js'
+import { type MailboxCall, tooLargeMessage } from '../signaling/mailbox-protocol.js'
+import { targetOf } from './address.js'
 import { MailboxError } from './error.js'
 import { type Answer, type OnProgress, post, silenceMax } from './http-post.js'
 
@@ -26,8 +26,7 @@ export interface HttpStorageOptions {
  * Throws TypeError for a bad URL.
  */
 export function httpStorage({ url, address, token, onProgress }: HttpStorageOptions): MailboxStorage {
-  const server = String(parseSignalingUrls(url)[0]).replace(/^ws/, 'http')
-  const target = `${server}${server.includes('?') ? '&' : '?'}${mailboxQuery}`
+  const target = targetOf(url)
   let lastToken: string | undefined
   let renewal: Promise<string> | undefined
   /** The server's limit, as of the last `list`. */
@@ -62,6 +61,14 @@ export function httpStorage({ url, address, token, onProgress }: HttpStorageOpti
     return ids
   }
 
+  /** A browser hides the refusal of a proxy at another origin. A list shows whether only the copy is in the way. */
+  async function explain(error: MailboxError, box: string, bytes: number): Promise<never> {
+    const isHidden = error.cause instanceof TypeError && bytes > keepaliveMax
+    if (!isHidden || !(await list(box).catch(() => null))) throw error
+    const message = `the mailbox answers, but a copy of ${bytes} bytes does not get there. A proxy probably refuses that size: raise its limit, in nginx client_max_body_size`
+    throw new MailboxError('unreachable', message, { cause: error.cause })
+  }
+
   return {
     list,
     get: async (box, id) => (await ask({ type: 'get', box, id })).copy,
@@ -70,7 +77,9 @@ export function httpStorage({ url, address, token, onProgress }: HttpStorageOpti
       // The operator may have raised the limit meanwhile.
       if (bytes > copyBytes) await list(box)
       if (bytes > copyBytes) throw new MailboxError('too-large', tooLargeMessage(bytes, copyBytes))
-      const { ids } = (await ask({ type: 'put', box, id, bytes, replaces }, copy)).head
+      const answer = ask({ type: 'put', box, id, bytes, replaces }, copy)
+      const { ids } = (await answer.catch((error: MailboxError) => explain(error, box, bytes))).head
+      // The released type of `put` has no result. The page reads this one as that of a `ListingStorage`.
       return (areIds(ids) ? ids : undefined) as undefined
     },
   }

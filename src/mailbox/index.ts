@@ -6,6 +6,7 @@ import type { Mailbox } from '../client/options.js'
 import type { MailboxParts } from '../client/page/mailbox.js'
 import type { Room } from '../client/room.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
+import { isAddress, quoteAddress } from './address.js'
 import { checkOptions, type MailboxOptions } from './options.js'
 import { PageMailbox } from './page-mailbox.js'
 import { Saving } from './saving.js'
@@ -26,9 +27,9 @@ const savings = /* @__PURE__ */ new WeakMap<EntryPeer, Saving>()
 export function mailbox(where: string | URL | MailboxStorage, options?: MailboxOptions): Mailbox {
   const storage = where instanceof URL ? where.href : where
   const isUrl = typeof storage === 'string'
-  if (isUrl ? !/^(\/|(http|ws)s?:\/\/)/i.test(storage) : !isStorage(storage))
+  if (isUrl ? !isAddress(storage) : !isStorage(storage))
     throw new TypeError(
-      `where: expected a path such as '/signal', a server's URL, or an object with list, get and put, got ${isUrl ? JSON.stringify(storage) : typeOf(storage)}`,
+      `where: expected a path such as '/signal', a server's URL, or an object with list, get and put, got ${isUrl ? quoteAddress(storage) : typeOf(storage)}`,
     )
   const given = checkOptions(options)
   return { url: isUrl ? storage : null, open: (parts: MailboxParts) => new PageMailbox(parts, storage, given) }

@@ -187,7 +187,7 @@ describe('[X3] guests', () => {
 
 it('[X1] wrong arguments get a TypeError that names them', async () => {
   const { open } = await planTrip()
-  for (const where of [undefined, '', 'example.com', { list() {} }])
+  for (const where of [undefined, '', 'ftp://example.com', { list() {} }])
     expect(() => mailbox(where as never)).toThrow(/^where: /)
   expect(() => observeMailbox({ status: 'ready' })).toThrow(TypeError)
   for (const options of [{ mailbox: '/signal' }, { mailbox: null }, { partition: 'pause' }, { signaling: undefined }])

@@ -44,6 +44,7 @@ export const mailboxRefusals = {
   transferBytes: 503,
   unavailable: 503,
   copies: 507,
+  roomBoxes: 507,
   bytes: 507,
 } as const
 export type RefusalName = keyof typeof mailboxRefusals

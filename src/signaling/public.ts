@@ -33,7 +33,7 @@ export interface TokenOptions {
 
 /**
  * Plain counters. `connections`, `rooms` and `peers` are present numbers, the others count since
- * the start. A server with `keep` adds those of its keeper.
+ * the start. A server with `keep` adds those of its keeper, and one with `mailbox` those of its mailboxes.
  */
 export interface SignalingMetrics extends Partial<KeepMetrics> {
   readonly connections: number
@@ -56,6 +56,10 @@ export interface SignalingMetrics extends Partial<KeepMetrics> {
   readonly stunMalformed: number
   readonly stunLimited: number
   readonly refused: Readonly<Record<RefusalReason, number>>
+  /** What the copies in `mailbox.directory` take now, as the limit `bytes` counts it. */
+  readonly mailboxBytes?: number
+  /** Refused mailbox requests, by the name of the limit or of another cause. */
+  readonly mailboxRefused?: Readonly<Record<string, number>>
 }
 
 export type RefusalReason = Refusal

@@ -68,11 +68,24 @@ it('stores a crowd of new rooms with fewer writes than changes, and the last of 
 })
 
 it('deletes an unused box, and keeps one that is only read', async () => {
-  const { url } = await startWorkerd({ options: { mailbox: { limits: { unusedMs: 300 } } } })
+  const workerd = await startWorkerd({ options: { mailbox: { limits: { unusedMs: 300 } } } })
+  const { url } = workerd
   const [used, unused] = [storageAt(url), storageAt(url, 'other')]
   for (const storage of [used, unused]) await put(storage, one)
   await expect.poll(() => used.list(box).then(() => unused.get(box, one.id)), { timeout: 20_000 }).toBeUndefined()
   expect(await used.get(box, one.id)).toEqual(one.bytes)
+  await expect.poll(() => workerd.log).toContain(sha256('"other"').slice(0, 32) + box)
+})
+
+it.each([
+  ['addressBoxesPerDay', 1],
+  ['addressBytesPerDay', 5],
+])('keeps the count for %s when it is evicted', async (name, value) => {
+  const workerd = await startWorkerd({ options: { mailbox: { limits: { [name]: value } } } })
+  await put(storageAt(workerd.url), one)
+  await workerd.reset()
+  await expect(put(storageAt(workerd.url, 'other'), one)).rejects.toThrow(`${name}=${value}`)
+  await put(storageAt(workerd.url), two, one)
 })
 
 it('keeps the old copy if the storage fails within a put', async () => {

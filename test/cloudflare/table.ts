@@ -12,6 +12,7 @@ import { writePacket } from '../../src/signaling/packet.js'
 import { type Refusal, refusals } from '../../src/signaling/protocol.js'
 import { pingFrame } from '../../src/signaling/stream-frame.js'
 import { Bench, enterMessage, type RawClient } from '../../src/signaling/test-kit.js'
+import { startProxy } from './proxy.js'
 
 /** Starts a server that ends with the test. After `restart` it has the same URL and disk. */
 export type Start = (options?: ServerObjectOptions) => Promise<{ url: string; restart(): Promise<void> }>
@@ -78,6 +79,20 @@ function itSignals(start: Start, bench: Bench): void {
     expect((await bench.entered(url, 'room', 'ben')).answer.unsureMs).toBeGreaterThan(0)
     await bench.entered(url, 'room', 'ada')
     expect((await bench.entered(url, 'room', 'cy')).answer.unsureMs).toBeUndefined()
+  })
+
+  it('[X2] says after an outage of its proxy that the room of a lone holder may lack peers', async () => {
+    const { url } = await start()
+    const witness = await bench.entered(url, 'other', 'witness')
+    const proxy = await startProxy(url)
+    await bench.entered(proxy.url, 'room', 'holder')
+    await bench.entered(proxy.url, 'other', 'stranger')
+    await bench.entered(proxy.url, 'other', 'friend')
+    proxy.cut()
+    await Promise.all([witness.take('peer-left'), witness.take('peer-left')])
+    expect((await bench.entered(proxy.url, 'room', 'newcomer')).answer.unsureMs).toBeGreaterThan(0)
+    await bench.entered(proxy.url, 'room', 'holder')
+    expect((await bench.entered(proxy.url, 'room', 'later')).answer.unsureMs).toBeUndefined()
   })
 
   it('serves two rooms on one socket, through several of its pings', async () => {
@@ -184,7 +199,7 @@ function itKeepsCopies(start: Start): void {
     expect(await storage.get(box, one.id)).toBeUndefined()
   })
 
-  it('[X7] lists copies in the order of arrival, in the answer of a put and after a restart', async () => {
+  it('[X5] lists copies in the order of arrival, in the answer of a put and after a restart', async () => {
     const { url, restart } = await start()
     const storage = storageAt(url)
     const [a, b, c, d] = [one, two, three, copyOf('four')].sort((x, y) => (x.id < y.id ? 1 : -1)) as [
@@ -200,6 +215,20 @@ function itKeepsCopies(start: Start): void {
     expect(await put(storage, b)).toEqual([a.id, c.id, d.id, b.id])
     await restart()
     await expect.poll(() => storage.list(box), { timeout: 10_000 }).toEqual([a.id, c.id, d.id, b.id])
+  })
+
+  it('limits the boxes of a room, also after a restart, and spares those that exist and other rooms', async () => {
+    const { url, restart } = await start()
+    const storage = storageAt(url)
+    await put(storage, one)
+    const begin = (digit: string): Promise<string> =>
+      storage.put(digit.repeat(32), one.id, one.bytes, []).then(() => 'stored', String)
+    const refusal = expect.stringContaining('roomBoxes=2')
+    expect((await Promise.all(['1', '2', '3'].map(begin))).sort()).toEqual([refusal, refusal, 'stored'])
+    await restart()
+    await expect.poll(() => begin('4'), { timeout: 10_000 }).toEqual(refusal)
+    expect(await put(storage, two)).toEqual([one.id, two.id])
+    expect(await put(storageAt(url, 'other'), one)).toEqual([one.id])
   })
 
   it('stores a copy of 8 MiB, and refuses one more byte and a torn copy by name', async () => {

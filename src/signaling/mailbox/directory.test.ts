@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DirectoryStore } from './directory.js'
 import { type Disk, nodeDisk } from './disk.js'
 import { dayMs } from './limits.js'
@@ -88,7 +88,7 @@ describe.each(['an error', 'a kill', 'a loss of power'])('[X5] %s at each step o
   )
 })
 
-describe('[X7] the order of arrival', () => {
+describe('[X5] the order of arrival', () => {
   const [a, b, c] = [old, next, copyOf('third')].sort((x, y) => (x.id < y.id ? 1 : -1)) as [Copy, Copy, Copy]
   const add = (store: DirectoryStore, { id, bytes }: Copy): Promise<void> => store.put(box, id, bytes, [])
 
@@ -152,21 +152,80 @@ test('[X5] no listing reads a folder while a put changes it', async () => {
   expect(await listing).toEqual([next.id])
 })
 
-test('[X5] a sweep ends unused boxes and old temporary files, and counts the rest', async () => {
+test('[X5] a sweep ends old temporary files, and counts the rest', async () => {
   const folder = newFolder()
-  const store = await open(folder)
-  await Promise.all([put(store, next), store.put(otherBox, old.id, old.bytes, [])])
+  await put(await open(folder), next)
   const [left, young] = [`${'0'.repeat(36)}.tmp`, `${'1'.repeat(36)}.tmp`]
   for (const file of [join(box, left), join(box, young), 'notes.txt']) writeFileSync(join(folder, file), 'text')
-  for (const path of [box, otherBox, join(box, left), 'notes.txt']) age(join(folder, path), 11)
-  await store.list(box)
+  for (const path of [join(box, left), 'notes.txt']) age(join(folder, path), 11)
 
   const restarted = await open(folder)
   await restarted.sweep()
-  expect(readdirSync(folder).sort()).toEqual([box, 'notes.txt'])
+  expect(readdirSync(folder)).toEqual(expect.arrayContaining([box, 'notes.txt']))
   expect(readdirSync(join(folder, box)).sort()).toEqual([young, next.id].sort())
   expect(restarted.bytes).toBe(4_096 + 6_000)
   rmSync(join(folder, box), { recursive: true })
   await restarted.sweep()
   expect(restarted.bytes).toBe(0)
+})
+
+describe('[X5] a box is unused only while the server runs', () => {
+  beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'Date'] }))
+  afterEach(() => void vi.useRealTimers())
+
+  async function fill(): Promise<string> {
+    const folder = newFolder()
+    const store = await open(folder)
+    await Promise.all([put(store, next), store.put(otherBox, old.id, old.bytes, [])])
+    await store.close()
+    return folder
+  }
+
+  /** Runs a server for so many days. Resolves with the lines that it has logged. */
+  async function run(
+    folder: string,
+    days: number,
+    use?: (store: DirectoryStore) => Promise<unknown>,
+  ): Promise<string[]> {
+    const lines: string[] = []
+    const store = new DirectoryStore(folder, { unusedMs: 10 * dayMs, onProblem: (line) => lines.push(line) })
+    await store.open()
+    await store.sweep()
+    vi.advanceTimersByTime(days * dayMs)
+    await use?.(store)
+    await store.sweep()
+    await store.close()
+    return lines
+  }
+
+  const boxesIn = (folder: string): string[] => [box, otherBox].filter((name) => existsSync(join(folder, name)))
+
+  test.each<[string, (folder: string) => void]>([
+    ['its folder has an old date', (folder) => age(join(folder, box), 15_000)],
+    ['the clock is a year ahead, or the backup a year old', () => vi.setSystemTime(Date.now() + 400 * dayMs)],
+    [
+      'the note of its use is damaged',
+      (folder) => writeFileSync(join(folder, 'usage.json'), '{"ranMs":1e99,"boxes":7}'),
+    ],
+  ])('so it stays if %s', async (_, happen) => {
+    const folder = await fill()
+    await run(folder, 6)
+    happen(folder)
+    expect([await run(folder, 3), boxesIn(folder)]).toEqual([[], [box, otherBox]])
+  })
+
+  test('so the runs add up, a use begins the count anew, and the deletion is logged', async () => {
+    const folder = await fill()
+    await run(folder, 6, (store) => store.list(box))
+    expect(await run(folder, 6)).toEqual([expect.stringContaining(otherBox)])
+    expect(boxesIn(folder)).toEqual([box])
+  })
+
+  test('and a use counts that a crash or a server of 0.11.0 has not noted', async () => {
+    const folder = await fill()
+    await run(folder, 6)
+    age(join(folder, box), 1)
+    await run(folder, 6)
+    expect(boxesIn(folder)).toEqual([box])
+  })
 })

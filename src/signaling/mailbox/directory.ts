@@ -1,13 +1,14 @@
 /**
  * Boxes as folders, and copies as files that are named by their ids. A copy is flushed under a temporary name and then
  * renamed. The copies that it replaces are removed only after that name is flushed too, so no crash empties a box.
- * A box with several copies also has the file `order`, with their ids in the order of arrival (X7).
+ * A box with several copies also has the file `order`, with their ids in the order of arrival (X5).
  */
 import { randomUUID } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import { type Disk, nodeDisk } from './disk.js'
-import type { BoxStore } from './store.js'
+import { type Disk, isDiskFull, nodeDisk } from './disk.js'
+import { type BoxStore, prefixLength, unusedLine } from './store.js'
 import { Turns } from './turns.js'
+import { Usage } from './usage.js'
 
 /** The time between two sweeps, ms. A sweep reads each folder, which a server can afford once an hour. */
 const sweepEveryMs = 3_600_000
@@ -16,6 +17,12 @@ const firstSweepMs = 1_000
 /** The least that a file or folder takes of a usual disk, bytes. Without it, tiny copies could fill the disk uncounted. */
 const blockBytes = 4_096
 
+/** The bytes that growing copies leave free: for the state file, logs, and several copies that replace others. */
+const reserveBytes = 64 * 2 ** 20
+/** The reserve of a small disk, as a share of it. */
+const reserveShareMax = 0.05
+/** The key in `Turns` under which sweeps follow each other. */
+const sweeps = 'sweeps'
 /** The name of the file that has a box's ids, one a line. A server of 0.11.0 ignores it. */
 const orderName = 'order'
 
@@ -24,7 +31,7 @@ const isTemporary = (name: string): boolean => /^[0-9a-f-]{36}\.tmp$/.test(name)
 
 export interface DirectoryOptions {
   readonly unusedMs: number
-  /** Gets a line for the operator when a sweep fails. */
+  /** Gets a line for the operator when a sweep fails or deletes a box. */
   readonly onProblem: (line: string) => void
   readonly disk?: Disk
 }
@@ -39,6 +46,9 @@ export class DirectoryStore implements BoxStore {
   readonly #turns = new Turns()
   /** What each box had when it was last read or written. A `list` reads the disk, where an operator may have been. */
   readonly #boxes = new Map<string, ReadonlyMap<string, number>>()
+  /** The names in `#boxes`, by the prefix of their room. */
+  readonly #rooms = new Map<string, Set<string>>()
+  readonly #usage: Usage
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
@@ -46,11 +56,16 @@ export class DirectoryStore implements BoxStore {
     this.#path = resolve(path)
     this.#options = options
     this.#disk = options.disk ?? nodeDisk
+    this.#usage = new Usage(this.#path, this.#disk)
   }
 
-  /** Creates the directory, and rejects if it is not writable. */
+  /** Creates the directory, and rejects if it is not writable. On a full disk, the first `put` that finds space creates it. */
   async open(): Promise<void> {
-    await this.#disk.makeFolder(this.#path)
+    await this.#disk.makeFolder(this.#path).catch((error: unknown) => {
+      if (!isDiskFull(error)) throw error
+      this.#options.onProblem(`the directory of mailboxes could not be made: ${error}`)
+    })
+    await this.#usage.load()
     this.#timer = setInterval(() => void this.sweep(), sweepEveryMs).unref()
     await new Promise<void>((resolve) => {
       setTimeout(resolve, firstSweepMs).unref()
@@ -59,15 +74,18 @@ export class DirectoryStore implements BoxStore {
   }
 
   /** Resolves when the writes under way have ended. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    const wasOpen = !this.#isClosed && this.#timer !== undefined
     this.#isClosed = true
     clearInterval(this.#timer)
-    return this.#turns.ended()
+    await this.#turns.ended()
+    if (wasOpen) await this.#usage.save().catch(() => {})
   }
 
   list(box: string): Promise<string[]> {
     return this.#turns.run(box, async () => {
       const ids = [...(await this.#read(box)).keys()]
+      this.#usage.reset(box)
       // The folder's time is that of the box's last use. A disk that takes no writes still serves its copies.
       if (ids.length > 0) await this.#disk.touch(join(this.#path, box)).catch(() => {})
       return ids
@@ -76,6 +94,18 @@ export class DirectoryStore implements BoxStore {
 
   async sizes(box: string): Promise<ReadonlyMap<string, number>> {
     return this.#boxes.get(box) ?? this.#turns.run(box, () => this.#read(box))
+  }
+
+  /** Reads the room's folders again, since an operator may have removed one. */
+  async countBoxes(prefix: string): Promise<number> {
+    for (const box of [...(this.#rooms.get(prefix) ?? [])]) await this.#turns.run(box, () => this.#read(box))
+    return this.#rooms.get(prefix)?.size ?? 0
+  }
+
+  /** Infinite if the file system does not tell its size. */
+  async spareBytes(): Promise<number> {
+    const space = await this.#disk.space(this.#path).catch(() => undefined)
+    return space?.total ? space.free - Math.min(reserveBytes, space.total * reserveShareMax) : Number.POSITIVE_INFINITY
   }
 
   get(box: string, id: string): Promise<Uint8Array | undefined> {
@@ -115,13 +145,20 @@ export class DirectoryStore implements BoxStore {
   }
 
   /** Counts the bytes anew, and deletes unused boxes and what crashes have left. Never rejects. */
-  async sweep(): Promise<void> {
+  sweep(): Promise<void> {
+    return this.#turns.run(sweeps, () => this.#sweep())
+  }
+
+  async #sweep(): Promise<void> {
     const errors: unknown[] = []
     const note = (error: unknown): undefined => void errors.push(error)
-    for (const box of (await this.#allBoxes().catch(note)) ?? []) {
+    const boxes = await this.#allBoxes().catch(note)
+    for (const box of boxes ?? []) {
       if (this.#isClosed) return
       await this.#turns.run(box, () => this.#sweepBox(box)).catch(note)
     }
+    if (boxes) this.#usage.keepOnly(boxes)
+    await this.#usage.save().catch(note)
     if (errors.length > 0) this.#options.onProblem(`the directory of mailboxes could not be swept: ${errors[0]}`)
   }
 
@@ -150,7 +187,12 @@ export class DirectoryStore implements BoxStore {
 
   async #sweepBox(box: string): Promise<void> {
     const folder = join(this.#path, box)
-    if (await this.#isOlder(folder, this.#options.unusedMs)) return this.#erase(box)
+    const { unusedMs, onProblem } = this.#options
+    const stats = await this.#disk.stat(folder).catch(unlessMissing)
+    if (stats && this.#usage.unusedMs(box, stats.mtimeMs) > unusedMs) {
+      await this.#erase(box)
+      return onProblem(unusedLine(box, unusedMs))
+    }
     const names = (await this.#disk.names(folder).catch(unlessMissing)) ?? []
     await this.#read(box, names)
     for (const file of names.filter(isTemporary).map((name) => join(folder, name))) {
@@ -172,6 +214,7 @@ export class DirectoryStore implements BoxStore {
 
   async #erase(box: string): Promise<void> {
     await this.#disk.removeFolder(join(this.#path, box))
+    this.#usage.reset(box)
     this.#note(box, new Map())
   }
 
@@ -198,6 +241,10 @@ export class DirectoryStore implements BoxStore {
     this.bytes += spaceOf(sizes) - spaceOf(this.#boxes.get(box))
     if (sizes.size > 0) this.#boxes.set(box, sizes)
     else this.#boxes.delete(box)
+    const prefix = box.slice(0, prefixLength)
+    const room = this.#rooms.get(prefix) ?? new Set<string>()
+    if (sizes.size > 0) this.#rooms.set(prefix, room.add(box))
+    else if (room.delete(box) && room.size === 0) this.#rooms.delete(prefix)
   }
 }
 

@@ -1,11 +1,14 @@
 /** The steps that the directory of mailboxes takes on a disk. A test puts a crash between any two. */
 import { constants } from 'node:fs'
-import { access, mkdir, open, readdir, readFile, rename, rm, stat, unlink, utimes, writeFile } from 'node:fs/promises'
+import { access, mkdir, open, readdir, readFile, rename, rm, stat, statfs, unlink, utimes } from 'node:fs/promises'
+import { constants as system } from 'node:os'
 
 /** Each rejects with Node's own error. */
 export interface Disk {
   names(folder: string): Promise<string[]>
   stat(path: string): Promise<{ readonly size: number; readonly mtimeMs: number }>
+  /** The bytes of the folder's file system, and those that this user may still fill. */
+  space(folder: string): Promise<{ readonly total: number; readonly free: number }>
   read(file: string): Promise<Uint8Array>
   /** Also makes its parents. The folder may exist, and has to be writable. */
   makeFolder(folder: string): Promise<void>
@@ -24,12 +27,25 @@ export interface Disk {
 export const nodeDisk: Disk = {
   names: readdir,
   stat,
+  async space(folder) {
+    const { bsize, blocks, bavail } = await statfs(folder)
+    return { total: blocks * bsize, free: bavail * bsize }
+  },
   read: readFile,
   async makeFolder(folder) {
     await mkdir(folder, { recursive: true, mode: 0o700 })
     await access(folder, constants.W_OK)
   },
-  writeFlushed: (file, bytes) => writeFile(file, bytes, { flag: 'wx', mode: 0o600, flush: true }),
+  async writeFlushed(file, bytes) {
+    // Before Node 20.10, `writeFile` ignores its option `flush`.
+    const handle = await open(file, 'wx', 0o600)
+    try {
+      await handle.writeFile(bytes)
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+  },
   rename,
   async flushFolder(folder) {
     // Windows cannot flush a folder.
@@ -40,4 +56,11 @@ export const nodeDisk: Disk = {
   touch: (path) => utimes(path, new Date(), new Date()),
   remove: unlink,
   removeFolder: (folder) => rm(folder, { recursive: true, force: true }),
+}
+
+/** Whether Node's error says that the disk, or this user's quota of it, is used up. */
+export function isDiskFull(error: unknown): boolean {
+  const { code, errno } = error as NodeJS.ErrnoException
+  // Older versions of Node have no name for EDQUOT.
+  return code === 'ENOSPC' || code === 'EDQUOT' || errno === -system.errno.EDQUOT
 }

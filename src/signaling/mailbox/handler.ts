@@ -5,6 +5,7 @@ import {
   mailboxContentType,
   mailboxQuery,
   mailboxRefusals,
+  type RefusalName,
   type RequestHead,
   tooLargeMessage,
 } from '../mailbox-protocol.js'
@@ -13,7 +14,7 @@ import { Body, type Read } from './body.js'
 import type { Limits } from './limits.js'
 import { Quotas } from './quotas.js'
 import { MailboxRefusal } from './refusal.js'
-import { type BoxStore, prefixOf, type Sha256 } from './store.js'
+import { type BoxStore, type DayStore, prefixOf, type Sha256 } from './store.js'
 import { type Transfer, Transfers } from './transfers.js'
 
 /** An upload that took longer is admitted again, ms. It is half of `removeUser`'s wait, so no upload outlasts that. */
@@ -23,6 +24,8 @@ const reportEveryMs = 60_000
 
 export interface MailboxHandlerOptions {
   readonly store: BoxStore
+  /** Default: the days of addresses are only in memory. */
+  readonly days?: DayStore
   readonly limits: Limits
   readonly sha256: Sha256
   /** Resolves with null if the client may use the room's boxes, or with the sentence that refuses it. May reject. */
@@ -57,6 +60,11 @@ export interface MailboxAnswer {
 type Result = AnswerHead & { readonly copy?: Uint8Array }
 
 export class MailboxHandler {
+  /** How many requests were refused since the start, by the name of each refusal. */
+  readonly refused = Object.fromEntries(Object.keys(mailboxRefusals).map((name) => [name, 0])) as Record<
+    RefusalName,
+    number
+  >
   readonly #options: MailboxHandlerOptions
   readonly #transfers: Transfers
   readonly #quotas: Quotas
@@ -65,7 +73,7 @@ export class MailboxHandler {
   constructor(options: MailboxHandlerOptions) {
     this.#options = options
     this.#transfers = new Transfers(options.limits)
-    this.#quotas = new Quotas(options.store, options.limits)
+    this.#quotas = new Quotas(options.store, options.limits, options.days)
   }
 
   /** Never rejects. A `put` is answered after the store has it. */
@@ -77,6 +85,7 @@ export class MailboxHandler {
       return answerOf(request.headers, await this.#serve(request, body, transfer), transfer.end)
     } catch (error) {
       const { refused, message } = this.#refusalOf(error)
+      this.refused[refused] += 1
       transfer?.resize(0)
       if (transfer) await body.discard()
       return answerOf(request.headers, { refused, message }, transfer?.end)

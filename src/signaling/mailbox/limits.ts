@@ -6,9 +6,11 @@ export interface MailboxLimits {
   copyBytes?: number
   /** The copies in one box. Default: 32. */
   copies?: number
+  /** The boxes of one room. Its pages use one. Default: 2. */
+  roomBoxes?: number
   /** The bytes of all copies. A full server still takes a copy that is no larger than those it replaces. Default: 10 GiB. */
   bytes?: number
-  /** A box is deleted after this long without a use, ms. Default: 365 days. */
+  /** A box is deleted after this long without a use, ms. Only the time in which the server runs counts. Default: 365 days. */
   unusedMs?: number
   /** The boxes that one network address may begin in a day. Default: 1,000. */
   addressBoxesPerDay?: number
@@ -35,6 +37,8 @@ export const defaultMailboxLimits: Limits = {
   copyBytes: 8 * 2 ** 20,
   // One `put` can replace them all.
   copies: 32,
+  // One to spare. With more, a single room could fill a Durable Object.
+  roomBoxes: 2,
   bytes: 10 * 2 ** 30,
   unusedMs: 365 * dayMs,
   // A school behind one address.

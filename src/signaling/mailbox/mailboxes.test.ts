@@ -5,6 +5,7 @@ import http2 from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { inspect } from 'node:util'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { httpStorage } from '../../mailbox/http.js'
 import type { MailboxStorage } from '../../shared/mailbox.js'
@@ -88,6 +89,15 @@ describe('[X5] a directory', () => {
   })
 })
 
+test('[X5] the operator makes room for a box by removing a folder, while the server runs', async () => {
+  const directory = newFolder()
+  const client = clientOf(await start({ mailbox: { directory, limits: { roomBoxes: 1 } } }))
+  await client.put('c'.repeat(32), first.id, first.bytes, [])
+  await expect(put(client, first)).rejects.toMatchObject(failure('limit', 'roomBoxes=1'))
+  rmSync(join(directory, sha256('"trip"').slice(0, 32) + 'c'.repeat(32)), { recursive: true })
+  expect(await put(client, first)).toEqual([first.id])
+})
+
 describe('[X5] access', () => {
   async function expectDenied(client: MailboxStorage, text: string): Promise<void> {
     for (const call of [() => client.list(box), () => client.get(box, first.id), () => put(client, second, first)])
@@ -140,6 +150,18 @@ describe('[X5] access', () => {
     await expectDenied(clientOf(next, 'trip', 'ben'), 'has removed this user')
     expect(await clientOf(next, 'trip', 'ann').list(box)).toEqual([first.id])
   }, 30_000)
+
+  test('the password of a URL reaches the hook as that of a WebSocket does, and no error', async () => {
+    const expected = `Basic ${Buffer.from('ann:se@same').toString('base64')}`
+    const authorize: Authorize = ({ headers }) => headers['authorization'] === expected
+    const { url } = await start({ mailbox: { directory: newFolder() }, authorize })
+    expect(await clientOf({ url: url.replace('//', '//ann:se%40same@') }).list(box)).toEqual([])
+    const error = await clientOf({ url: url.replace('//', '//ann:sesame@') })
+      .list(box)
+      .catch((error: unknown) => error)
+    expect(error).toMatchObject({ reason: 'denied' })
+    expect(inspect(error)).not.toContain('sesame')
+  })
 
   test('a foreign page can read only its refusal, and the hook sees the URL and cookies of a handshake', async () => {
     const [authorize, onRefusedOrigin] = [vi.fn<Authorize>(() => true), vi.fn()]
@@ -238,7 +260,7 @@ describe("[X5] an app's own storage", () => {
     expect(await one.get(box, second.id)).toEqual(second.bytes)
   })
 
-  test('[X7] gives a put its list, or none if the listing fails', async () => {
+  test('[X5] gives a put its list, or none if the listing fails', async () => {
     const storage = new MemoryStore()
     const client = clientOf(await start({ mailbox: { storage } }))
     await put(client, second)
@@ -270,6 +292,7 @@ test.each<[object, string]>([
   [{ mailbox: { directory: 'boxes' }, redis: { url: 'redis://127.0.0.1:1' } }, 'no directory beside redis'],
   [{ mailbox: { storage: {} } }, 'list, get and put'],
   [{ mailbox: { storage: new MemoryStore(), limits: { bytes: 1 } } }, 'its own quota'],
+  [{ mailbox: { storage: new MemoryStore(), limits: { roomBoxes: 1 } } }, 'its own quota'],
 ])('[X5] the options %j are refused', async (options, message) => {
   await expect(start(options)).rejects.toThrow(message)
 })

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { SignalingMetrics } from '../public.js'
 import { DirectoryStore } from './directory.js'
 import { answerOf, MailboxHandler, type MailboxHandlerOptions, type MailboxRequest } from './handler.js'
 import { completeMailboxLimits } from './limits.js'
@@ -35,9 +36,16 @@ export class Mailboxes {
     this.#pieceMs = downloadPatience * limits.stalledMs
   }
 
-  /** Rejects with Node's own error if the directory cannot be made or written. */
+  /** Rejects with Node's own error if the directory cannot be made or written, unless the disk is only full. */
   async open(): Promise<void> {
     await this.#directory?.open()
+  }
+
+  metrics(): Pick<SignalingMetrics, 'mailboxBytes' | 'mailboxRefused'> {
+    return {
+      ...(this.#directory && { mailboxBytes: this.#directory.bytes }),
+      mailboxRefused: { ...this.#handler.refused },
+    }
   }
 
   /** Cuts the requests under way, and resolves when their writes have ended. */

@@ -12,7 +12,7 @@ export type MailboxOptions = { readonly limits?: MailboxLimits } & (
   | {
       /**
        * A storage that several processes can share, such as an object store. Its boxes have 64 hex digits. Its own
-       * quota and expiry take the place of the limits `bytes` and `unusedMs`.
+       * quota and expiry take the place of the limits `bytes`, `roomBoxes` and `unusedMs`.
        */
       readonly storage: MailboxStorage
       readonly directory?: undefined
@@ -36,7 +36,7 @@ export function checkMailboxOptions(options: MailboxOptions, isShared: boolean):
   }
   if ((['list', 'get', 'put'] as const).some((name) => typeof storage?.[name] !== 'function'))
     throw new TypeError('mailbox.storage: expected the functions list, get and put')
-  const idle = (['bytes', 'unusedMs'] as const).find((name) => limits?.[name] !== undefined)
+  const idle = (['bytes', 'roomBoxes', 'unusedMs'] as const).find((name) => limits?.[name] !== undefined)
   if (idle)
     throw new TypeError(`mailbox.limits.${idle}: expected a directory, since a storage has its own quota and expiry`)
 }

@@ -1,18 +1,11 @@
-/** Stores a copy if its box, its server and its network address have room for it. */
+/** Stores a copy if its box, its room, its server and its network address have room for it. */
 import { dayMs, type Limits } from './limits.js'
-import { overLimit } from './refusal.js'
-import type { BoxStore } from './store.js'
+import { MailboxRefusal, overLimit } from './refusal.js'
+import { type BoxStore, type Day, type DayStore, prefixLength } from './store.js'
 import { Turns } from './turns.js'
 
 /** The network addresses whose day is remembered: about 5 MB. The one whose day began first is forgotten. */
 const addressesMax = 30_000
-
-/** What one network address has added since `began`, which is in ms since 1970. */
-interface Day {
-  readonly began: number
-  boxes: number
-  bytes: number
-}
 
 export interface Upload {
   readonly box: string
@@ -24,23 +17,25 @@ export interface Upload {
 export class Quotas {
   readonly #store: BoxStore
   readonly #limits: Limits
-  /** No other `put` comes between the checks of a box and its write. */
+  readonly #storedDays: DayStore | undefined
+  /** No other `put` of a room comes between the checks of a copy and its write. */
   readonly #turns = new Turns()
   readonly #days = new Map<string, Day>()
   /** The bytes that the writes under way will add to the store. */
   #promised = 0
 
-  constructor(store: BoxStore, limits: Limits) {
+  constructor(store: BoxStore, limits: Limits, storedDays?: DayStore) {
+    this.#storedDays = storedDays
     this.#store = store
     this.#limits = limits
   }
 
   /**
-   * Resolves with the box's list after the write (X7), or with undefined if only that listing has failed. Rejects with
+   * Resolves with the box's list after the write (X5), or with undefined if only that listing has failed. Rejects with
    * `MailboxRefusal` at a limit, and with the store's error.
    */
   put(address: string, upload: Upload): Promise<string[] | undefined> {
-    return this.#turns.run(upload.box, async () => {
+    return this.#turns.run(upload.box.slice(0, prefixLength), async () => {
       await this.#put(address, upload)
       return this.#store.list(upload.box).catch(() => undefined)
     })
@@ -52,7 +47,13 @@ export class Quotas {
     const replaced = [...sizes].filter(([one]) => one === id || replaces.includes(one))
     const growth = Math.max(0, bytes.length - replaced.reduce((sum, [, size]) => sum + size, 0))
     const boxes = sizes.size === 0 ? 1 : 0
+    const roomBoxes = boxes > 0 ? ((await this.#store.countBoxes?.(box.slice(0, prefixLength))) ?? 0) : 0
+    const spareBytes = growth > 0 ? await this.#store.spareBytes?.() : undefined
     const day = this.#dayOf(address)
+    if (roomBoxes >= limits.roomBoxes)
+      throw overLimit(limits, 'roomBoxes', "the room has too many other boxes, which the server's operator can delete")
+    if (spareBytes !== undefined && this.#promised + growth > spareBytes)
+      throw new MailboxRefusal('bytes', "the disk of the server's mailboxes is nearly full")
     if (replaced.length === 0 && sizes.size >= limits.copies)
       throw overLimit(limits, 'copies', "the room's box has too many copies")
     if (growth > 0 && this.#store.bytes + this.#promised + growth > limits.bytes)
@@ -75,6 +76,15 @@ export class Quotas {
     } finally {
       this.#promised -= growth
     }
+    if (boxes + growth > 0) this.#storeDay(address, day)
+  }
+
+  #storeDay(address: string, day: Day): void {
+    try {
+      this.#storedDays?.write(address, day)
+    } catch {
+      // The copy is stored, and its page has to hear that. The next copy stores the day.
+    }
   }
 
   #dayOf(address: string): Day {
@@ -83,7 +93,8 @@ export class Quotas {
       if (now - began < dayMs && this.#days.size <= addressesMax) break
       this.#days.delete(oldest)
     }
-    const day = this.#days.get(address) ?? { began: now, boxes: 0, bytes: 0 }
+    const known = this.#days.get(address) ?? this.#storedDays?.read(address)
+    const day = known && now - known.began < dayMs ? known : { began: now, boxes: 0, bytes: 0 }
     this.#days.set(address, day)
     return day
   }

@@ -3,6 +3,7 @@
 import type { Packet } from '../packet.js'
 import type { Freeing } from '../protocol.js'
 import type { RedisOptions } from '../public.js'
+import type { Seated } from '../rooms/attendance.js'
 import type { BackendListener, BackendMember, RoomBackend } from '../rooms/backend.js'
 import type { StoredRemoval } from '../rooms/removals.js'
 import { RedisAddress, type RedisError } from './redis-address.js'
@@ -91,6 +92,11 @@ export class RedisBackend<M extends BackendMember> implements RoomBackend<M> {
 
   leave(member: M, isGoodbye: boolean): void {
     this.#rooms?.leave(member, isGoodbye)
+  }
+
+  /** Redis notes only the room, which therefore stays unsure when the browser is back. */
+  awaitBrowser({ room }: Seated, ms: number): void {
+    if (this.#rooms) this.#session?.call({ call: 'await', room: JSON.stringify(room), ms })
   }
 
   signal(member: M, to: string, data: string): boolean {

@@ -46,6 +46,8 @@ export type ScriptCall =
   | { call: 'removals'; room: Encoded }
   | { call: 'register'; room: Encoded; id: string; roomId: Encoded; existing: boolean }
   | { call: 'leave'; room: Encoded; id: string; isGoodbye: boolean }
+  /** Makes the room unsure for so many ms. */
+  | { call: 'await'; room: Encoded; ms: number }
   /** Returns a `Freeing`. */
   | { call: 'free'; room: Encoded; browserId: Encoded | undefined }
   /** Forgets the room's id if its time is over. */
@@ -373,6 +375,8 @@ function calls.enter()
   save(room)
   local event = { type = 'entered', seat = seat, seats = room.seats, roomId = room.roomId, isKept = isKept(room.name) }
   local sureAt = tonumber(redis.call('ZSCORE', unsure, tagOf(room.name)) or blankUntil())
+  -- After an outage (X2), this page shows that the others can dial again, also those of another process.
+  if sureAt > now + ${dialAgainMs} then awaitPages(tagOf(room.name)) end
   event.unsureMs = math.max(0, math.min(${dialAgainMs}, math.ceil(sureAt - now)))
   event.removals = request.user and removalsOf(room.name)
   publish(caller, room, event)
@@ -406,6 +410,10 @@ function calls.leave()
   if leave(request.room, request.id, forgetAt) and not request.isGoodbye then
     redis.call('ZADD', broken, now, tagOf(request.room))
   end
+end
+
+function calls.await()
+  redis.call('ZADD', unsure, now + request.ms, tagOf(request.room))
 end
 
 function calls.free()

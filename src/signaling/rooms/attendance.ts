@@ -1,6 +1,6 @@
 /**
- * The browsers that are in each room, and those of the server's previous run that have yet to dial again (X2). Until
- * they have, a room's list of peers may lack the holder of a lock. Time is an argument.
+ * The browsers that are in each room, and those that have yet to dial again after a restart or an outage (X2).
+ * Until they have, a room's list of peers may lack the holder of a lock. Time is an argument.
  */
 import { createHash } from 'node:crypto'
 import { backOffMaxMs, dialMs } from '../client/dial-times.js'
@@ -17,15 +17,16 @@ const unknownBrowsers = '*'
 /** `browser` is a hash of the room's name and the browser's id. */
 export type Attendee = readonly [room: string, browser: string]
 
-interface Seated {
+/** A browser in a room. */
+export interface Seated {
   readonly room: string
   readonly browserId: string
 }
 
 export class Attendance {
   readonly #sureAt: number
-  /** By room. */
-  readonly #awaited = new Map<string, Set<string>>()
+  /** By room and `browser`: the time until which it is awaited. */
+  readonly #awaited = new Map<string, Map<string, number>>()
   /** Set if nothing is known of the previous run. Only the rooms that were founded since are sure then. */
   #founded: Set<string> | null
   readonly #present = new Map<Seated, Attendee>()
@@ -36,18 +37,14 @@ export class Attendance {
   constructor(before: readonly Attendee[] | null, now: number) {
     this.#sureAt = now + dialAgainMs
     this.#founded = before ? null : new Set()
-    for (const [room, browser] of before ?? [])
-      this.#awaited.set(room, (this.#awaited.get(room) ?? new Set<string>()).add(browser))
+    for (const attendee of before ?? []) this.#await(attendee, this.#sureAt)
   }
 
   /** One page stands for its browser, since tabs find each other without a server. So a reload waits for nothing. */
   enter(member: Seated): void {
     const { room, browserId } = member
     if (meetsGuests(browserId)) return
-    const browser = createHash('sha256')
-      .update(JSON.stringify([room, browserId]))
-      .digest('base64url')
-      .slice(0, 11)
+    const browser = hashOf(member)
     this.#present.set(member, [room, browser])
     this.#awaited.get(room)?.delete(browser)
     this.#broken.delete(browser)
@@ -63,23 +60,44 @@ export class Attendance {
     this.#expire(now)
   }
 
+  /** The room is unsure until that time, or until this browser is back. A later call replaces the time. */
+  awaitBrowser(member: Seated, until: number): void {
+    if (!meetsGuests(member.browserId)) this.#await([member.room, hashOf(member)], until)
+  }
+
   /** A page has founded this room anew. */
   founded(room: string): void {
     this.#founded?.add(room)
   }
 
-  /** For how long the room's list of peers may still lack a page of the previous run, ms. 0 if it is complete. */
+  /** For how long the room's list of peers may still lack a page, ms. 0 if it is complete. */
   unsureMs(room: string, now: number): number {
     this.#expire(now)
-    const isUnsure = this.#founded ? !this.#founded.has(room) : this.#awaited.get(room)?.size
-    return isUnsure ? Math.ceil(this.#sureAt - now) : 0
+    const blankUntil = this.#founded && !this.#founded.has(room) ? this.#sureAt : now
+    const sureAt = [...(this.#awaited.get(room)?.values() ?? [])].reduce((a, b) => Math.max(a, b), blankUntil)
+    return Math.min(dialAgainMs, Math.ceil(sureAt - now))
+  }
+
+  /** Forgets the browsers whose time is over. */
+  sweep(now: number): void {
+    this.#expire(now)
+    for (const [room, all] of this.#awaited) {
+      for (const [browser, until] of all) if (until <= now) all.delete(browser)
+      if (all.size === 0) this.#awaited.delete(room)
+    }
   }
 
   /** The browsers that the next run has to wait for. */
   save(now: number): Attendee[] {
-    this.#expire(now)
-    const awaited = [...this.#awaited].flatMap(([room, all]) => [...all].map((browser): Attendee => [room, browser]))
+    this.sweep(now)
+    const awaited = [...this.#awaited].flatMap(([room, all]) =>
+      [...all.keys()].map((browser): Attendee => [room, browser]),
+    )
     return [...awaited, ...this.#present.values(), ...[...this.#broken.values()].map(({ attendee }) => attendee)]
+  }
+
+  #await([room, browser]: Attendee, until: number): void {
+    this.#awaited.set(room, (this.#awaited.get(room) ?? new Map<string, number>()).set(browser, until))
   }
 
   #expire(now: number): void {
@@ -87,10 +105,15 @@ export class Attendance {
       if (now - at < dialAgainMs && this.#broken.size <= brokenMax) break
       this.#broken.delete(browser)
     }
-    if (now < this.#sureAt) return
-    this.#awaited.clear()
-    this.#founded = null
+    if (now >= this.#sureAt) this.#founded = null
   }
+}
+
+function hashOf({ room, browserId }: Seated): string {
+  return createHash('sha256')
+    .update(JSON.stringify([room, browserId]))
+    .digest('base64url')
+    .slice(0, 11)
 }
 
 /** False if `attendeesOf` finds the same in the ids alone. A state then stays as it was read. */

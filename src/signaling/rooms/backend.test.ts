@@ -158,6 +158,18 @@ describe.for(['in memory', 'on Redis'])('rooms %s', (where) => {
     expect((await enter(there, 'late')).answer.unsureMs).toBeUndefined()
   })
 
+  test('[X2] is unsure of a room whose browser is awaited, for one dial at most, and until the latest time given', async () => {
+    const [here, there] = await open()
+    const browser = { room: 'room', browserId: 'absent' }
+    here.awaitBrowser(browser, 600_000)
+    expect((await enter(here, 'first')).answer.unsureMs).toBe(15_000)
+    here.awaitBrowser(browser, 5_000)
+    expect((await enter(here, 'stranger', { room: 'other' })).answer.unsureMs).toBeUndefined()
+    expect((await enter(there, 'second')).answer.unsureMs).toBe(5_000)
+    now = 5_000
+    expect((await enter(there, 'late')).answer.unsureMs).toBeUndefined()
+  })
+
   test('passes signals and packets on in order, within the room, and ahead of the goodbye', async () => {
     const [here, there] = await open()
     const [near, far] = [await enter(here, 'near', { relays: true }), await enter(there, 'far', { relays: true })]

@@ -5,6 +5,7 @@
  */
 import type { Packet } from '../packet.js'
 import type { Freeing, Refusal, Removal, ServerMessage, SignalingPeer } from '../protocol.js'
+import type { Seated } from './attendance.js'
 import type { StoredRemoval } from './removals.js'
 import type { RoomMember } from './rooms.js'
 
@@ -73,6 +74,8 @@ export interface RoomBackend<M extends BackendMember> {
   removalsOf(room: string): Promise<StoredRemoval[]>
   /** Also allowed before the answer to `enter`. Does nothing for a member that was refused or replaced. */
   leave(member: M, isGoodbye: boolean): void
+  /** Makes the browser's room unsure for so many ms from now, in place of an earlier call's time (X2). */
+  awaitBrowser(browser: Seated, ms: number): void
   /** False if the room has no such peer. */
   signal(member: M, to: string, data: string): boolean
   /** `packet.peerId` is the receiver. False if the room has no such peer, or that peer takes no packets. */

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Packet } from '../packet.js'
 import type { Freeing } from '../protocol.js'
-import { Attendance, type Attendee, attendeesOf, saysMoreThanIds } from './attendance.js'
+import { Attendance, type Attendee, attendeesOf, type Seated, saysMoreThanIds } from './attendance.js'
 import { type BackendListener, type BackendMember, peerOf, type RoomBackend, type RoomMessage } from './backend.js'
 import { Removals, removedMessage, type StoredRemoval } from './removals.js'
 import { type Room, type RoomLimits, Rooms, replacedMessage } from './rooms.js'
@@ -124,6 +124,10 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
     this.#forgetInTime(room)
   }
 
+  awaitBrowser(browser: Seated, ms: number): void {
+    this.#attendance.awaitBrowser(browser, this.#now() + ms)
+  }
+
   signal(member: M, to: string, data: string): boolean {
     const target = this.#roomOf.get(member)?.members.get(to)
     if (!target) return false
@@ -156,6 +160,7 @@ export class MemoryBackend<M extends BackendMember> implements RoomBackend<M> {
   }
 
   sweep(): void {
+    this.#attendance.sweep(this.#now())
     this.#rooms.sweep(this.#now())
     this.#onChange()
   }

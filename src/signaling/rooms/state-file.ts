@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import * as v from 'valibot'
+import { isDiskFull } from '../mailbox/disk.js'
 import { idLengthMax, roomLengthMax } from '../protocol.js'
 import type { Attendee } from './attendance.js'
 import type { KeptName } from './kept-names.js'
@@ -48,6 +49,7 @@ export class StateFile {
    * the file exists, since `create` rejects if it cannot be made.
    */
   #mayWarn = false
+  #hasFolder = true
 
   /** `read` returns the rooms to write. */
   constructor(path: string, read: () => SavedRooms) {
@@ -57,12 +59,18 @@ export class StateFile {
 
   /**
    * Creates the file. Rejects with Node's own error if that is impossible, so that the user learns
-   * it at the start and not when the first room is founded.
+   * it at the start and not when the first room is founded. A full disk gives only a warning, so that pages still meet.
    */
   async create(): Promise<void> {
-    await mkdir(dirname(this.#path), { recursive: true })
-    await replaceFile(this.#path, format(this.#read()))
-    this.#mayWarn = true
+    try {
+      await mkdir(dirname(this.#path), { recursive: true })
+      await replaceFile(this.#path, format(this.#read()))
+      this.#mayWarn = true
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.#hasFolder = false
+      process.emitWarning(`comity signaling: the state file could not be written: ${error}`)
+    }
   }
 
   /** Writes soon, unless nothing has changed since the last write. */
@@ -93,6 +101,9 @@ export class StateFile {
     const text = format(this.#read())
     if (text === this.#written) return
     try {
+      // The disk may have been too full for the folder.
+      if (!this.#hasFolder) await mkdir(dirname(this.#path), { recursive: true })
+      this.#hasFolder = true
       await replaceFile(this.#path, text)
       this.#written = text
       this.#mayWarn = true

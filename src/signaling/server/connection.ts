@@ -17,8 +17,9 @@ import {
 } from '../protocol.js'
 import type { BackendMember } from '../rooms/backend.js'
 import type { SignalingLimits } from './limits.js'
+import type { Breakage } from './outages.js'
 import type { Excess } from './relay-quotas.js'
-import type { ServerSocket } from './server-socket.js'
+import { noCloseCode, type ServerSocket } from './server-socket.js'
 import { ServerStream } from './server-stream.js'
 
 /** The least time between two `slowed` messages, ms. Each becomes an `error` event of a page. */
@@ -58,9 +59,9 @@ export interface ConnectionListener {
   refused(reason: Refusal): void
   /**
    * The connection gave up its seat: it is closing, or gone. `isGoodbye`: the client ended it.
-   * Called at most once.
+   * `breakage` is set if the way to the client may have failed. Called at most once.
    */
-  left(member: Member, isGoodbye: boolean): void
+  left(member: Member, isGoodbye: boolean, breakage?: Breakage): void
   /** The socket has ended. Called exactly once, and last. */
   closed(connection: Connection): void
 }
@@ -212,7 +213,7 @@ export class Connection {
     // A shared socket has one ping for all its streams.
     if (this.#socket instanceof ServerStream) return
     if (!this.#alive) {
-      this.#giveUp()
+      this.#giveUp(false, 'silent')
       this.#socket.terminate()
       return
     }
@@ -280,23 +281,30 @@ export class Connection {
   #onSocketError(error: Error & { code?: string }): void {
     if (!this.open) return
     this.#listener.refused(error.code === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH' ? 'too-large' : 'malformed')
-    this.#giveUp()
+    this.#giveUp(false, 'cut')
   }
 
   #onClose(code: number): void {
     // A browser sends 1001 for a page that has crashed, or that ends together with the browser.
-    this.#giveUp(code === closeCodes.normal || code === closeCodes.shutdown)
+    this.#giveUp(code === closeCodes.normal || code === closeCodes.shutdown, breakageOf(code))
     this.#listener.closed(this)
   }
 
   /** Idempotent. The room is told when the close begins, not when the socket has ended. */
-  #giveUp(isGoodbye = false): void {
+  #giveUp(isGoodbye = false, breakage?: Breakage): void {
     if (this.#state.name === 'closing') return
     const member = this.#state.name === 'seated' ? this.#state.member : null
     this.#state = { name: 'closing' }
     clearTimeout(this.#enterTimer)
     clearTimeout(this.#resumeTimer)
     this.#socket.resume?.()
-    if (member) this.#listener.left(member, isGoodbye)
+    if (member) this.#listener.left(member, isGoodbye, breakage)
   }
+}
+
+/** Undefined for a socket that its page has closed, with the normal code or with none. */
+function breakageOf(code: number): Breakage | undefined {
+  if (code === closeCodes.normal || code === noCloseCode) return undefined
+  if (code === closeCodes.shutdown) return 'going-away'
+  return code === closeCodes.lost ? 'silent' : 'cut'
 }

@@ -25,3 +25,8 @@ export interface ServerSocket {
   on(event: 'close', listener: (code: number) => void): unknown
   removeAllListeners(event: string): unknown
 }
+
+/** The code with which a socket reports a close frame that has none. */
+export const noCloseCode = 1005
+/** The code with which a socket reports an end without a valid close frame. */
+export const abnormalCloseCode = 1006

@@ -29,6 +29,7 @@ import { IceOffer } from './ice.js'
 import type { KeepOptions } from './keeping.js'
 import { completeLimits, type SignalingLimits } from './limits.js'
 import { admitToMailbox } from './mailbox-access.js'
+import { warnOfOddPaths } from './odd-paths.js'
 import { allowOrigins, nameOrigin } from './origins.js'
 import { PendingSockets } from './pending-sockets.js'
 import type { ServedRoom, WithRoomOptions } from './served-room.js'
@@ -198,6 +199,7 @@ const gauges: readonly string[] = [
   'keptDocuments',
   'keptOpenDocuments',
   'keptBytes',
+  'mailboxBytes',
 ] satisfies (keyof SignalingMetrics)[]
 
 /**
@@ -222,6 +224,11 @@ export async function startServer(given: SignalingServerOptions, site: Site | nu
     )
   }
   if (options.mailbox !== undefined) checkMailboxOptions(options.mailbox, options.redis !== undefined)
+  warnOfOddPaths({
+    'the directory of mailboxes': options.mailbox?.directory,
+    'the directory of the keeper': options.keep?.directory,
+    'the state file': given.stateFile,
+  })
   if (options.keep !== undefined && !isMainThread) {
     const cause = 'a keeper in a worker thread has no WebRTC'
     if (options.relay === false) throw new TypeError(`keep: expected the relay or the main thread, since ${cause}`)
@@ -432,7 +439,8 @@ class WebSocketSignalingServer implements SignalingServer {
   }
 
   metrics(): SignalingMetrics {
-    return { ...this.#service.metrics(), stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
+    const stun = { stunAnswers: 0, stunMalformed: 0, stunLimited: 0, ...this.#stun?.counts }
+    return { ...this.#service.metrics(), ...stun, ...this.#mailboxes?.metrics() }
   }
 
   async removeUser(room: string, user: string): Promise<RemovalResult> {
@@ -634,14 +642,18 @@ function parsePath(path: string | undefined): string | undefined {
 }
 
 /** The text format that Prometheus reads. */
-function formatMetrics({ refused, ...counters }: SignalingMetrics): string {
+function formatMetrics({ refused, mailboxRefused, ...counters }: SignalingMetrics): string {
   const lines = Object.entries(counters).flatMap(([key, value]) => {
     const name = `comity_signaling_${key.replace(/[A-Z]/g, '_$&').toLowerCase()}`
     return [`# TYPE ${name} ${gauges.includes(key) ? 'gauge' : 'counter'}`, `${name} ${value}`]
   })
-  lines.push('# TYPE comity_signaling_refused counter')
-  for (const [reason, count] of Object.entries(refused)) {
-    lines.push(`comity_signaling_refused{reason="${reason}"} ${count}`)
+  for (const [name, counts] of Object.entries({
+    refused,
+    ...(mailboxRefused && { mailbox_refused: mailboxRefused }),
+  })) {
+    lines.push(`# TYPE comity_signaling_${name} counter`)
+    for (const [reason, count] of Object.entries(counts))
+      lines.push(`comity_signaling_${name}{reason="${reason}"} ${count}`)
   }
   return `${lines.join('\n')}\n`
 }

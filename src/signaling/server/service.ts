@@ -22,6 +22,7 @@ import { AddressUsage } from './address-usage.js'
 import { Connection, type ConnectionListener, type Handshake, type Member, type SeatedMessage } from './connection.js'
 import type { RoomKeeper } from './keeping.js'
 import type { SignalingLimits } from './limits.js'
+import { type Breakage, Outages } from './outages.js'
 import { RelayQuotas } from './relay-quotas.js'
 import type { ServerSocket } from './server-socket.js'
 import { SharedSocket } from './shared-socket.js'
@@ -68,6 +69,7 @@ export class SignalingService implements ConnectionListener {
   /** The room that each connection counts as for its address. */
   readonly #rooms = new Map<Connection, Pick<Enter, 'room' | 'admission'>>()
   readonly #refused = new Map<RefusalReason, number>()
+  readonly #outages = new Outages((browser, ms) => this.#backend.awaitBrowser(browser, ms))
   readonly #pingTimer: NodeJS.Timeout
   /** Null if the server relays nothing. */
   readonly #quotas: RelayQuotas | null
@@ -262,7 +264,10 @@ export class SignalingService implements ConnectionListener {
     }
   }
 
-  left(member: Member, isGoodbye: boolean): void {
+  left(member: Member, isGoodbye: boolean, breakage?: Breakage): void {
+    const { handshake } = member.connection
+    if (breakage && !handshake.isKeeper && !this.#closing && this.#backend.isAvailable)
+      this.#outages.broke(member, handshake, breakage, this.#sockets.size, performance.now())
     this.#backend.leave(member, isGoodbye)
   }
 
@@ -421,6 +426,8 @@ export class SignalingService implements ConnectionListener {
     // The keeper needs its STUN server before it hears of this page.
     const keeper = this.keeper && this.#keeperStun.enter(connection, room)
     if (keeper) this.#sendIce(keeper)
+    // A keeper may reach the server without its proxy.
+    if (!isKeeper && !isKeeperId(browserId)) this.#outages.reached(member, performance.now())
     this.#backend.enter(member, lastServerId)
   }
 
@@ -459,6 +466,7 @@ export class SignalingService implements ConnectionListener {
 
   #onPingTimer(): void {
     this.#quotas?.sweep(performance.now())
+    this.#outages.expire(performance.now())
     this.#backend.sweep()
     const connections = [...this.#sockets]
     // All are pinged within a quarter of the interval, so each has at least three quarters of it for its pong.

@@ -7,7 +7,7 @@ import { TokenBucket } from '../bucket.js'
 import { closeCodes, type Refusal, refusals, type ServerMessage } from '../protocol.js'
 import { type Frame, pingFrame, pongFrame, readControl, readStreamPrefix, writeControl } from '../stream-frame.js'
 import type { SignalingLimits } from './limits.js'
-import type { ServerSocket } from './server-socket.js'
+import { abnormalCloseCode, type ServerSocket } from './server-socket.js'
 import { ServerStream, type StreamCarrier } from './server-stream.js'
 
 /** Above this many unsent bytes, frames wait in their streams: one window of a relayed link. */
@@ -59,7 +59,7 @@ export class SharedSocket implements StreamCarrier {
     // After a protocol error ws closes the socket itself.
     socket.on('error', ({ code }: Error & { code?: string }) => {
       if (this.#isOpen) options.refused(code === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH' ? 'too-large' : 'malformed')
-      this.#endStreams(closeCodes.lost)
+      this.#endStreams(abnormalCloseCode)
     })
     socket.on('close', (code) => {
       this.#endStreams(code)
