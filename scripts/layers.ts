@@ -208,6 +208,7 @@ export const layers: readonly Layer[] = [
     name: 'mailbox',
     files: ['mailbox/**'],
     may: [
+      ...['waiting/rules', 'connection/calls'].map((name) => `client/page/${name}.ts`),
       ...['arguments', 'errors', 'observable', 'page/waiting/waiting'].map((name) => `client/${name}.ts`),
       ...[entryPeer, ...pageSignaling, 'shared/**'],
     ],

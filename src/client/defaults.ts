@@ -1,13 +1,16 @@
-/** The dated sets of the option `defaults`. A released set never changes: other defaults need a new date. */
-const sets = {
-  '2027-01': {
-    join: { merge: 'keys', largeStore: true, warnOfUnsaved: true },
-    // Not in Node, since a restarted process must not fork.
-    joinInPage: { until: 'local', partition: 'reopen' },
-    update: { batch: true },
-    variable: { until: 'synced' },
-  },
+const first = {
+  join: { merge: 'keys', largeStore: true, warnOfUnsaved: true },
+  // Not in Node, since a restarted process must not fork.
+  joinInPage: { until: 'local', partition: 'reopen' },
+  update: { batch: true },
+  variable: { until: 'synced' },
 } as const
+
+/** The dated sets of the option `defaults`. A released set never changes: other defaults need a new date. */
+const sets: Readonly<Record<'2027-01' | '2027-02', typeof first & { readonly mailbox?: object }>> = {
+  '2027-01': first,
+  '2027-02': { ...first, mailbox: { witness: true, changes: true } },
+}
 
 export type DefaultsDate = keyof typeof sets
 export type DefaultSet = (typeof sets)[DefaultsDate]

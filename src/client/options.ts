@@ -17,7 +17,8 @@ export interface JoinOptions<P = DeclaredState> {
    * `until: 'local'`, `partition: 'reopen'`, `merge: 'keys'`, `largeStore` and `warnOfUnsaved` here,
    * `batch` for `store.update`, and `until: 'synced'` for variables. An option that is given wins. In
    * `comity/node` it leaves `until` and `partition` of `join` alone. All members need release 0.9.0
-   * or later. Default: none, so each option has the default that it names.
+   * or later. `'2027-02'` is the same, with `witness` and `changes` for `mailbox()`.
+   * Default: none, so each option has the default that it names.
    */
   defaults?: DefaultsDate | undefined
   /**

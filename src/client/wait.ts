@@ -1,4 +1,5 @@
 import type { Answers, Call, CallType } from '../contract/messages.js'
+import type { Command } from '../machine/command.js'
 import { whenAborted } from './aborted.js'
 import { NoQuorumError, OutcomeUnknownError } from './errors.js'
 import type { WaitOptions } from './locks/options.js'
@@ -118,6 +119,7 @@ export async function ask<T extends CallType>(
 ): Promise<Answers[T]> {
   const joining = untilJoined(connection, whenNoQuorum)
   if (joining) await joining
+  if (whenNoQuorum === 'reject' && 'command' in call) connection.calls.gate?.refuse(call.command as Command)
   return new Promise((resolve, reject) => {
     const stop = needQuorum(connection, whenNoQuorum, (error) =>
       reject(call.type === 'write' ? unknownOutcome(error) : error),

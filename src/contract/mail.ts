@@ -39,6 +39,8 @@ export type MailCall =
   | { readonly type: 'mail.checked'; readonly consistency: 'local'; readonly hasCopy: boolean }
   /** `ids`: the taken letters that are ahead of the page's own copy. */
   | { readonly type: 'mail.leads'; readonly consistency: 'local'; readonly ids: readonly string[] }
+  /** The page has a witness, and this is its state (X9, X10). */
+  | { readonly type: 'mail.witness'; readonly consistency: 'local'; readonly state: 'sure' | 'cut-off' | 'returning' }
   | { readonly type: 'mail.follow'; readonly consistency: 'local'; readonly mayFork: boolean }
   | { readonly type: 'mail.mark'; readonly consistency: 'local' }
   | { readonly type: 'mail.write'; readonly consistency: 'local'; readonly marks: readonly MailMark[] }
@@ -48,6 +50,8 @@ export interface MailAnswers {
   /** The ids of the letters that this release cannot read. */
   'mail.take': readonly string[]
   'mail.checked': null
+  /** True if the host has begun a look, which the page's next status shows. */
+  'mail.witness': boolean
   /** True if this peer's history has written all those letters. Null while it may be about to end in a merge. */
   'mail.leads': boolean | null
   /** True if the visit has to go on from a letter. With `mayFork` the host does that, unless a linked peer goes first. */

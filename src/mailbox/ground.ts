@@ -27,6 +27,7 @@ export function groundOf(
         : guarded(url, connection.clock, url !== where),
     // After its end the room may have been deleted by `forget()`.
     cache: { read: cache.read, write: async (bytes) => (connection.ended ? undefined : cache.write(bytes)) },
+    isOffline: simulated?.isOffline ?? (() => globalThis.navigator?.onLine === false),
     outside: simulated?.outside ?? ((work) => work),
   }
 }

@@ -40,6 +40,13 @@ interface Start {
   hasForked: boolean
 }
 
+export interface OpeningEvents {
+  begun(hasSlept?: boolean): void
+  answered(): void
+  /** As in `Witness`. */
+  isCutOff(): boolean
+}
+
 export class Opening implements VisitStart {
   /** The download under way. */
   progress: Progress | undefined
@@ -47,7 +54,7 @@ export class Opening implements VisitStart {
   readonly #goingOn: GoingOn
   readonly #box: Box
   readonly #reader: Reader
-  readonly #events: { begun(): void; answered(): void }
+  readonly #events: OpeningEvents
   readonly #founders: ((hasCopy: boolean) => void)[] = []
   /** Null once the room has been ready in this visit. */
   #start: Start | null = null
@@ -57,7 +64,7 @@ export class Opening implements VisitStart {
   #lookedAt: Instant | undefined
   #timer: Timer | undefined
 
-  constructor(parts: MailboxParts, box: Box, reader: Reader, events: { begun(): void; answered(): void }) {
+  constructor(parts: MailboxParts, box: Box, reader: Reader, events: OpeningEvents) {
     this.#parts = parts
     this.#goingOn = parts.peer.goingOn
     this.#box = box
@@ -98,7 +105,7 @@ export class Opening implements VisitStart {
       isActing: false,
       hasForked: false,
     }
-    this.#events.begun()
+    this.#events.begun(hasSlept)
     this.#lookLater()
   }
 
@@ -174,7 +181,7 @@ export class Opening implements VisitStart {
       ...{ now, since, isLate, isUnsure, hasAll },
       knowsKeeper: knowsKeeper(surroundings),
       isAnswered: Boolean(answer),
-      isOffline: !answer && isLate && this.#box.listed === null,
+      isOffline: !answer && (isLate || this.#events.isCutOff()) && this.#box.listed === null,
       failedAt: read.isDone && this.#mayRecover ? this.#reader.readAt : null,
       isReadStale: view !== read.view,
       isReadTrusted: read.view !== '',

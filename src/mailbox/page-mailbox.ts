@@ -8,7 +8,7 @@ import type { Timer } from '../shared/instant.js'
 import type { MailboxStorage } from '../shared/mailbox.js'
 import { Box } from './box.js'
 import { MailedDocuments } from './documents.js'
-import type { MailboxError } from './error.js'
+import { MailboxError } from './error.js'
 import { groundOf } from './ground.js'
 import { Opening } from './opening.js'
 import { type MailboxOptions, type MailboxSettings, settingsOf } from './options.js'
@@ -19,6 +19,7 @@ import { type Confirmation, Saving } from './saving.js'
 import { keysOf } from './seal.js'
 import { Sender } from './sender.js'
 import type { MailboxStatus } from './status.js'
+import { Witness } from './witness.js'
 
 /** The pauses after failures double from the first to the second, ms. An answer of signaling ends a pause. */
 const retryAfter = { first: 1_000, most: 30_000 } as const
@@ -38,6 +39,7 @@ export class PageMailbox implements OpenMailbox {
   readonly #documents: MailedDocuments
   readonly #reader: Reader
   readonly #sender: Sender
+  readonly #witness: Witness | undefined
   readonly #flushes = new Set<() => void>()
   /** The causes that the console has heard of. */
   readonly #warned = new Set<string>()
@@ -69,19 +71,24 @@ export class PageMailbox implements OpenMailbox {
     this.#reader = new Reader(parts, this.#box, this.#documents, this.#wake)
     this.#sender = new Sender(parts, this.#box, this.#reader, this.#documents, this.#wake)
     this.start = new Opening(parts, this.#box, this.#reader, {
-      begun: () => {
+      isCutOff: () => Boolean(this.#witness?.isCutOff),
+      begun: (hasSlept) => {
         this.#visits += 1
         this.#outage.begin()
         this.#retryAt = 0
         this.#sender.changed()
+        this.#witness?.begun(hasSlept)
       },
       answered: () => {
+        this.#witness?.look()
         // The page may have been offline for another page's whole visit.
         this.#wantsRead ||= this.#reader.visit.stage === 'applied' && this.#sender.isChosen
         this.#retryAt = 0
         this.#wake()
       },
     })
+    if (this.settings.witness)
+      this.#witness = new Witness(parts, this.start, this.#reader, () => !!ground.isOffline?.())
     peer.documents.mailbox = {
       all: () => this.#documents.all().map(([name, updates]) => ({ name, updates })),
       add: (name, updates) => this.#documents.take(name, updates, true),
@@ -196,6 +203,9 @@ export class PageMailbox implements OpenMailbox {
     const [reader, { visit }] = [this.#reader, this.#reader]
     if (this.#isJoining || this.#isUnused) return Number.POSITIVE_INFINITY
     if (this.#now < this.#retryAt) return this.#retryAt
+    // X10: a draft neither carries a copy nor becomes one. The next visit reads first.
+    if (this.#witness?.isCutOff)
+      throw new MailboxError('unreachable', 'this page is offline, or no signaling server answers')
     if (visit.stage === 'begun' || visit.stage === 'listed' || reader.error || this.#wantsRead) {
       await reader.reading
       const isDue = reader.error || this.#wantsRead

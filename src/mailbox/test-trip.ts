@@ -2,6 +2,7 @@
 import { onTestFinished, vi } from 'vitest'
 import type { JoinOptions } from '../client/options.js'
 import { createSecret } from '../client/secret.js'
+import { doublesOf } from '../testing/doubles.js'
 import { createNetwork, type NetworkOptions } from '../testing/index.js'
 import { type MailboxStorage, mailbox, observeMailbox } from './index.js'
 
@@ -41,7 +42,19 @@ export async function sealAs(version: number, packed: Uint8Array, key: CryptoKey
   return new Uint8Array(Buffer.concat([head, Buffer.from(await crypto.subtle.encrypt(algorithm, key, packed.slice()))]))
 }
 
-export async function planTrip(where: string | MailboxStorage = '/signal', options: NetworkOptions = {}) {
+/** The same with `'2027-02'`, on a network that notices faults as late as a real one. */
+export async function planWitnessedTrip(options: NetworkOptions = {}) {
+  const trip = await planTrip('/signal', options, { defaults: '2027-02' })
+  const doubles = doublesOf(trip.network)
+  doubles.internet.isRealistic = true
+  return { ...trip, doubles }
+}
+
+export async function planTrip(
+  where: string | MailboxStorage = '/signal',
+  options: NetworkOptions = {},
+  usual: JoinOptions = {},
+) {
   const network = createNetwork({ latency: 10, ...options })
   const secret = await createSecret('trip')
   const warnings: string[] = []
@@ -71,7 +84,7 @@ export async function planTrip(where: string | MailboxStorage = '/signal', optio
   async function open(name: string, more: JoinOptions = {}) {
     const page = network.page(name)
     const given = { defaults: '2027-01', secret, signaling: '/signal', user: name, mailbox: mailbox(where) } as const
-    const room = await done(page.join('trip', { ...given, ...more }))
+    const room = await done(page.join('trip', { ...given, ...usual, ...more }))
     const status = observeMailbox(room)
     const saved = () => until(() => room.unsaved.current === 0 && status.current.state === 'current')
     const crash = async () => {

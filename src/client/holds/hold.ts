@@ -195,7 +195,8 @@ export abstract class Hold<E extends Error = Error> extends StateTarget {
 
   get state(): HoldState {
     if (this.#phase !== 'mine') return this.#phase
-    return this.scope.connection.leaseClock.isCertain(this.#terms.lease, this.endsAt) ? 'held' : 'unsure'
+    const { leaseClock, calls } = this.scope.connection
+    return leaseClock.isCertain(this.#terms.lease, this.endsAt) && !calls.gate?.isClosed ? 'held' : 'unsure'
   }
 
   get signal(): AbortSignal {

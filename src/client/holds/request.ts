@@ -87,6 +87,7 @@ export class Request<K extends Command['type']> {
   constructor(scope: Scope, options: RequestOptions<K>, listener: RequestListener<AnswerTo<K>>) {
     scope.check()
     options.bounds.signal?.throwIfAborted()
+    if (options.bounds.whenNoQuorum === 'reject') scope.connection.calls.gate?.refuse(options.command)
     this.scope = scope
     this.#options = options
     this.#listener = listener
@@ -182,7 +183,11 @@ export class Request<K extends Command['type']> {
     else if (event.type === 'queued') {
       this.#countWait()
       this.#listener.queued?.()
-    } else this.#answered(event.outcome, event.isHeld)
+    } else if (
+      event.handle === this.#handle &&
+      !this.scope.connection.calls.gate?.holdsAnswer(this.#options.command, () => this.handleEvent(event))
+    )
+      this.#answered(event.outcome, event.isHeld)
   }
 
   /**

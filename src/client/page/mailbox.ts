@@ -57,6 +57,8 @@ export interface CopyCache {
 export interface MailboxGround {
   readonly storage: ListingStorage
   readonly cache: CopyCache
+  /** Whether the browser knows that it has no network. */
+  isOffline?(): boolean
   /** Settles as `work` does, which takes real time, in a task of the page. */
   outside<T>(work: Promise<T>): Promise<T>
 }

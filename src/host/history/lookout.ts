@@ -72,7 +72,7 @@ export abstract class Lookout {
     return this.look?.strangers.includes(stranger) ?? false
   }
 
-  protected begin(): void {
+  begin(): void {
     const { now, peers, send } = this.context
     const stale = peers.all().map(({ peerId }) => peerId)
     this.lookedAt = now.monotonic

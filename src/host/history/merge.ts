@@ -15,6 +15,7 @@ import type { Lineage } from '../../storage/storage.js'
 import type { HostContext } from '../context.js'
 import type { Stranger } from '../wire/peers.js'
 import { type History, type HistoryClaim, isAhead, isSettled, partsAt, yieldsTo } from './compare.js'
+import { isContinuedBy } from './continued.js'
 import { lastWork } from './last-work.js'
 
 /** Peers of other histories are told again after this long, ms. */
@@ -39,6 +40,8 @@ const claimRead = -1
 export interface HistoryMergeActions {
   /** This peer leaves its history alone for that one. They share everything before the index. */
   leaveFor(lineage: Lineage, partsAt: number): void
+  /** This peer goes over to that fork with its log and its session. Returns false if it cannot. */
+  joinFork?(lineage: Lineage): boolean
   /** The machine as it would be after the whole log, committed or not. */
   logged(): MachineState
   /** The identities of this browser that have left their histories. */
@@ -125,7 +128,7 @@ export class HistoryMerge {
     const { raft, machine, lookout, reopens, now, mail } = this.#context
     lookout?.judged?.(peerId, claim.hasQuorum)
     const mine = this.#lineage()
-    if (!mine || machine.successor) return
+    if (!mine || machine.successor || this.#isDraftFor(stranger)) return
     const hasQuorum = raft.hasQuorum && !this.#isLooking
     const isReady = hasQuorum ? !this.#isEnding && (raft.committedInTerm || this.#known === mine) : this.#isAlone
     if (!isReady || (hasQuorum && stranger.resident && !this.#mayClaim(stranger))) return
@@ -140,7 +143,8 @@ export class HistoryMerge {
     const sinceLook = now.monotonic - (lookout?.lookedAt ?? 0)
     const isReturning = reopens && lookout && (lookout.isLooking || (sinceLook >= 0 && sinceLook < holdsOutFor))
     if (hasQuorum) this.#end(own, other)
-    else if (isReturning && isAhead(worked, other)) lookout.judged?.(peerId, false)
+    else if (mail?.witness && isContinuedBy(this.#context, mine, other) && this.#actions.joinFork?.(lineage)) return
+    else if (isReturning && mail?.witness !== 'returning' && isAhead(worked, other)) lookout.judged?.(peerId, false)
     else this.#leave(own, other)
   }
 
@@ -224,6 +228,11 @@ export class HistoryMerge {
     if (isTaken && raft.role === 'leader') this.#ending = { term: raft.term, index: raft.lastIndex }
   }
 
+  /** X10: a draft meets no other browser's history. The side that ends would need signaling for its new links. */
+  #isDraftFor({ browserId }: Stranger): boolean {
+    return this.#context.mail?.witness === 'cut-off' && browserId !== this.#context.self.browserId
+  }
+
   /** X7. The first call of the page's mailbox makes `mail`, and a page that has begun offline has made none. */
   #mayClaim(stranger: Stranger): boolean {
     const { mail, hasMailbox } = this.#context
@@ -237,6 +246,7 @@ export class HistoryMerge {
     const peerIds = this.#actions.archived()
     for (const stranger of peers.strangers()) {
       const { peerId } = stranger
+      if (this.#isDraftFor(stranger)) continue
       if (hasQuorum && !this.#mayClaim(stranger)) continue
       if (peerIds.length > 0) peers.sendToStranger(peerId, { type: 'archived', peerIds })
       peers.sendToStranger(peerId, { type: 'claim', claim: this.#claimFor(stranger, claim) })

@@ -192,9 +192,10 @@ export class Recovery {
    * agree when it wakes up, to a history that was begun without regard to its log.
    */
   #peersToAsk(): readonly Peer[] {
-    const { peers, lookout } = this.#context
+    const { peers, lookout, mail, self } = this.#context
     const asksAll = !lookout
-    const all = peers.all()
+    // X10: a draft belongs to one browser.
+    const all = peers.all().filter(({ browserId }) => mail?.witness !== 'cut-off' || browserId === self.browserId)
     // Each peer is pinged within its turn. One more round is for the answer.
     const silentAfter = (turnsOf(all.length) + 1) * pingEvery
     return all.filter(({ peerId, founded }) => founded && (asksAll || peers.isReachable(peerId, silentAfter)))

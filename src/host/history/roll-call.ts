@@ -50,7 +50,7 @@ export class RollCall extends Lookout {
     return !isAwake
   }
 
-  protected override begin(): void {
+  override begin(): void {
     if (this.#others().length > 0) super.begin()
   }
 

@@ -48,8 +48,9 @@ export class Visit extends Lookout {
   }
 
   paused(since: Instant): void {
-    const { machine, now } = this.context
-    if (elapsedAtMost(since, now) > (machine.settings ?? defaultSettings).timing.lease) this.begin()
+    const { machine, now, mail } = this.context
+    if (elapsedAtMost(since, now) > (mail?.silenceMax ?? (machine.settings ?? defaultSettings).timing.lease))
+      this.begin()
   }
 
   override shown(peerIds: readonly PeerId[] | null): void {
@@ -87,7 +88,7 @@ export class Visit extends Lookout {
     return this.isLooking
   }
 
-  protected override begin(): void {
+  override begin(): void {
     if (this.context.raft.configuration.voters.length === 0) return
     this.#shown = this.#answeredAt = this.#mergingUntil = null
     this.#awaitsMail = this.context.hasMailbox

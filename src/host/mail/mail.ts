@@ -8,6 +8,7 @@ import type { Reply } from '../../contract/messages.js'
 import { encodeInstruction } from '../../machine/instruction.js'
 import { decodeMachine, encodeMachine, type MachineState } from '../../machine/machine.js'
 import { lastChange } from '../../machine/store/origins.js'
+import { quorumValue } from '../../raft/quorum.js'
 import type { Dot } from '../../replica/batch.js'
 import { deltaFor } from '../../replica/delta.js'
 import { encodeMessage } from '../../replica/message.js'
@@ -34,6 +35,8 @@ import { contains, covers, descends, isBehind, lacksWork } from './order.js'
 const rivalWithin = 5_000
 /** The entry that ends this history is proposed again after this long, ms: as often as claims are repeated. */
 const yieldEvery = 1_000
+/** Pages with a witness may have gone on after a silence of this length, ms: three turns of an idle host. */
+const goneOnAfter = 3_000
 
 /** Stored in mailboxes, as CBOR. */
 export interface Letter {
@@ -69,6 +72,10 @@ function isGame({ id, reason }: UnmergedRecord): boolean {
 
 export class Mail {
   readonly meeting: Meeting
+  /** The state of the page's witness, if it has one. */
+  witness: Extract<MailCall, { type: 'mail.witness' }>['state'] | undefined
+  /** With a witness, a longer sleep begins a visit, and a longer silence ends the quorum, ms. */
+  silenceMax: number | undefined
   readonly #parts: HostParts
   /** By id, the machine of each taken letter. Null once the room covers it, which it then does for this whole life. */
   readonly #taken = new Map<string, MachineState | null>()
@@ -111,6 +118,7 @@ export class Mail {
   answer(call: MailCall): MailAnswers[MailCall['type']] {
     if (call.type === 'mail.take') return this.#take(call)
     if (call.type === 'mail.follow') return this.#follow(call.mayFork)
+    if (call.type === 'mail.witness') return this.#hear(call.state)
     if (call.type === 'mail.leads') return this.meeting.isOpen ? null : call.ids.every((id) => this.#isOwn(id))
     if (call.type !== 'mail.checked') return this.#describe(call)
     this.meeting.endCheck(call.hasCopy)
@@ -153,6 +161,23 @@ export class Mail {
         () => turns.run(() => this.#saving--),
         (error) => merges.failed(error),
       )
+  }
+
+  #hear(state: Mail['witness']): boolean {
+    const { lookout, raft, peers, self } = this.#parts.context
+    const wasLooking = lookout?.isLooking
+    this.witness = state
+    this.silenceMax = goneOnAfter
+    // No page of another browser can be found now, and the core would miss its quorum only seconds later.
+    if (state === 'cut-off' && wasLooking) lookout.end()
+    const isNear = (id: string): number => Number(id === self.peerId || peers.peer(id)?.browserId === self.browserId)
+    if (state === 'cut-off' && raft.hasQuorum && !quorumValue(raft.configuration, isNear)) {
+      if (raft.role === 'leader') raft.stepDown()
+      else raft.forgetLeader()
+    }
+    if (state !== 'returning' || wasLooking) return false
+    lookout?.begin()
+    return Boolean(lookout?.isLooking)
   }
 
   /** The leading letter, if it is of another history and this one has to end for it. */

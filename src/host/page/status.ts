@@ -160,7 +160,7 @@ export class RoomStatus {
   }
 
   #phase(): HostStatus['phase'] {
-    const { raft, peers, now, lookout, reopens, mail, continueAfter = Number.POSITIVE_INFINITY } = this.#context
+    const { raft, peers, now, lookout, reopens, mail, continueAfter = mail?.silenceMax ?? Infinity } = this.#context
     if (reopens && lookout?.isLooking) {
       this.#wasReady = false
       return 'joining'

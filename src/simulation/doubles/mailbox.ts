@@ -47,6 +47,7 @@ export class SimMailbox {
           browser.mailboxCopy = bytes
         },
       },
+      isOffline: () => this.#internet?.device(browser.id).line === 'offline',
       outside: (work) => {
         this.#world.waitFor(work)
         return new Promise((resolve) => thread.post(0, 'has sealed or opened', () => resolve(work)))

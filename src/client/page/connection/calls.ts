@@ -44,7 +44,21 @@ interface WaitingCall {
   readonly awaited: readonly unknown[]
 }
 
+/** X10: keeps decisions out of a draft. A call passes it after all reasons above. `comity/mailbox` has its code. */
+export interface Gate {
+  /** True while the page may be cut off, so that nothing that it holds is certain. */
+  readonly isClosed: boolean
+  /** Throws `NoQuorumError` if the command would wait. */
+  refuse(command: Command | AboutCommand): void
+  /** True if the request has to wait. It asks again in `retry`. */
+  holds(command: Command | AboutCommand, retry: () => void): boolean
+  /** The same for the answer to a request. `deliver` is not called if the host ends first. */
+  holdsAnswer(command: Command | AboutCommand, deliver: () => void): boolean
+  send<T>(call: Call, post: () => Promise<T>): Promise<T>
+}
+
 export class WaitingCalls {
+  declare gate?: Gate
   /** True from the start of a visit until the room is ready. */
   isKeeping = false
   /** When the visit began, or since when signaling answers: ms of monotonic time. The room may reopen soon after. */
@@ -143,7 +157,7 @@ export class WaitingCalls {
     if (this.#mustKeep && needsMajority(call))
       return new Promise((resolve) => this.wait('visit', () => resolve(this.send(call, post))))
     while (!connection.attached && !connection.ended) await new Promise<void>((resolve) => this.wait('host', resolve))
-    return post()
+    return this.gate?.send(call, post) ?? post()
   }
 
   /** True if a request has to wait for `visit` or `release`. It asks again in `retry`. */
@@ -154,7 +168,7 @@ export class WaitingCalls {
       const mayDeadlock = owner && (owner === claim.owner || command.type === 'lock.upgrade')
       return mayDeadlock || names.some((name) => claim.names.includes(name))
     })
-    return Boolean(release && this.wait('release', retry, [release]))
+    return Boolean(release ? this.wait('release', retry, [release]) : this.gate?.holds(command, retry))
   }
 
   /**
@@ -246,7 +260,7 @@ function needsMajority(call: Call): boolean {
 }
 
 /** The keys of the store that a command reads or writes. */
-function keysOf(command: Command | AboutCommand): string[] {
+export function keysOf(command: Command | AboutCommand): string[] {
   const parts =
     command.type === 'store.transact' ? [...command.compare, ...command.success, ...command.failure] : [command]
   return parts.flatMap((part) => ('key' in part ? (part.key as string) : []))

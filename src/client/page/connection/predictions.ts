@@ -67,6 +67,10 @@ export class Predictions {
   #changed: string[] = []
   readonly #views = new Set<(changed: readonly string[]) => void>()
 
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0
+  }
+
   /** Shows the predictions until views contain their write, or `write` has settled. */
   during<T>(predictions: readonly Prediction[], write: () => Promise<T>): Promise<T> {
     for (const one of predictions) {

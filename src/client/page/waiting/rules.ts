@@ -126,3 +126,80 @@ export const visitRules: readonly Rule<VisitFacts, VisitStep>[] = [
 function passes({ isBehind, isReadTrusted, now, since }: VisitFacts): boolean {
   return !isBehind || (!isReadTrusted && now >= since + answerWithinIfBehind)
 }
+
+/** A group that has worked without the server drafts after this long without a majority, ms. A merge would need new links. */
+const groupWaits = 15_000
+/** The network hears of a lost majority this much later than these rules do, ms. It probes only the members that it doubts. */
+const doubtedAfter = 100
+
+/** A page whose mailbox has a witness, at all times (X9, X10). */
+export interface WitnessFacts {
+  readonly now: number
+  /** `returning`: signaling is back, and the visit that follows is not over. */
+  readonly state: 'sure' | 'cut-off' | 'returning'
+  readonly knowsKeeper: boolean
+  readonly isAnswered: boolean
+  /** Signaling does not answer, and has had its time. */
+  readonly isSilent: boolean
+  readonly isUnsure: boolean
+  readonly isReady: boolean
+  /** The room was not ready yet in this visit, so `visitRules` and `waitRules` decide while signaling answers. */
+  readonly isVisit: boolean
+  /** The room has what the box had at the start of this visit, or the box fails. */
+  readonly hasRead: boolean
+  /** Since when the room has no quorum. Infinite while it has one. */
+  readonly lostAt: number
+  /** A member in another browser is connected, and one of those votes. */
+  readonly hasCompany: boolean
+  readonly hasVoters: boolean
+  /** A member in another browser votes, whether or not it is connected. */
+  readonly needsOthers: boolean
+  /** Since signaling is silent: whether a round trip to a majority is `asked` for, or has `answered`. */
+  readonly group: 'asked' | 'answered' | null
+  /** The page is in another history than when it was cut off, or is just forking. */
+  readonly hasForked: boolean
+  /** The page has a handle, and is visible or waits for a call. */
+  readonly isActive: boolean
+  /** A call waits that a draft can serve, or the page has never been ready. */
+  readonly wantsDraft: boolean
+  readonly hasRoom: boolean
+  /** The page has `create`, and has tried the box in vain. */
+  readonly mayFound: boolean
+  /** The earliest times of the next fork and the next ping. */
+  readonly retryAt: number
+  readonly pingAt: number
+}
+
+export type WitnessStep = 'be-sure' | 'cut-off' | 'visit' | 'ask-group' | 'fork' | 'found' | 'ping'
+
+export const witnessRules: readonly Rule<WitnessFacts, WitnessStep>[] = [
+  { name: 'keeper', when: (f) => f.knowsKeeper && f.state !== 'sure', step: 'be-sure' },
+  { name: 'keeper', when: (f) => f.knowsKeeper, step: 'wait' },
+  { name: 'server-is-back', when: (f) => f.state === 'cut-off' && f.isAnswered, step: 'visit' },
+  {
+    name: 'group-is-back',
+    when: (f) => f.state === 'cut-off' && f.isReady && f.hasCompany && !f.hasForked,
+    step: 'be-sure',
+  },
+  { name: 'draft', when: (f) => mayDraft(f) && f.hasRoom, step: 'fork' },
+  { name: 'new-draft', when: (f) => mayDraft(f) && f.mayFound, step: 'found' },
+  { name: 'is-cut-off', when: (f) => f.state === 'cut-off', step: 'wait' },
+  { name: 'no-server-again', when: (f) => f.state === 'returning' && !f.isAnswered, step: 'cut-off' },
+  { name: 'has-returned', when: (f) => f.state === 'returning' && f.isReady && f.hasRead, step: 'be-sure' },
+  { name: 'no-server', when: (f) => f.isSilent && isForsaken(f), step: 'cut-off' },
+  { name: 'only-server-gone', when: (f) => f.isSilent && f.isReady && f.group === null, step: 'ask-group' },
+  { name: 'at-rest', when: (f) => !f.isAnswered || !f.isActive, step: 'wait' },
+  { name: 'may-be-cut-off', when: (f) => (!f.hasVoters || f.lostAt <= f.now) && f.now >= f.pingAt, step: 'ping' },
+  { name: 'at-start', when: (f) => f.isVisit || f.isUnsure, step: 'wait' },
+  { name: 'majority-gone', when: (f) => f.now >= Math.max(f.retryAt, f.lostAt + doubtedAfter), step: 'fork' },
+]
+
+function mayDraft({ state, isReady, needsOthers, wantsDraft, now, retryAt }: WitnessFacts): boolean {
+  return state === 'cut-off' && (!isReady || needsOthers) && wantsDraft && now >= retryAt
+}
+
+/** Whether a page without signaling has no majority with another browser either. */
+function isForsaken({ hasCompany, isReady, group, lostAt, now }: WitnessFacts): boolean {
+  if (isReady) return !hasCompany
+  return group === 'answered' ? now >= lostAt + groupWaits : !hasCompany || lostAt <= now
+}

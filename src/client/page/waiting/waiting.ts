@@ -211,13 +211,18 @@ export class WaitWatch {
     // Without a copy of the room, `loaded` and `synced` wait too.
     const holdsUp = connection.isWaiting || surroundings.others.length === 0
     if (holdsUp && reviewed === found && !this.#options.isLeft()) this.#warnOnce(wait, why, surroundings)
-    const shown = this.#withHint(why)
-    const text = JSON.stringify(shown)
+    this.tell(this.#withHint(why))
+  }
+
+  /** Tells each listener that has not heard this last. Returns their number. */
+  tell(why: Waiting): number {
+    const text = JSON.stringify(why)
     for (const [listener, told] of [...this.#listeners]) {
       if (told === text || !this.#listeners.has(listener)) continue
       this.#listeners.set(listener, text)
-      listener(shown)
+      listener(why)
     }
+    return this.#listeners.size
   }
 
   /** Says why a page with `'continue'` does not go on, if `continueAfter` would change that. */

@@ -1,0 +1,191 @@
+/** Keeps decisions out of a draft (X10). A draft takes what optimistic views show, and each other command waits here. */
+import { NoQuorumError, OutcomeUnknownError } from '../client/errors.js'
+import { type Gate, keysOf } from '../client/page/connection/calls.js'
+import type { PagePeer } from '../client/page/peer.js'
+import type { Call } from '../contract/messages.js'
+import { reducerPrefixOf } from '../shared/reducer-copy.js'
+
+const message =
+  'this page reaches no signaling server, so it waits with locks, counters, comparisons and other decisions'
+
+/** `draft`: decisions wait. `shut`: all commands wait, since the draft is about to end and would leave their outcome unknown. */
+export type GateState = 'open' | 'draft' | 'shut'
+
+export interface GateOwner {
+  /** Calls `show`. The calls of a visit go on before the page's listeners hear that it is ready. */
+  look(): void
+  isCutOff(): boolean
+  /** True while the page itself asks for a fork. */
+  isForking(): boolean
+}
+
+interface Held {
+  /** The keys and names on which later calls keep their order. */
+  readonly names: readonly string[]
+  readonly run: () => void
+}
+
+type AnyCommand = Parameters<Gate['refuse']>[0]
+
+export class DraftGate implements Gate {
+  readonly #peer: PagePeer
+  readonly #owner: GateOwner
+  #state: GateState = 'open'
+  /** The app has called `recover()` in this draft. */
+  #isLifted = false
+  #held: Held[] = []
+  /** Counts the page's hosts. */
+  #host = 0
+  #reads = 0
+  #hasWarned = false
+  readonly #roundTrip = { type: 'view', primitive: 'store', name: '-', consistency: 'linearizable' } as const
+
+  constructor(peer: PagePeer, owner: GateOwner) {
+    this.#peer = peer
+    this.#owner = owner
+    peer.connection.calls.gate = this
+  }
+
+  get isClosed(): boolean {
+    return this.#state !== 'open'
+  }
+
+  /** True while a read of the app waits for a majority. */
+  get hasReads(): boolean {
+    return this.#reads > 0
+  }
+
+  /** A read that asks for no draft. */
+  roundTrip(): Promise<unknown> {
+    return this.#peer.connection.call(this.#roundTrip)
+  }
+
+  hostEnded(): void {
+    this.#host += 1
+  }
+
+  show(wanted: GateState): void {
+    this.#isLifted &&= wanted === 'draft'
+    const [before, state] = [this.#state, this.#isLifted ? 'open' : wanted]
+    this.#state = state
+    // Each call asks again, and may wait again.
+    if (state !== before && state !== 'shut') for (const { run } of this.#held.splice(0)) run()
+    this.#tellWhy()
+  }
+
+  refuse(command: AnyCommand): void {
+    this.#owner.look()
+    if (this.#state === 'draft' && this.#mustWait(command)) throw new NoQuorumError([], message)
+  }
+
+  holds(command: AnyCommand, retry: () => void): boolean {
+    this.#owner.look()
+    if (!this.#mustWait(command)) return false
+    this.#hold(namesOf(command), retry)
+    return true
+  }
+
+  holdsAnswer(command: AnyCommand, deliver: () => void): boolean {
+    if (!this.isClosed || this.#isDrafted(command)) return false
+    const host = this.#host
+    this.#hold([], () => host === this.#host && deliver())
+    return true
+  }
+
+  send<T>(call: Call, post: () => Promise<T>): Promise<T> {
+    if (call.type === 'recover') return this.#recover(post)
+    const isRead = 'consistency' in call && call.consistency !== 'local' && call !== this.#roundTrip
+    if (!isRead && call.type !== 'write') return post()
+    return new Promise((resolve) => {
+      const retry = (): void => resolve(this.#peer.connection.calls.send(call, post))
+      if (call.type === 'write') {
+        if (!this.holds(call.command, retry)) resolve(this.#write(call, post))
+      } else if (call.type === 'view' && this.#isBehind([call.name])) this.#hold([], retry)
+      else resolve(this.#read(post))
+    })
+  }
+
+  #read<T>(post: () => Promise<T>): Promise<T> {
+    this.#reads += 1
+    this.#owner.look()
+    return post().finally(() => {
+      this.#reads -= 1
+    })
+  }
+
+  /** A decision that was under way when the page was cut off can get into the draft. Its answer there does not count. */
+  async #write<T>(call: Extract<Call, { type: 'write' }>, post: () => Promise<T>): Promise<T> {
+    const { command } = call
+    const answer = await post()
+    if (!this.isClosed || this.#isDrafted(command)) return answer
+    const [host, before] = [this.#host, this.#listed()]
+    const { connection } = this.#peer
+    while (this.isClosed) await new Promise<void>((resolve) => this.#hold(namesOf(command), resolve))
+    if (host === this.#host && !connection.ended) return answer
+    const keys = keysOf(command)
+    const unknown = new OutcomeUnknownError(
+      'this page was cut off before the answer came: the call may or may not take effect',
+    )
+    if (command.type !== 'store.transact' || keys.some(reducerPrefixOf)) throw unknown
+    // The read follows the carry of the draft, which lists the transaction unless the room has it.
+    await this.roundTrip().catch(() => Promise.reject(unknown))
+    const ids = this.#listed().flatMap(({ id, key }) =>
+      keys.includes(key) && !before.some((one) => one.id === id) ? id : [],
+    )
+    if (ids.length === 0 && (answer as { succeeded: boolean }).succeeded) return answer
+    if (ids.length > 0) await connection.call({ type: 'dismiss', ids })
+    return connection.calls.send(call, post)
+  }
+
+  async #recover<T>(post: () => Promise<T>): Promise<T> {
+    if (!this.#owner.isCutOff() || this.#owner.isForking()) return post()
+    const answer = this.#peer.connection.status?.phase === 'ready' ? (null as T) : await post()
+    this.#isLifted = true
+    this.#owner.look()
+    return answer
+  }
+
+  #listed(): readonly { readonly id: string; readonly key: string }[] {
+    let listed: readonly { readonly id: string; readonly key: string }[] = []
+    this.#peer.unmerged.follow((list) => {
+      listed = list
+    })()
+    return listed
+  }
+
+  #mustWait(command: AnyCommand): boolean {
+    if (this.#state !== 'draft') return this.isClosed
+    return !this.#isDrafted(command) || this.#isBehind(namesOf(command))
+  }
+
+  #isBehind(names: readonly string[]): boolean {
+    return this.#held.some((one) => one.names.some((name) => names.includes(name)))
+  }
+
+  /** Plain writes, updates and edits, with the locks that those two take. */
+  #isDrafted(command: AnyCommand): boolean {
+    const { owner, names, fence } = command as { owner?: unknown; names?: string[]; fence?: { name: string } | null }
+    if (names) return owner === 'comity:edit' || names.every((name) => name.startsWith('comity:update:'))
+    const [shown] = this.#peer.connection.predictions.ofCommand.get(command) ?? []
+    return Boolean(shown && (!fence || fence.name === shown.key))
+  }
+
+  #hold(names: readonly string[], run: () => void): void {
+    this.#held.push({ names, run })
+    this.#tellWhy()
+  }
+
+  /** A room that is not ready says why by itself. */
+  #tellWhy(): void {
+    const { connection, waiting } = this.#peer
+    if (this.#held.length === 0 || !this.#owner.isCutOff() || connection.status?.phase !== 'ready') return
+    if (waiting.tell({ reason: 'no-quorum', missing: [], message }) || this.#hasWarned) return
+    this.#hasWarned = true
+    this.#peer.warn(`is cut off: ${message}. Pass onWaiting to join() to tell the user.`)
+  }
+}
+
+/** A lock's name is no key, so it keeps no write waiting. */
+function namesOf(command: AnyCommand): string[] {
+  return command.type.startsWith('counter.') ? [(command as { name: string }).name] : keysOf(command)
+}

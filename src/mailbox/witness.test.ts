@@ -1,0 +1,105 @@
+import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../test/thorough.js'
+import { editKey } from '../client/store/edit.js'
+import { replicate } from '../reducer/index.js'
+import { planWitnessedTrip } from './test-trip.js'
+
+const names = ['ann', 'ben', 'cat', 'dan', 'eve']
+const rules = { initial: [] as string[], reduce: (moves: string[], move: string) => [...moves, move] }
+
+/** So many people are online and vote. The first one leads. */
+async function together(count: number) {
+  const trip = await planWitnessedTrip()
+  const people = []
+  for (const name of names.slice(0, count)) people.push(await trip.enter(name))
+  const [ann, ben] = people as [(typeof people)[0], (typeof people)[0]]
+  await trip.until(() => ann.room.members.current.every(({ role }) => role === 'voter'))
+  await trip.network.settle()
+  const merges: string[] = []
+  for (const { room } of people)
+    room.addEventListener('reset', ({ detail }) => detail.cause === 'merged' && merges.push(room.user))
+  /** Resolves with the virtual ms until the promise has settled. */
+  const timeOf = async (promise: Promise<unknown>) => {
+    const from = trip.doubles.world.now
+    await trip.done(promise)
+    return trip.doubles.world.now - from
+  }
+  return { ...trip, people, ann, ben, merges, timeOf }
+}
+
+describe('[X9] a page that reaches the server goes on', () => {
+  const cases: [number, number[]][] = [
+    [2, [0]],
+    [2, [1]],
+    [3, [0, 1]],
+    [5, [0, 1, 2]],
+    ...(isThorough
+      ? ([
+          [3, [1, 2]],
+          [5, [2, 3, 4]],
+        ] as [number, number[]][])
+      : []),
+  ]
+  it.each(cases)('of %i, those at %j vanish, and the others write and play within 5 s', async (count, gone) => {
+    const { people, doubles, timeOf, done, network, until } = await together(count)
+    const stayers = people.filter((_, i) => !gone.includes(i))
+    const games = stayers.map(({ room }) => replicate(room, 'game', rules))
+    await done(Promise.all(games.map(({ loaded }) => loaded)))
+    await network.advance(20_000)
+    for (const i of gone) doubles.setAsleep(names[i] as string, true)
+    const calls = stayers.flatMap(({ room }, i) => [room.counter('n').add(1), games[i]?.dispatch(room.user)])
+    expect(await timeOf(Promise.all(calls))).toBeLessThan(5_000)
+    for (const one of stayers) await one.saved()
+    for (const i of gone) doubles.setAsleep(names[i] as string, false)
+    await until(() => people.every(({ room }) => room.members.current.length === count && room.status === 'ready'))
+    for (const { room } of people) expect(await done(room.counter('n').get())).toBe(stayers.length)
+  })
+
+  it("a sleeper's lock is free after its lease, and not before", async () => {
+    const { ann, ben, doubles, timeOf, done } = await together(2)
+    await done(ann.room.locks.acquire('plan'))
+    doubles.setAsleep('ann', true)
+    const took = await timeOf(ben.room.locks.acquire('plan'))
+    expect(took).toBeGreaterThan(9_000)
+    expect(took).toBeLessThan(16_000)
+  })
+
+  it.each(['ann', 'ben'])("%s's lid is shut for 7 s, and her waiting calls go on", async (name) => {
+    const { people, doubles, done, network, merges } = await together(2)
+    const [sleeper, other] = name === 'ann' ? people : [...people].reverse()
+    if (!sleeper || !other) throw new Error('expected two people')
+    const barrierOf = ({ room }: typeof other) => room.barrier('vote', { parties: 2, timeout: Infinity })
+    const held = await done(other.room.locks.acquire('plan'))
+    const edit = editKey<string>(sleeper.room.store, 'text', { resume: true })
+    edit.update(() => 'a')
+    const [vote, lock] = [barrierOf(sleeper).wait({ value: 'yes' }), sleeper.room.locks.acquire('plan')]
+    await network.settle()
+    edit.update((text) => `${text}b`)
+    doubles.setAsleep(name, true)
+    const calls = Promise.all([barrierOf(other).wait({ value: 'no' }), held.release(), other.room.store.set('day', 1)])
+    await network.advance(7_000)
+    doubles.setAsleep(name, false)
+    edit.update((text) => `${text}c`)
+    const [{ phase, values }] = await done(calls)
+    expect([phase, [...values.values()].sort(), (await done(vote)).phase]).toEqual([1, ['no', 'yes'], 1])
+    expect([(await done(lock)).state, await done(edit.finish())]).toEqual(['held', true])
+    const view = barrierOf(other).observe()
+    await done(view.loaded)
+    expect([view.current.phase, view.current.parties]).toEqual([2, []])
+    expect([await other.store(), merges]).toEqual([{ day: 1, text: 'abc' }, []])
+  })
+
+  it('two connected people go on as fast as before when the server stops', async () => {
+    const { ann, ben, network, timeOf, merges, done } = await together(2)
+    const tickets = () => timeOf(Promise.all([ann, ben].map(({ room }) => room.counter('n').add(1))))
+    const before = await tickets()
+    network.stopServer()
+    for (let i = 0; i < 10; i++) {
+      expect(await tickets()).toBeLessThanOrEqual(before + 20)
+      await network.advance(3_000)
+    }
+    network.startServer()
+    await ann.saved()
+    expect([await done(ben.room.counter('n').get()), merges]).toEqual([22, []])
+  })
+})
