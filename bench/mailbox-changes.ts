@@ -11,10 +11,12 @@ import type { Part, Table } from './result.js'
 import { hocuspocusFolder, hocuspocusSide } from './serving-sides.js'
 import { homeLine, type Person, VirtualMailbox } from './virtual-mailbox.js'
 import { reasonOf } from './waiting.js'
-import { photo, tasks, type Workload, workloads } from './workloads.js'
+import { photo, photoAt, tasks, type Workload, workloads } from './workloads.js'
 
 /** The pause before a measured change, virtual ms: longer than the least time between two copies. */
 const rest = 5_000
+/** The time in which a page's state shows the edits of a document that it has just opened, virtual ms. */
+const notice = 200
 const minute = 60_000
 
 type Measure = (box: VirtualMailbox) => Promise<string[]>
@@ -94,6 +96,7 @@ async function save(box: VirtualMailbox, person: Person): Promise<void> {
 async function found(box: VirtualMailbox, workload: Workload): Promise<void> {
   const ann = await box.enter('ann')
   await box.done(workload.fill(ann))
+  await box.network.advance(notice)
   await leave(box, ann)
 }
 
@@ -166,7 +169,8 @@ async function measurePhotos(box: VirtualMailbox, atOnce: number): Promise<strin
   const began = box.now
   for (let first = 0; first < photos.length; first += atOnce) {
     const next = photos.slice(first, first + atOnce)
-    await box.done(Promise.all(next.map((bytes, i) => ann.write([[`photo/${first + i}`, bytes]]))))
+    for (const [i, bytes] of next.entries()) photoAt(ann, first + i).set('bytes', bytes)
+    await box.network.advance(notice)
     await box.reaches(() => ann.room.unsaved.current === 0)
     if (!(await box.reaches(ann.isSaved, rest))) break
   }
@@ -174,10 +178,12 @@ async function measurePhotos(box: VirtualMailbox, atOnce: number): Promise<strin
   ann.close()
   await box.network.advance(rest)
   const ben = await box.enter('ben')
+  for (const number of photos.keys()) photoAt(ben, number)
+  await box.network.advance(2 * rest)
   let whole = 0
   for (const [number, bytes] of photos.entries()) {
-    const stored = await box.done(ben.read(`photo/${number}`))
-    if (stored instanceof Uint8Array && Buffer.compare(stored, bytes) === 0) whole += 1
+    const stored = photoAt(ben, number).get('bytes')
+    if (stored && Buffer.compare(stored, bytes) === 0) whole += 1
   }
   return [String(whole), kilobytes(up), secondsOf(took)]
 }

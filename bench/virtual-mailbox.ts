@@ -110,10 +110,7 @@ export class VirtualMailbox {
         return doc
       },
       async write(entries) {
-        const [first] = entries
-        // A transaction is too small for a photo.
-        if (first && entries.length === 1) await room.store.set(...first)
-        else await room.store.transact({ then: entries.map(([key, value]) => ({ set: key, value })) })
+        await room.store.transact({ then: entries.map(([key, value]) => ({ set: key, value })) })
       },
       read: async (key) => (await room.store.get(key))?.value,
       isSaved: () => room.unsaved.current === 0 && observeMailbox(room).current.state === 'current',

@@ -1,6 +1,6 @@
 /** Four ordinary rooms and the work in them, for Comity and for Hocuspocus. */
 import { randomBytes } from 'node:crypto'
-import type { Doc } from 'yjs'
+import type { Doc, Map as YMap } from 'yjs'
 import type { Value } from '../src/index.js'
 import { addEntry, addParagraphs } from './apps/diary.js'
 
@@ -29,6 +29,10 @@ const batch = 100
 
 /** Random bytes, which shrink no more than a JPEG does. */
 export const photo = (bytes: number): Uint8Array => new Uint8Array(randomBytes(bytes))
+
+/** Each photo has a document of its own, since a value of the store is too small for it. */
+export const photoAt = (place: Workplace, number: number): YMap<Uint8Array> =>
+  place.document(`photo ${number}`).getMap()
 
 /** Five keys a second. */
 function typing(document: string): Omit<Workload, 'label' | 'fill'> {
@@ -83,7 +87,7 @@ export const workloads = {
     label: '20 photos of 300 KB',
     ...renaming('caption', 20),
     async fill(place) {
-      for (let number = 0; number < 20; number++) await place.write([[`photo/${number}`, photo(300_000)]])
+      for (let number = 0; number < 20; number++) photoAt(place, number).set('bytes', photo(300_000))
     },
   },
 } as const satisfies Record<string, Workload>
