@@ -165,6 +165,10 @@ async function measureRoom(box: VirtualMailbox, workload: Workload): Promise<str
 async function measurePhotos(box: VirtualMailbox, atOnce: number): Promise<string[]> {
   const photos = Array.from({ length: 20 }, () => photo(2_000_000))
   const ann = await box.enter('ann')
+  // So the newcomer finds a room even if no photo is saved.
+  await box.done(ann.write([['title', 'Our album']]))
+  await save(box, ann)
+  box.takeTraffic()
   ann.line = homeLine
   const began = box.now
   for (let first = 0; first < photos.length; first += atOnce) {
